@@ -6,9 +6,9 @@ try
 {
     return await RunAsync(args);
 }
-catch (UsageException mistake)
+catch (UsageException error)
 {
-    await Console.Error.WriteLineAsync($"{mistake.Message}\n(see goqueue verify --help)");
+    await Console.Error.WriteLineAsync($"{error.Message}\n(see goqueue verify --help)");
     return 2;
 }
 catch (Exception failure) when (failure is HarnessException or IOException or UnauthorizedAccessException)

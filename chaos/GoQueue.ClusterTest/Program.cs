@@ -28,9 +28,9 @@ static async Task<int> RunAsync(TestOptions options)
         return 0;
     }
 
-    if (SelfCheck.Mistakes() is { Count: > 0 } mistakes)
+    if (SelfCheck.FindErrors() is { Count: > 0 } errors)
     {
-        throw new HarnessException("the verdict is worth nothing:\n" + string.Join('\n', mistakes));
+        throw new HarnessException("the verdict is worth nothing:\n" + string.Join('\n', errors));
     }
 
     using CancellationTokenSource stop = new();
@@ -42,7 +42,7 @@ static async Task<int> RunAsync(TestOptions options)
         return options.Command switch
         {
             "failover" => await Failover.RunAsync(options, folder, stop.Token),
-            "figures" => await AllFigures.RunAsync(options, folder, stop.Token),
+            "figures" => await ClusterBenchmarks.RunAsync(options, folder, stop.Token),
             _ => await AllScenarios.RunAsync(options, folder, stop.Token),
         };
     }

@@ -36,7 +36,7 @@ internal sealed record TestOptions
 
     public int BehindMebibytes { get; init; }
 
-    public Road Road { get; init; }
+    public PublishApi Api { get; init; }
 
     /// <summary>Null: a temporary folder.</summary>
     public string? Data { get; init; }
@@ -64,7 +64,7 @@ internal sealed record TestOptions
             Only = values.Remove("--only", out string? only) ? only.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) : [],
             Runs = Number("--runs", 20),
             BehindMebibytes = Number("--behind-mib", 256),
-            Road = values.Remove("--road", out string? road) && Enum.TryParse(road, ignoreCase: true, out Road named) ? named : Road.Client,
+            Api = values.Remove("--road", out string? road) && Enum.TryParse(road, ignoreCase: true, out PublishApi named) ? named : PublishApi.Client,
             Data = values.Remove("--data", out string? data) ? Path.GetFullPath(data) : null,
             Keep = Switch("--keep"),
         };

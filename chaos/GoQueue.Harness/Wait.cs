@@ -9,7 +9,7 @@ internal static class Wait
 
     /// <summary>Waits until <paramref name="isSo"/> returns true, and returns the elapsed time.</summary>
     /// <exception cref="HarnessException">The wait timed out. The message includes <paramref name="what"/>.</exception>
-    public static async Task<TimeSpan> UntilAsync(string what, TimeSpan patience, Func<Task<bool>> isSo, CancellationToken cancellationToken)
+    public static async Task<TimeSpan> UntilAsync(string what, TimeSpan timeout, Func<Task<bool>> isSo, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
         while (true)
@@ -19,9 +19,9 @@ internal static class Wait
                 return Stopwatch.GetElapsedTime(began);
             }
 
-            if (Stopwatch.GetElapsedTime(began) > patience)
+            if (Stopwatch.GetElapsedTime(began) > timeout)
             {
-                throw new HarnessException($"not within {patience.TotalSeconds:0.#} s: {what}");
+                throw new HarnessException($"not within {timeout.TotalSeconds:0.#} s: {what}");
             }
 
             await Task.Delay(Pause, cancellationToken);

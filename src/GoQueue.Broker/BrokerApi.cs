@@ -52,7 +52,7 @@ public record BrokerApi
     public required ICatchUpRequests CatchUps { get; init; }
 
     /// <summary>Admin operations that support a dry run. Null on a node without a metadata quorum.</summary>
-    public required PlannedActs? Acts { get; init; }
+    public required AdminPlanner? Acts { get; init; }
 
     public required IMetadataLog Metadata { get; init; }
 

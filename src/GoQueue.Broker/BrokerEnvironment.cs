@@ -38,7 +38,7 @@ public sealed record BrokerEnvironment
     public TimeProvider? EarlyTimers { get; init; }
 
     /// <summary>Provides the timers for loops that poll several times a second.</summary>
-    internal TimeProvider Rounds => EarlyTimers ?? Time;
+    internal TimeProvider LoopTimers => EarlyTimers ?? Time;
 
     /// <summary>Returns true when the CPUs are nearly saturated. Must be thread-safe and fast. The default always returns false.</summary>
     public Func<bool> IsMachineBusy { get; init; } = static () => false;
@@ -72,7 +72,7 @@ public sealed record BrokerEnvironment
     public Action<PartitionChange>? UncleanElections { get; init; }
 
     /// <summary>Receives message trace events. Null disables tracing.</summary>
-    internal TraceNotes? Traces { get; init; }
+    internal TraceBuffer? Traces { get; init; }
 
     /// <summary>The broker epoch of this process, set on registration.</summary>
     public RegisteredEpoch Registration { get; init; } = new();

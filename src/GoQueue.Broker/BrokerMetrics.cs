@@ -19,7 +19,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> publishedMessages;
     private readonly Counter<long> publishedBatches;
     private readonly Counter<long> appendedBytes;
-    private readonly Counter<long> refusals;
+    private readonly Counter<long> rejections;
     private readonly Counter<long> duplicates;
     private readonly Counter<long> repeatedMessages;
     private readonly Counter<long> fetchedBytes;
@@ -43,7 +43,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Histogram<double> rebalanceSeconds;
 
     /// <summary>Common publish rejection codes. Their series are exported from zero, like counters without labels.</summary>
-    private static readonly ErrorCode[] UsualRefusals =
+    private static readonly ErrorCode[] CommonRejectionCodes =
     [
         ErrorCode.MessageTooLarge, ErrorCode.CorruptBatch, ErrorCode.MalformedRequest, ErrorCode.UnsupportedCompression, ErrorCode.DecompressionTooLarge, ErrorCode.InvalidArgument, ErrorCode.PreconditionFailed,
         ErrorCode.OutOfOrderSequence, ErrorCode.InvalidProducerEpoch, ErrorCode.DuplicateSequence, ErrorCode.UnknownProducer, ErrorCode.TransactionEnded, ErrorCode.SchemaMismatch, ErrorCode.QuotaExceeded,
@@ -74,7 +74,7 @@ public sealed class BrokerMetrics : IDisposable
         Quotas = new QuotaMetrics(meters);
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
-        refusals = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
+        rejections = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
         duplicates = meter.CreateCounter<long>("goqueue.producer.duplicates", null,
             "Retried batches that were recognized as duplicates and acknowledged with their original offset.");
         repeatedMessages = meter.CreateCounter<long>("goqueue.producer.repeated.messages", null,
@@ -122,19 +122,19 @@ public sealed class BrokerMetrics : IDisposable
             {
                 HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
             });
-        ShowFromZero(
+        InitializeToZero(
             publishedMessages, publishedBatches, duplicates, appendedBytes, fetchedBytes, fetches, failures, scrubbedBytes, scrubDamage, scrubRounds, replicatedBytes, leaderFetches, leaderFetchedBytes,
             shippedBytes, refusedShipments, corruptFetches, inSyncShrinks, inSyncExpands, truncationsBelowHighWatermark);
-        foreach (ErrorCode code in UsualRefusals)
+        foreach (ErrorCode code in CommonRejectionCodes)
         {
-            refusals.Add(0, Label(code));
+            rejections.Add(0, Label(code));
         }
     }
 
     /// <summary>
     /// Exports counters without labels as zero at startup. Otherwise an alert on their increase would miss the first event.
     /// </summary>
-    internal static void ShowFromZero(params ReadOnlySpan<Counter<long>> counters)
+    internal static void InitializeToZero(params ReadOnlySpan<Counter<long>> counters)
     {
         foreach (Counter<long> counter in counters)
         {
@@ -172,13 +172,13 @@ public sealed class BrokerMetrics : IDisposable
     internal void Flushed(TimeSpan duration) => flushSeconds.Record(duration.TotalSeconds);
 
     /// <summary>Counts a rejected publish. Public because the server rejects some publishes before they reach a partition.</summary>
-    public void PublishRefused(ErrorCode code) => refusals.Add(1, Label(code));
+    public void PublishRejected(ErrorCode code) => rejections.Add(1, Label(code));
 
     private static KeyValuePair<string, object?> Label(ErrorCode code) => new("code", ErrorCodes.Name(code));
 
     internal void DuplicateRecognised() => duplicates.Add(1);
 
-    internal void MessagesRepeated(int messages) => repeatedMessages.Add(messages);
+    internal void MessagesDeduplicated(int messages) => repeatedMessages.Add(messages);
 
     internal void Fetched(IReadOnlyList<BufferSlice> slices)
     {
@@ -212,7 +212,7 @@ public sealed class BrokerMetrics : IDisposable
 
     internal void Shipped(long bytes) => shippedBytes.Add(bytes);
 
-    internal void ShipmentRefused() => refusedShipments.Add(1);
+    internal void SegmentTransferRejected() => refusedShipments.Add(1);
 
     internal void CorruptFetch() => corruptFetches.Add(1);
 

@@ -76,14 +76,14 @@ public sealed class BrokerNode : IAsyncDisposable
         data.Sync();
         if (options.Tracing.MaxBytes > 0)
         {
-            environment = environment with { Traces = new TraceNotes(options.Tracing, environment.Time) };
+            environment = environment with { Traces = new TraceBuffer(options.Tracing, environment.Time) };
         }
 
         BrokerReplication replication = new(options, environment, metadata);
         PartitionTable partitions = new(options, environment, directory, metadata, replication);
         replication.Start(partitions);
         await partitions.OpenAsync();
-        TraceWriter? traces = environment.Traces is { } notes ? new TraceWriter(options.Node, options.Tracing, notes, data.Subdirectory("traces"), partitions, metadata, environment) : null;
+        TraceWriter? traces = environment.Traces is { } buffer ? new TraceWriter(options.Node, options.Tracing, buffer, data.Subdirectory("traces"), partitions, metadata, environment) : null;
         BrokerNode node = new(options, environment, metadata, partitions, replication, traces);
         Log.BrokerOpened(environment.Logger, options.Node, metadata.Image.TopicCount, partitions.Count, (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
         return node;

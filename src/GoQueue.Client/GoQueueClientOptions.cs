@@ -68,29 +68,29 @@ public sealed record GoQueueClientOptions
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
     internal IReadOnlyList<Uri> Validate()
     {
-        OptionMistakes mistakes = new();
+        OptionValidationErrors errors = new();
         List<Uri> addresses = [];
         foreach (string one in Address.Split(',', StringSplitOptions.TrimEntries))
         {
             bool isAddress = TryParseAddress(one, out Uri? uri);
-            mistakes.Unless(isAddress, $"Address '{one}' is not host:port, http://host:port or https://host:port");
+            errors.Unless(isAddress, $"Address '{one}' is not host:port, http://host:port or https://host:port");
             if (isAddress && !addresses.Contains(uri!))
             {
                 addresses.Add(uri!);
             }
         }
 
-        mistakes.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' mixes TLS and non-TLS addresses");
-        mistakes.Unless(ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'), $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces");
-        mistakes.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
-        mistakes.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
-        mistakes.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");
-        mistakes.UnlessDuration(RetryBackoff, nameof(RetryBackoff));
-        mistakes.UnlessDuration(RetryBackoffMax, nameof(RetryBackoffMax));
-        mistakes.Unless(RetryBackoffMax >= RetryBackoff, $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is less than {nameof(RetryBackoff)} {RetryBackoff}");
-        mistakes.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both set; set only one of them");
-        mistakes.Unless(TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps), $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://");
-        mistakes.Throw(nameof(GoQueueClientOptions));
+        errors.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' mixes TLS and non-TLS addresses");
+        errors.Unless(ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'), $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces");
+        errors.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
+        errors.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
+        errors.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");
+        errors.UnlessDuration(RetryBackoff, nameof(RetryBackoff));
+        errors.UnlessDuration(RetryBackoffMax, nameof(RetryBackoffMax));
+        errors.Unless(RetryBackoffMax >= RetryBackoff, $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is less than {nameof(RetryBackoff)} {RetryBackoff}");
+        errors.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both set; set only one of them");
+        errors.Unless(TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps), $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://");
+        errors.Throw(nameof(GoQueueClientOptions));
         return addresses;
     }
 

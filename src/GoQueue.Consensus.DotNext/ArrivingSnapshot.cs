@@ -21,19 +21,19 @@ internal sealed class ArrivingSnapshot(MemberId from, in SnapshotPiece first)
 
     public long Index { get; } = first.Index;
 
-    public long Held { get; private set; }
+    public long ReceivedBytes { get; private set; }
 
-    public bool IsWhole => Held == bytes.Length;
+    public bool IsComplete => ReceivedBytes == bytes.Length;
 
     public bool IsOf(MemberId sender, in SnapshotPiece piece) => from == sender && piece.Index == Index && piece.TotalBytes == bytes.Length;
 
     /// <summary>Appends a chunk. Ignores a chunk that does not start where the previous one ended.</summary>
     public void Add(in SnapshotPiece piece)
     {
-        if (piece.Position == Held && piece.Data.Length <= bytes.Length - Held)
+        if (piece.Position == ReceivedBytes && piece.Data.Length <= bytes.Length - ReceivedBytes)
         {
-            piece.Data.Span.CopyTo(bytes.AsSpan((int)Held));
-            Held += piece.Data.Length;
+            piece.Data.Span.CopyTo(bytes.AsSpan((int)ReceivedBytes));
+            ReceivedBytes += piece.Data.Length;
         }
     }
 

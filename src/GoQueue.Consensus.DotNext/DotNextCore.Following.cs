@@ -12,7 +12,7 @@ namespace GoQueue.Consensus.DotNext;
 /// </content>
 internal sealed partial class DotNextCore
 {
-    private static readonly TimeSpan NewsPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan FollowTimeout = TimeSpan.FromSeconds(10); // Allows time for a snapshot transfer.
 
     /// <summary>The leader named in the last follow response. Null on a voter, which learns the leader from DotNext.</summary>
@@ -24,13 +24,13 @@ internal sealed partial class DotNextCore
     private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // A transfer finishes even if a newer snapshot exists.
 
     /// <summary>Called when DotNext on the leader would send a snapshot to this member.</summary>
-    public void NoteNeedOfSnapshot() => Ask(() => needsSnapshot = true);
+    public void RequireSnapshot() => Post(() => needsSnapshot = true);
 
-    private void ServeFollowers() => environment.Peers?.OnCall(PeerMessageKind.RaftFollow, AnswerFollowerAsync);
+    private void ServeFollowers() => environment.Peers?.OnCall(PeerMessageKind.RaftFollow, HandleFollowRequestAsync);
 
-    private async ValueTask<Result<PeerReply>> AnswerFollowerAsync(PeerMessage call, CancellationToken token)
+    private async ValueTask<Result<PeerReply>> HandleFollowRequestAsync(PeerMessage call, CancellationToken token)
     {
-        if (FollowQuestion.Read(call.Payload.Span) is not { } question)
+        if (FollowLogRequest.Read(call.Payload.Span) is not { } request)
         {
             return new Error(ErrorCode.MalformedRequest, "the metadata log request is malformed");
         }
@@ -38,14 +38,14 @@ internal sealed partial class DotNextCore
         try
         {
             MemberId from = new(call.From, call.Incarnation);
-            Task? news = await AskAsync<Task?>(answer => answer.SetResult(Configuration.IsMember(from) ? NewsFor(from, question) : null), token);
+            Task? news = await InvokeAsync<Task?>(response => response.SetResult(Configuration.IsMember(from) ? WhenLogAdvances(from, request) : null), token);
             if (news is null)
             {
                 return new Error(ErrorCode.PreconditionFailed, $"node {from} is not a member of the metadata quorum yet");
             }
 
-            await Task.WhenAny(news, Task.Delay(NewsPatience, environment.Time, token));
-            return new PeerReply((await AskAsync<FollowAnswer>(answer => answer.SetResult(AnswerTo(from, question)), token)).Write());
+            await Task.WhenAny(news, Task.Delay(LongPollTimeout, environment.Time, token));
+            return new PeerReply((await InvokeAsync<FollowLogResponse>(reply => reply.SetResult(BuildFollowResponse(from, request)), token)).Write());
         }
         catch (IOException closed)
         {
@@ -54,32 +54,32 @@ internal sealed partial class DotNextCore
     }
 
     /// <summary>Returns a task that completes when there are new entries or a new commit index for the member.</summary>
-    private Task NewsFor(MemberId from, FollowQuestion question)
+    private Task WhenLogAdvances(MemberId from, FollowLogRequest request)
     {
         if (leadingTerm == hard.Term)
         {
-            Heard(from, question.Term == hard.Term ? question.Verified : Math.Min(question.Commit, commit), question.IsCounted);
+            RecordProgress(from, request.Term == hard.Term ? request.Verified : Math.Min(request.Commit, commit), request.IsCounted);
         }
 
-        return EndFor(from) > (question.Term == hard.Term ? question.Verified : question.Commit) || commit > question.Commit ? Task.CompletedTask : moved.Task;
+        return EndFor(from) > (request.Term == hard.Term ? request.Verified : request.Commit) || commit > request.Commit ? Task.CompletedTask : moved.Task;
     }
 
     private long EndFor(MemberId from) => leadingTerm == hard.Term && Configuration.IsVoter(from) ? durable : Math.Min(commit, durable);
 
-    private FollowAnswer AnswerTo(MemberId from, FollowQuestion question)
+    private FollowLogResponse BuildFollowResponse(MemberId from, FollowLogRequest request)
     {
-        long start = question.Commit + 1;
+        long start = request.Commit + 1;
         if (start <= Log.BaseIndex)
         {
-            RaftSnapshot sent = sending.TryGetValue(from, out RaftSnapshot? begun) && begun.Index == question.SnapshotIndex ? begun : Snapshot!;
+            RaftSnapshot sent = sending.TryGetValue(from, out RaftSnapshot? begun) && begun.Index == request.SnapshotIndex ? begun : Snapshot!;
             sending[from] = sent;
-            return new FollowAnswer(hard.Term, Leader, commit, start, [], SnapshotPiece.Of(sent, sent.Index == question.SnapshotIndex ? question.SnapshotHeld : 0, options.SnapshotChunkBytes));
+            return new FollowLogResponse(hard.Term, Leader, commit, start, [], SnapshotPiece.Of(sent, sent.Index == request.SnapshotIndex ? request.SnapshotHeld : 0, options.SnapshotChunkBytes));
         }
 
         sending.Remove(from);
         long end = EndFor(from);
         LogItem[] entries = start > end ? [] : [.. Log.Slice(start, options.MaxAppendBytes, out _).TakeWhile(entry => entry.Index <= end).Select(static entry => LogItem.Of(entry))];
-        return new FollowAnswer(hard.Term, Leader, commit, start, entries, default);
+        return new FollowLogResponse(hard.Term, Leader, commit, start, entries, default);
     }
 
     private async Task FollowAsync()
@@ -95,8 +95,8 @@ internal sealed partial class DotNextCore
         {
             try
             {
-                (MemberId To, FollowQuestion Question)? next = await AskAsync<(MemberId, FollowQuestion)?>(answer => answer.SetResult(Question(turn)));
-                if (next is not { } ask || !await FollowOnceAsync(transport, ask.To, ask.Question))
+                (MemberId To, FollowLogRequest Request)? next = await InvokeAsync<(MemberId, FollowLogRequest)?>(response => response.SetResult(BuildFollowRequest(turn)));
+                if (next is not { } ask || !await FollowOnceAsync(transport, ask.To, ask.Request))
                 {
                     turn++;
                     await Task.Delay(RetryDelay, environment.Time, ended.Token);
@@ -119,17 +119,17 @@ internal sealed partial class DotNextCore
     /// Builds the next follow request, or returns null for a voter that DotNext replicates to. Prefers the leader as the target, because
     /// the request also reports this member's progress.
     /// </summary>
-    private (MemberId To, FollowQuestion Question)? Question(int turn)
+    private (MemberId To, FollowLogRequest Request)? BuildFollowRequest(int turn)
     {
         if (installing is not null || (Active.IsVoter(Self) && !needsSnapshot))
         {
             return null;
         }
 
-        FollowQuestion question = new(Math.Min(commit, durable), Math.Min(verified, durable), verifiedTerm, mayVote, arriving?.Index ?? 0, arriving?.Held ?? 0);
+        FollowLogRequest request = new(Math.Min(commit, durable), Math.Min(verified, durable), verifiedTerm, mayVote, arriving?.Index ?? 0, arriving?.ReceivedBytes ?? 0);
         if (Active.IsVoter(Self))
         {
-            return Leader is { } sender && sender != Self ? (sender, question) : null;
+            return Leader is { } sender && sender != Self ? (sender, request) : null;
         }
 
         QuorumMember[] voters = [.. Active.Voters.Where(voter => voter.Node != Self.Node)];
@@ -139,12 +139,12 @@ internal sealed partial class DotNextCore
         }
 
         MemberId to = turn % 2 == 0 && followed is { } leader ? leader : MemberId.Of(voters[turn / 2 % voters.Length]);
-        return (to, question);
+        return (to, request);
     }
 
-    private async Task<bool> FollowOnceAsync(IPeerTransport transport, MemberId to, FollowQuestion question)
+    private async Task<bool> FollowOnceAsync(IPeerTransport transport, MemberId to, FollowLogRequest request)
     {
-        Result<SharedBuffer> reply = await transport.CallAsync(to.Node, PeerMessageKind.RaftFollow, PeerChannel.Bulk, question.Write(), FollowTimeout, ended.Token);
+        Result<SharedBuffer> reply = await transport.CallAsync(to.Node, PeerMessageKind.RaftFollow, PeerChannel.Bulk, request.Write(), FollowTimeout, ended.Token);
         if (!reply.TryGet(out SharedBuffer? bytes, out _))
         {
             return false;
@@ -152,19 +152,19 @@ internal sealed partial class DotNextCore
 
         using (bytes)
         {
-            if (FollowAnswer.Read(bytes.Span) is not { } answer)
+            if (FollowLogResponse.Read(bytes.Span) is not { } response)
             {
                 return false;
             }
 
-            if (answer.Snapshot.Index > 0)
+            if (response.Snapshot.Index > 0)
             {
-                return await TakeAsync(to, answer.Snapshot);
+                return await TakeAsync(to, response.Snapshot);
             }
 
             arriving = null;
-            await AskAsync<long>(done => Follow(answer, done));
-            return answer.Leader is null || answer.Leader == to; // Otherwise the next request goes to the leader.
+            await InvokeAsync<long>(done => Follow(response, done));
+            return response.Leader is null || response.Leader == to; // Otherwise the next request goes to the leader.
         }
     }
 
@@ -181,25 +181,25 @@ internal sealed partial class DotNextCore
             arriving = new ArrivingSnapshot(from, piece);
         }
 
-        long before = arriving.Held;
+        long before = arriving.ReceivedBytes;
         arriving.Add(piece);
-        if (!arriving.IsWhole)
+        if (!arriving.IsComplete)
         {
-            return arriving.Held > before;
+            return arriving.ReceivedBytes > before;
         }
 
         RaftSnapshot snapshot = arriving.Read() ?? throw new IOException("the snapshot of the metadata cannot be read");
         arriving = null;
-        await AskAsync<long>(done => Install(snapshot, done));
+        await InvokeAsync<long>(done => Install(snapshot, done));
         return true;
     }
 
-    private void Follow(FollowAnswer answer, TaskCompletionSource<long> done)
+    private void Follow(FollowLogResponse response, TaskCompletionSource<long> done)
     {
         // A voter gets its terms and entries from DotNext. It accepts entries here only if it has committed more than DotNext knows and
         // therefore needs no snapshot after all.
-        bool isServed = Active.IsVoter(Self) && (!needsSnapshot || answer.Term != hard.Term);
-        if (isServed || answer.Term < hard.Term || installing is not null || answer.Start > Log.LastIndex + 1)
+        bool isServed = Active.IsVoter(Self) && (!needsSnapshot || response.Term != hard.Term);
+        if (isServed || response.Term < hard.Term || installing is not null || response.Start > Log.LastIndex + 1)
         {
             done.SetResult(0);
             return;
@@ -207,17 +207,17 @@ internal sealed partial class DotNextCore
 
         if (!Active.IsVoter(Self))
         {
-            followed = answer.Leader;
+            followed = response.Leader;
         }
 
-        if (answer.Term > hard.Term)
+        if (response.Term > hard.Term)
         {
-            Save(new HardState(answer.Term, null), static () => { });
+            Save(new HardState(response.Term, null), static () => { });
         }
 
-        long last = Take(answer.Entries, answer.Start);
-        toldCommit = Math.Max(toldCommit, answer.Commit);
+        long last = Take(response.Entries, response.Start);
+        leaderCommit = Math.Max(leaderCommit, response.Commit);
         FollowCommit();
-        AnswerWhenWritten(last, done);
+        CompleteWhenWritten(last, done);
     }
 }

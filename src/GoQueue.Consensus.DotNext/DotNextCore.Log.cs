@@ -15,7 +15,7 @@ internal sealed partial class DotNextCore
     private long verifiedTerm = -1;
 
     /// <summary>The commit index reported by a leader. It may exceed this member's last index.</summary>
-    private long toldCommit;
+    private long leaderCommit;
     private long written;
 
     /// <summary>
@@ -28,16 +28,16 @@ internal sealed partial class DotNextCore
     /// Appends entries from the leader after a matching entry. Completes when they are written, so that a slow flush does not delay
     /// heartbeats. The leader counts the entries only when this member reports them as flushed (<see cref="Acknowledge"/>).
     /// </summary>
-    public Task StoreAsync(IReadOnlyList<LogItem> batch, long start) => AskAsync<long>(answer =>
+    public Task StoreAsync(IReadOnlyList<LogItem> batch, long start) => InvokeAsync<long>(response =>
     {
         if (installing is not null || start > Log.LastIndex + 1)
         {
-            answer.SetException(new IOException($"entries starting at {start} do not follow entry {Log.LastIndex}"));
+            response.SetException(new IOException($"entries starting at {start} do not follow entry {Log.LastIndex}"));
             return;
         }
 
         long last = Take(batch, start);
-        AnswerWhenWritten(last, answer);
+        CompleteWhenWritten(last, response);
         if (batch.Count == 0 || last <= durable)
         {
             Acknowledge(); // Otherwise the acknowledgement follows the flush.
@@ -45,20 +45,20 @@ internal sealed partial class DotNextCore
     });
 
     /// <summary>Adopts the leader's commit index, up to the index at which the two logs are known to match.</summary>
-    public void NoteCommit(long index) => Ask(() => TakeCommit(index));
+    public void ReportLeaderCommit(long index) => Post(() => TakeCommit(index));
 
     public Task WaitForCommitAsync(long index, CancellationToken token) => commit >= index && !token.IsCancellationRequested
         ? Task.CompletedTask
-        : AskAsync<long>(
-            answer =>
+        : InvokeAsync<long>(
+            response =>
             {
                 if (commit >= index)
                 {
-                    answer.SetResult(commit);
+                    response.SetResult(commit);
                 }
                 else
                 {
-                    commitWaiters.Add((index, answer));
+                    commitWaiters.Add((index, response));
                 }
             },
             token);
@@ -104,38 +104,38 @@ internal sealed partial class DotNextCore
         foreach (RaftEntry entry in entries)
         {
             Log.Append(entry);
-            NoteConfiguration(entry);
+            RecordConfiguration(entry);
         }
 
         effects.Add(new RaftEffect.AppendEntries(entries));
-        effects.Add(new RaftEffect.Tell(() =>
+        effects.Add(new RaftEffect.InvokeCallback(() =>
         {
             lock (gate)
             {
                 Volatile.Write(ref written, Log.LastIndex); // Entries that did not fit on disk have already left the log.
                 if (leadingTerm == hard.Term)
                 {
-                    AskRound();
+                    RequestRound();
                 }
             }
         }));
     }
 
-    private void AnswerWhenWritten(long last, TaskCompletionSource<long> answer) => effects.Add(new RaftEffect.Tell(() =>
+    private void CompleteWhenWritten(long last, TaskCompletionSource<long> response) => effects.Add(new RaftEffect.InvokeCallback(() =>
     {
         if (Log.LastIndex >= last)
         {
-            answer.TrySetResult(last);
+            response.TrySetResult(last);
         }
         else
         {
-            answer.TrySetException(new IOException("not enough disk space for entries of the metadata log"));
+            response.TrySetException(new IOException("not enough disk space for entries of the metadata log"));
         }
     }));
 
     private void TakeCommit(long index)
     {
-        toldCommit = Math.Max(toldCommit, index);
+        leaderCommit = Math.Max(leaderCommit, index);
         FollowCommit();
     }
 
@@ -147,7 +147,7 @@ internal sealed partial class DotNextCore
     {
         if (leadingTerm != hard.Term && verifiedTerm == hard.Term)
         {
-            RaiseCommit(Math.Min(toldCommit, Math.Min(verified, durable)));
+            RaiseCommit(Math.Min(leaderCommit, Math.Min(verified, durable)));
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed partial class DotNextCore
 
     private void OnPropose(IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
-        Invariant.Check(RefusesProposals is null, "only a leader that accepts proposals gets them");
+        Invariant.Check(ProposalError is null, "only a leader that accepts proposals gets them");
         long index = Log.LastIndex;
         Append([.. commands.Select(command => new RaftEntry(++index, hard.Term, RaftEntryKind.Command, command))]);
     }
@@ -178,9 +178,9 @@ internal sealed partial class DotNextCore
         Volatile.Write(ref durable, index);
         if (leadingTerm == hard.Term)
         {
-            if (owedStart is { } won && durable >= termStart)
+            if (pendingTermStart is { } won && durable >= termStart)
             {
-                owedStart = null;
+                pendingTermStart = null;
                 won.TrySetResult(termStart);
             }
 
@@ -211,7 +211,7 @@ internal sealed partial class DotNextCore
         }
         else if (leadingTerm == hard.Term && !Active.IsSoleVoter(Self))
         {
-            StandAside(); // Another voter may have free disk space.
+            EnterStandby(); // Another voter may have free disk space.
         }
     }
 
@@ -237,18 +237,18 @@ internal sealed partial class DotNextCore
             RaiseCommit(index);
             if (needsRound)
             {
-                AskRound();
+                RequestRound();
             }
         }
 
-        TellCommit();
+        BroadcastCommit();
     }
 
     /// <summary>
     /// Sends the commit index with one message per voter; a DotNext round would take five. If the message is lost, the next round carries
     /// the same information.
     /// </summary>
-    private void TellCommit()
+    private void BroadcastCommit()
     {
         foreach (QuorumMember voter in Active.Voters)
         {
@@ -284,11 +284,11 @@ internal sealed partial class DotNextCore
 
     private static void Complete(List<(long Index, TaskCompletionSource<long> Answer)> waiters, long upTo)
     {
-        foreach ((long index, TaskCompletionSource<long> answer) in waiters)
+        foreach ((long index, TaskCompletionSource<long> response) in waiters)
         {
             if (index <= upTo)
             {
-                answer.TrySetResult(index);
+                response.TrySetResult(index);
             }
         }
 

@@ -16,12 +16,12 @@ internal sealed partial class DotNextCore
 {
     private readonly List<(long Index, RaftConfiguration Configuration)> configurations = [];
     private readonly SortedDictionary<MemberId, MemberProgress> peers = [];
-    private readonly HashSet<NodeId> strangers = []; // Members already logged as using the other engine.
+    private readonly HashSet<NodeId> loggedEngineMismatches = []; // Members already logged as using the other engine.
     private IClusterConfigurationStorage<EndPoint>? storage;
     private RaftConfiguration? activated;
     private bool isCandidacyVoid;
     private (MemberId Target, TimeSpan Until)? transfer;
-    private bool isStandingAside;
+    private bool isInStandby;
 
     public RaftConfiguration Configuration => configurations[^1].Configuration;
 
@@ -39,7 +39,7 @@ internal sealed partial class DotNextCore
 
     public Error? Check(MembershipChange change)
     {
-        if (RefusesProposals is { } refused)
+        if (ProposalError is { } refused)
         {
             return refused;
         }
@@ -96,21 +96,21 @@ internal sealed partial class DotNextCore
         switch (message)
         {
             case RaftMessage.AppendAccepted accepted when accepted.Term == hard.Term && leadingTerm == hard.Term && Configuration.IsMember(from):
-                Heard(from, accepted.Match, accepted.IsCounted);
+                RecordProgress(from, accepted.Match, accepted.IsCounted);
                 break;
             case RaftMessage.Heartbeat told when told.Term == hard.Term && from == Leader:
                 TakeCommit(told.Commit);
                 break;
             case RaftMessage.TimeoutNow handOver when handOver.Term == hard.Term && from == Leader:
-                StandAside();
+                EnterStandby();
                 break;
-            case RaftMessage.PreVote or RaftMessage.Vote when strangers.Add(from.Node):
+            case RaftMessage.PreVote or RaftMessage.Vote when loggedEngineMismatches.Add(from.Node):
                 QuorumLog.OtherEngine(environment.Logger, from.Node);
                 break;
         }
     }
 
-    private void Heard(MemberId from, long match, bool isCounted)
+    private void RecordProgress(MemberId from, long match, bool isCounted)
     {
         MemberProgress peer = Progress(from);
         peer.IsCounted = isCounted;
@@ -122,17 +122,17 @@ internal sealed partial class DotNextCore
         }
     }
 
-    private void NoteConfiguration(in RaftEntry entry)
+    private void RecordConfiguration(in RaftEntry entry)
     {
         if (entry.Kind == RaftEntryKind.Configuration)
         {
             RaftConfiguration? read = RaftConfiguration.TryRead(entry.Payload.Span);
             Invariant.Check(read is not null, "a configuration in the log can be read");
-            NoteConfiguration(entry.Index, read);
+            RecordConfiguration(entry.Index, read);
         }
     }
 
-    private void NoteConfiguration(long index, RaftConfiguration configuration)
+    private void RecordConfiguration(long index, RaftConfiguration configuration)
     {
         configurations.Add((index, configuration));
         ActivateMembers();
@@ -174,7 +174,7 @@ internal sealed partial class DotNextCore
         }
         catch (Exception failure)
         {
-            Ask(() => throw new IOException("the DotNext Raft engine did not apply the quorum membership", failure));
+            Post(() => throw new IOException("the DotNext Raft engine did not apply the quorum membership", failure));
         }
     }
 
@@ -195,34 +195,34 @@ internal sealed partial class DotNextCore
             return;
         }
 
-        transfer = (target, now + StandAsideTime);
+        transfer = (target, now + StandbyDuration);
         foreach (MemberId voter in Active.Voters.Select(MemberId.Of).Where(voter => voter != target && voter != Self))
         {
             effects.Add(new RaftEffect.Send(voter, new RaftMessage.TimeoutNow(hard.Term)));
         }
 
-        StandAside();
+        EnterStandby();
     }
 
-    private TimeSpan StandAsideTime => options.ElectionTimeoutMax * 3;
+    private TimeSpan StandbyDuration => options.ElectionTimeoutMax * 3;
 
-    private void StandAside()
+    private void EnterStandby()
     {
-        if (!isStandingAside && cluster is not null)
+        if (!isInStandby && cluster is not null)
         {
-            isStandingAside = true;
-            _ = StandAsideAsync(cluster);
+            isInStandby = true;
+            _ = EnterStandbyAsync(cluster);
         }
     }
 
-    private async Task StandAsideAsync(RaftCluster raft)
+    private async Task EnterStandbyAsync(RaftCluster raft)
     {
         await Task.Yield();
         try
         {
             await raft.EnableStandbyModeAsync(ended.Token);
             wake();
-            await Task.Delay(StandAsideTime, environment.Time, ended.Token);
+            await Task.Delay(StandbyDuration, environment.Time, ended.Token);
             if (mayVote)
             {
                 await raft.RevertToNormalModeAsync(ended.Token);
@@ -233,12 +233,12 @@ internal sealed partial class DotNextCore
             // Closing.
         }
 
-        Ask(() => isStandingAside = false);
+        Post(() => isInStandby = false);
     }
 
     private void OnTimer()
     {
-        BeginOwed();
+        BeginPendingTerm();
         if (transfer is { } open && (now >= open.Until || Leader == open.Target))
         {
             transfer = null;

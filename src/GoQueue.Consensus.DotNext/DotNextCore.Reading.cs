@@ -46,8 +46,8 @@ internal sealed partial class DotNextCore
             }
         }
 
-        TResult answer = await reader.ReadAsync<LogItem, LogItem[]>(items, snapshot?.Index, token);
-        return snapshot is null ? answer : Corrected(answer);
+        TResult response = await reader.ReadAsync<LogItem, LogItem[]>(items, snapshot?.Index, token);
+        return snapshot is null ? response : Corrected(response);
     }
 
     /// <summary>
@@ -55,11 +55,11 @@ internal sealed partial class DotNextCore
     /// the member rejects it as already committed. Only then may DotNext continue after the snapshot. No such response acknowledges the
     /// newest entries.
     /// </summary>
-    private TResult Corrected<TResult>(TResult answer)
+    private TResult Corrected<TResult>(TResult response)
     {
-        if (answer is not Replicated result || result.Term > DurableTerm)
+        if (response is not Replicated result || result.Term > DurableTerm)
         {
-            return answer;
+            return response;
         }
 
         // Makes DotNext repeat the notification.
@@ -67,20 +67,20 @@ internal sealed partial class DotNextCore
         return (TResult)(object)(result with { Value = result.Value with { Result = meant } });
     }
 
-    private void Install(RaftSnapshot snapshot, TaskCompletionSource<long> answer)
+    private void Install(RaftSnapshot snapshot, TaskCompletionSource<long> response)
     {
         needsSnapshot = false;
         if (installing is not null)
         {
-            answer.SetException(new IOException("another snapshot is being installed"));
+            response.SetException(new IOException("another snapshot is being installed"));
         }
         else if (snapshot.Index <= commit)
         {
-            answer.SetResult(snapshot.Index);
+            response.SetResult(snapshot.Index);
         }
         else
         {
-            installing = (snapshot, answer);
+            installing = (snapshot, response);
             effects.Add(new RaftEffect.InstallSnapshot(snapshot));
         }
     }
@@ -88,7 +88,7 @@ internal sealed partial class DotNextCore
     private void OnSnapshotInstalled(RaftSnapshot snapshot)
     {
         Invariant.Check(installing?.Snapshot == snapshot, "the snapshot that is installed is the one asked for");
-        TaskCompletionSource<long> answer = installing!.Value.Answer;
+        TaskCompletionSource<long> response = installing!.Value.Answer;
         installing = null;
         Snapshot = snapshot;
         Log.Reset(snapshot.Index, snapshot.Term);
@@ -96,11 +96,11 @@ internal sealed partial class DotNextCore
         Volatile.Write(ref written, snapshot.Index);
         announcedApply = snapshot.Index;
         configurations.Clear();
-        NoteConfiguration(snapshot.Index, snapshot.Configuration);
+        RecordConfiguration(snapshot.Index, snapshot.Configuration);
         RaiseCommit(snapshot.Index);
         verified = snapshot.Index;
         verifiedTerm = hard.Term;
-        answer.TrySetResult(snapshot.Index);
+        response.TrySetResult(snapshot.Index);
         Acknowledge();
     }
 

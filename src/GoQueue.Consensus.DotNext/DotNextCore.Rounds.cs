@@ -11,7 +11,7 @@ namespace GoQueue.Consensus.DotNext;
 internal sealed partial class DotNextCore
 {
     private readonly PeerStreams streams;
-    private readonly AsyncAutoResetEvent roundAsked = new(initialState: false);
+    private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
     private readonly List<(long Ticket, long Round)> reads = [];
     private RaftCluster? cluster;
     private Task running = Task.CompletedTask;
@@ -51,7 +51,7 @@ internal sealed partial class DotNextCore
             activated = Active;
             first.UnionWith(Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
             first.Build();
-            cluster = new RaftCluster(configuration) { AuditTrail = DotNextTrail.For(this) };
+            cluster = new RaftCluster(configuration) { AuditTrail = DotNextLogAdapter.For(this) };
         }
 
         cluster.LeaderChanged += (_, _) => wake();
@@ -85,7 +85,7 @@ internal sealed partial class DotNextCore
             await raft.StartAsync(ended.Token);
             while (!ended.IsCancellationRequested)
             {
-                await roundAsked.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
+                await roundRequested.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
                 _ = raft.ConsensusToken; // Throws once DotNext has failed permanently on this member.
                 await RoundAsync(raft);
             }
@@ -97,7 +97,7 @@ internal sealed partial class DotNextCore
         catch (Exception failure)
         {
             // Fail the loop as on a disk error: the node reports the failure and other members take over.
-            Ask(() => throw new IOException("the DotNext Raft engine stopped on this node", failure));
+            Post(() => throw new IOException("the DotNext Raft engine stopped on this node", failure));
         }
 
         await raft.StopAsync(CancellationToken.None);
@@ -120,11 +120,11 @@ internal sealed partial class DotNextCore
         }
 
         long at = environment.Time.GetTimestamp();
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
-        patience.CancelAfter(options.ElectionTimeoutMax);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
+        timeout.CancelAfter(options.ElectionTimeoutMax);
         try
         {
-            await raft.ApplyReadBarrierAsync(ReadBarrierType.Strong, patience.Token);
+            await raft.ApplyReadBarrierAsync(ReadBarrierType.Strong, timeout.Token);
         }
         catch (Exception) when (!ended.IsCancellationRequested)
         {
@@ -132,7 +132,7 @@ internal sealed partial class DotNextCore
             return;
         }
 
-        Ask(() => Confirm(term, round, at));
+        Post(() => Confirm(term, round, at));
     }
 
     /// <summary>
@@ -147,7 +147,7 @@ internal sealed partial class DotNextCore
         }
 
         LeaseUntil = now - environment.Time.GetElapsedTime(began) + options.LeaseDuration;
-        if (!HasDecidedInTerm)
+        if (!HasCommittedInTerm)
         {
             return;
         }
@@ -169,27 +169,27 @@ internal sealed partial class DotNextCore
         {
             if (Role != RaftRole.Leader)
             {
-                effects.Add(new RaftEffect.ReadRefused(ticket));
+                effects.Add(new RaftEffect.ReadRejected(ticket));
             }
-            else if (Active.IsSoleVoter(Self) && HasDecidedInTerm)
+            else if (Active.IsSoleVoter(Self) && HasCommittedInTerm)
             {
                 effects.Add(new RaftEffect.ReadReady(ticket, commit));
             }
             else
             {
                 reads.Add((ticket, startedRound + 1));
-                AskRound();
+                RequestRound();
             }
         }
     }
 
-    private void RefuseReads()
+    private void RejectReads()
     {
-        effects.AddRange(reads.Select(read => new RaftEffect.ReadRefused(read.Ticket)));
+        effects.AddRange(reads.Select(read => new RaftEffect.ReadRejected(read.Ticket)));
         reads.Clear();
     }
 
-    private void AskRound() => roundAsked.Set();
+    private void RequestRound() => roundRequested.Set();
 
     private bool IsElected() => cluster is not null && cluster.TryGetLeaseToken(out _);
 

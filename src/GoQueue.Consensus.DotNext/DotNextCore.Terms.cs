@@ -13,83 +13,83 @@ internal sealed partial class DotNextCore
     private bool isCandidate;
 
     /// <summary>Set after a won election until the first entry of the term is flushed.</summary>
-    private TaskCompletionSource<long>? owedStart;
-    private long owedTerm;
+    private TaskCompletionSource<long>? pendingTermStart;
+    private long pendingTerm;
 
-    public bool HasDecidedInTerm => Role == RaftRole.Leader && commit >= termStart;
+    public bool HasCommittedInTerm => Role == RaftRole.Leader && commit >= termStart;
 
-    public Error? RefusesProposals => Role != RaftRole.Leader
+    public Error? ProposalError => Role != RaftRole.Leader
         ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
         : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
             "a leadership transfer of the metadata quorum is in progress; retry") : null;
 
     /// <summary>Starts a new term and votes for this member.</summary>
-    public Task<long> BeginCandidacyAsync() => AskAsync<long>(answer =>
+    public Task<long> BeginCandidacyAsync() => InvokeAsync<long>(response =>
     {
         long next = hard.Term + 1;
         isCandidate = true;
         isCandidacyVoid = !KnowsActiveMembers();
         followed = null;
-        Save(new HardState(next, Self), () => answer.TrySetResult(next));
+        Save(new HardState(next, Self), () => response.TrySetResult(next));
     });
 
     /// <summary>Advances to the given term. A member votes once per term, so the vote is cleared only if the term increases.</summary>
-    public Task RaiseTermAsync(long term) => AskAsync<long>(answer =>
+    public Task RaiseTermAsync(long term) => InvokeAsync<long>(response =>
     {
         if (term < hard.Term)
         {
-            answer.SetResult(hard.Term);
+            response.SetResult(hard.Term);
             return;
         }
 
         isCandidate = false;
         followed = null;
-        Save(new HardState(term, term > hard.Term ? null : hard.Vote), () => answer.TrySetResult(term));
+        Save(new HardState(term, term > hard.Term ? null : hard.Vote), () => response.TrySetResult(term));
     });
 
     /// <summary>Persists a vote. Fails if the candidate is unknown or if this member has lost its earlier hard state.</summary>
-    public Task VoteForAsync(ClusterMemberId id) => AskAsync<long>(answer =>
+    public Task VoteForAsync(ClusterMemberId id) => InvokeAsync<long>(response =>
     {
         MemberId? member = configurations.SelectMany(entry => entry.Configuration.Members).Select(MemberId.Of).Cast<MemberId?>()
             .FirstOrDefault(candidate => MemberNames.IdOf(candidate!.Value) == id);
         if (member is null || !mayVote)
         {
-            answer.SetException(new InvalidOperationException("cannot vote for an unknown member"));
+            response.SetException(new InvalidOperationException("cannot vote for an unknown member"));
             return;
         }
 
-        Save(hard with { Vote = member }, () => answer.TrySetResult(hard.Term));
+        Save(hard with { Vote = member }, () => response.TrySetResult(hard.Term));
     });
 
     /// <summary>
     /// Called when this member wins the election for <paramref name="term"/>. Appends the no-op entry that allows entries of earlier terms
     /// to commit.
     /// </summary>
-    public Task<long> BeginTermAsync(long term, CancellationToken token) => AskAsync<long>(
-        answer =>
+    public Task<long> BeginTermAsync(long term, CancellationToken token) => InvokeAsync<long>(
+        response =>
         {
             if (term != hard.Term || isCandidacyVoid)
             {
-                StandAside(); // A later term has begun, or the votes came from an outdated voter set.
+                EnterStandby(); // A later term has begun, or the votes came from an outdated voter set.
                 return;
             }
 
-            owedStart = answer;
-            owedTerm = term;
-            BeginOwed();
+            pendingTermStart = response;
+            pendingTerm = term;
+            BeginPendingTerm();
         },
         token);
 
-    private void BeginOwed()
+    private void BeginPendingTerm()
     {
-        if (owedStart is null || leadingTerm == hard.Term)
+        if (pendingTermStart is null || leadingTerm == hard.Term)
         {
             return;
         }
 
-        if (hard.Vote != Self || hard.Term != owedTerm)
+        if (hard.Vote != Self || hard.Term != pendingTerm)
         {
-            owedStart = null; // A later term has begun.
+            pendingTermStart = null; // A later term has begun.
             return;
         }
 
@@ -114,7 +114,7 @@ internal sealed partial class DotNextCore
         Append([new RaftEntry(termStart, hard.Term, RaftEntryKind.NoOp, default)]);
     }
 
-    private void LookAtLeadership()
+    private void RefreshRole()
     {
         bool wasLeader = Role == RaftRole.Leader;
         bool isLeader = leadingTerm == hard.Term && (Active.IsSoleVoter(Self) || IsElected());
@@ -125,7 +125,7 @@ internal sealed partial class DotNextCore
         if (wasLeader && !isLeader)
         {
             LeaseUntil = TimeSpan.MinValue;
-            RefuseReads();
+            RejectReads();
         }
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     private readonly Action wake;
     private readonly bool mayVote;
     private readonly Lock gate = new();
-    private readonly Queue<Action> asked = new();
+    private readonly Queue<Action> pendingWork = new();
     private readonly CancellationTokenSource ended = new();
     private HardState hard;
     private long durableTerm;
@@ -50,11 +50,11 @@ internal sealed partial class DotNextCore : IRaftEngine
         Snapshot = start.Snapshot;
         long baseIndex = start.Entries.Count > 0 ? start.Entries[0].Index - 1 : start.Snapshot?.Index ?? 0;
         Log = new RaftLog(baseIndex, start.BaseTerm);
-        NoteConfiguration(start.Snapshot?.Index ?? 0, start.Snapshot?.Configuration ?? start.Configuration);
+        RecordConfiguration(start.Snapshot?.Index ?? 0, start.Snapshot?.Configuration ?? start.Configuration);
         foreach (RaftEntry entry in start.Entries)
         {
             Log.Append(entry);
-            NoteConfiguration(entry);
+            RecordConfiguration(entry);
         }
 
         durable = Log.LastIndex;
@@ -106,30 +106,30 @@ internal sealed partial class DotNextCore : IRaftEngine
             // This is safe because only this member creates entries in this term.
             if (input is not (RaftInput.Propose or RaftInput.Change))
             {
-                LookAtLeadership();
+                RefreshRole();
             }
 
             Take(input);
-            while (asked.TryDequeue(out Action? work))
+            while (pendingWork.TryDequeue(out Action? work))
             {
                 work();
             }
 
-            LookAtLeadership();
+            RefreshRole();
             AnnounceApply();
             AnnounceDeadline();
         }
     }
 
     /// <summary>Runs work in the loop's next step and waits for the result. Fails if the log is closed or has failed.</summary>
-    private async Task<T> AskAsync<T>(Action<TaskCompletionSource<T>> work, CancellationToken token = default)
+    private async Task<T> InvokeAsync<T>(Action<TaskCompletionSource<T>> work, CancellationToken token = default)
     {
-        TaskCompletionSource<T> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Ask(() => work(answer));
+        TaskCompletionSource<T> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() => work(response));
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, token);
         try
         {
-            return await answer.Task.WaitAsync(either.Token);
+            return await response.Task.WaitAsync(either.Token);
         }
         catch (OperationCanceledException closed) when (ended.IsCancellationRequested && !token.IsCancellationRequested)
         {
@@ -137,11 +137,11 @@ internal sealed partial class DotNextCore : IRaftEngine
         }
     }
 
-    private void Ask(Action work)
+    private void Post(Action work)
     {
         lock (gate)
         {
-            asked.Enqueue(work);
+            pendingWork.Enqueue(work);
         }
 
         wake();
@@ -196,7 +196,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     {
         hard = next;
         effects.Add(new RaftEffect.SaveHardState(next, IsFlushed: true));
-        effects.Add(new RaftEffect.Tell(() =>
+        effects.Add(new RaftEffect.InvokeCallback(() =>
         {
             Volatile.Write(ref durableTerm, next.Term);
             whenDurable();
@@ -215,7 +215,7 @@ internal sealed partial class DotNextCore : IRaftEngine
 
     private void AnnounceDeadline()
     {
-        TimeSpan deadline = owedStart is not null || transfer is not null ? now + RetryDelay : TimeSpan.MaxValue;
+        TimeSpan deadline = pendingTermStart is not null || transfer is not null ? now + RetryDelay : TimeSpan.MaxValue;
         if (deadline != announcedDeadline)
         {
             announcedDeadline = deadline;

@@ -14,7 +14,7 @@ namespace GoQueue.Consensus.DotNext;
 /// <param name="IsCounted">False if the sender has lost its right to vote.</param>
 /// <param name="SnapshotIndex">The index of the snapshot that the sender is downloading; 0 if none.</param>
 /// <param name="SnapshotHeld">The number of snapshot bytes received so far.</param>
-internal readonly record struct FollowQuestion(long Commit, long Verified, long Term, bool IsCounted, long SnapshotIndex = 0, long SnapshotHeld = 0)
+internal readonly record struct FollowLogRequest(long Commit, long Verified, long Term, bool IsCounted, long SnapshotIndex = 0, long SnapshotHeld = 0)
 {
     private const byte Version = 1;
 
@@ -32,11 +32,11 @@ internal readonly record struct FollowQuestion(long Commit, long Verified, long 
     }
 
     /// <summary>Parses a request. Returns null if it is malformed.</summary>
-    public static FollowQuestion? Read(ReadOnlySpan<byte> bytes)
+    public static FollowLogRequest? Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == Version;
-        FollowQuestion read = new(from.ReadNumber(), from.ReadNumber(), from.ReadInt64(), from.ReadBoolean(), from.ReadNumber(), from.ReadNumber());
+        FollowLogRequest read = new(from.ReadNumber(), from.ReadNumber(), from.ReadInt64(), from.ReadBoolean(), from.ReadNumber(), from.ReadNumber());
         return isKnown && from.IsAtEnd ? read : null;
     }
 }
@@ -45,7 +45,7 @@ internal readonly record struct FollowQuestion(long Commit, long Verified, long 
 /// The response to a follow request: the entries after the requested index, or a snapshot chunk if they have been compacted.
 /// </summary>
 /// <param name="Leader">The leader known to the responder; null if unknown.</param>
-internal sealed record FollowAnswer(long Term, MemberId? Leader, long Commit, long Start, IReadOnlyList<LogItem> Entries, SnapshotPiece Snapshot)
+internal sealed record FollowLogResponse(long Term, MemberId? Leader, long Commit, long Start, IReadOnlyList<LogItem> Entries, SnapshotPiece Snapshot)
 {
     private const byte Version = 1;
     private const int MaxEntries = 1 << 20;
@@ -82,7 +82,7 @@ internal sealed record FollowAnswer(long Term, MemberId? Leader, long Commit, lo
     }
 
     /// <summary>Parses a response. Returns null if it is malformed.</summary>
-    public static FollowAnswer? Read(ReadOnlySpan<byte> bytes)
+    public static FollowLogResponse? Read(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == Version;
@@ -105,6 +105,6 @@ internal sealed record FollowAnswer(long Term, MemberId? Leader, long Commit, lo
         }
 
         SnapshotPiece snapshot = new(from.ReadNumber(), from.ReadNumber(), from.ReadNumber(), from.ReadBlob(int.MaxValue).ToArray());
-        return isKnown && from.IsAtEnd ? new FollowAnswer(term, leader, commit, start, entries, snapshot) : null;
+        return isKnown && from.IsAtEnd ? new FollowLogResponse(term, leader, commit, start, entries, snapshot) : null;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     private readonly ConcurrentDictionary<(MemberId Peer, long Number, bool IsOurs), PeerStream> open = new();
     private readonly Channel<ConnectionContext> accepted = Channel.CreateBounded<ConnectionContext>(MaxAccepted);
-    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> strangers = new(); // Version mismatches already logged.
+    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> loggedVersionMismatches = new(); // Version mismatches already logged.
     private long lastNumber = Environment.TickCount64 << 16; // Differs after a restart, so late chunks match no stream.
 
     public EndPoint EndPoint => MemberNames.EndPointOf(self);
@@ -80,8 +80,8 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         stream.Peer.Incarnation.TryWriteBytes(header[2..], bigEndian: true, out _);
         BinaryPrimitives.WriteInt64BigEndian(header[18..], stream.Number);
         PeerChannel channel = piece.Length <= PeerStream.SmallPiece ? PeerChannel.Control : PeerChannel.Bulk;
-        Result<SharedBuffer> answer = await peers!.CallAsync(stream.Peer.Node, PeerMessageKind.RaftStream, channel, piece, PeerStream.PieceTimeout, cancellationToken);
-        if (!answer.TryGet(out SharedBuffer? reply, out Error error))
+        Result<SharedBuffer> response = await peers!.CallAsync(stream.Peer.Node, PeerMessageKind.RaftStream, channel, piece, PeerStream.PieceTimeout, cancellationToken);
+        if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
             return error;
         }
@@ -110,7 +110,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
         if (piece.Span[0] is not Version and byte theirs)
         {
-            if (strangers.Count < MaxAccepted && strangers.TryAdd((message.From, theirs), true))
+            if (loggedVersionMismatches.Count < MaxAccepted && loggedVersionMismatches.TryAdd((message.From, theirs), true))
             {
                 QuorumLog.OtherProtocol(logger, message.From, theirs, Version);
             }

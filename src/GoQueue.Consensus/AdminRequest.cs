@@ -14,13 +14,13 @@ internal enum AdminState
 /// <summary>A pending request to change the quorum.</summary>
 internal sealed class AdminRequest(QuorumRequest what, TimeSpan deadline, bool isRemote = false)
 {
-    public QuorumRequest What { get; } = what;
+    public QuorumRequest Request { get; } = what;
 
     public TimeSpan Deadline { get; } = deadline;
 
     public bool IsRemote { get; } = isRemote;
 
-    public TaskCompletionSource<Error?> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<Error?> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public AdminState State { get; set; }
 
@@ -34,6 +34,6 @@ internal sealed class AdminRequest(QuorumRequest what, TimeSpan deadline, bool i
     public void End(Error? error)
     {
         State = AdminState.Ended;
-        Answer.TrySetResult(error);
+        Completion.TrySetResult(error);
     }
 }

@@ -42,9 +42,9 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         HashSet<NodeId> seen = [];
         foreach (QuorumMember member in Voters.Concat(Learners))
         {
-            if (MemberRules.Validate(member) is { } refused)
+            if (MemberRules.Validate(member) is { } error)
             {
-                return refused;
+                return error;
             }
 
             if (!seen.Add(member.Node))

@@ -11,7 +11,7 @@ namespace GoQueue.Consensus;
 internal sealed class Proposal(MetadataCommand command, ReadOnlyMemory<byte> encoded, TimeSpan deadline)
 {
     // Continuations are asynchronous so that callers never run on the committing thread.
-    private readonly TaskCompletionSource<Result<MetadataOutcome>> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Result<MetadataOutcome>> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public MetadataCommand Command { get; } = command;
 
@@ -27,10 +27,10 @@ internal sealed class Proposal(MetadataCommand command, ReadOnlyMemory<byte> enc
     public int Attempts { get; set; }
 
     /// <summary>The number of attempts that may have reached a leader's log. If above 0, the proposal may still take effect.</summary>
-    public int Handed { get; set; }
+    public int PossibleAppends { get; set; }
 
     /// <summary>True if a leader has the proposal or it is in flight; false while it is queued.</summary>
-    public bool IsTaken { get; set; }
+    public bool IsInFlight { get; set; }
 
     /// <summary>The log index if this node appended the proposal as leader; otherwise 0.</summary>
     public long Index { get; set; }
@@ -38,12 +38,12 @@ internal sealed class Proposal(MetadataCommand command, ReadOnlyMemory<byte> enc
     /// <summary>The result of applying the command. It is returned only after the image that reflects it is published.</summary>
     public MetadataOutcome? Outcome { get; set; }
 
-    public Task<Result<MetadataOutcome>> Answer => answer.Task;
+    public Task<Result<MetadataOutcome>> Completion => completion.Task;
 
     /// <summary>The size that counts towards the group commit limit.</summary>
     public int Size => Encoded.Length + 128;
 
-    public void Complete(Result<MetadataOutcome> result) => answer.TrySetResult(result);
+    public void Complete(Result<MetadataOutcome> result) => completion.TrySetResult(result);
 
-    public void Refuse(ErrorCode code, string detail) => Complete(new Error(code, detail));
+    public void Reject(ErrorCode code, string detail) => Complete(new Error(code, detail));
 }

@@ -33,7 +33,7 @@ public sealed partial class RaftMetadataLog
         }
 
         PublishImage();
-        AnswerDecided();
+        CompleteCommitted();
     }
 
     private void ApplyCommand(in RaftEntry entry)
@@ -71,7 +71,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    private void AnswerDecided()
+    private void CompleteCommitted()
     {
         if (decided.Count == 0)
         {

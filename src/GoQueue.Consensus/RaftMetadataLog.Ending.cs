@@ -7,7 +7,7 @@ namespace GoQueue.Consensus;
 public sealed partial class RaftMetadataLog
 {
     /// <summary>How long a closing node waits for pending proposals.</summary>
-    private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
 
     private TimeSpan? closeBy;
 
@@ -28,11 +28,11 @@ public sealed partial class RaftMetadataLog
         decided.Clear();
         isSnapshotRunning = false;
         (core as IRaftEngine)?.End();
-        RefuseEverything();
+        RejectAll();
         Publish();
     }
 
-    private bool RefuseEverything()
+    private bool RejectAll()
     {
         while (sparePosted.TryDequeue(out Action? work))
         {
@@ -48,23 +48,23 @@ public sealed partial class RaftMetadataLog
 
         effects.Clear();
         spareInbox.Clear();
-        RefuseOpen(ErrorCode.StorageFailure, "the metadata log stopped after a disk failure; restart the node");
+        RejectPending(ErrorCode.StorageFailure, "the metadata log stopped after a disk failure; restart the node");
         return true;
     }
 
     /// <summary>Fails every pending request. Those that cannot have been committed get the given code.</summary>
-    private void RefuseOpen(ErrorCode code, string detail)
+    private void RejectPending(ErrorCode code, string detail)
     {
         foreach (Proposal proposal in pending.Values)
         {
-            if (proposal.Handed > 0)
+            if (proposal.PossibleAppends > 0)
             {
-                proposal.Refuse(ErrorCode.OutcomeUnknown,
+                proposal.Reject(ErrorCode.OutcomeUnknown,
                     "the node stopped while the change was being committed; it may still take effect");
             }
             else
             {
-                proposal.Refuse(code, detail);
+                proposal.Reject(code, detail);
             }
         }
 
@@ -84,7 +84,7 @@ public sealed partial class RaftMetadataLog
     {
         timer.Dispose();
         (core as IRaftEngine)?.End();
-        RefuseOpen(ErrorCode.ShuttingDown, "the metadata log is closing");
+        RejectPending(ErrorCode.ShuttingDown, "the metadata log is closing");
         try
         {
             if (isFailed)

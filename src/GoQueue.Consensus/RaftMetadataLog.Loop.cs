@@ -17,7 +17,7 @@ public sealed partial class RaftMetadataLog
     private TimeSpan turnTime;
     private TimeSpan coreDeadline = TimeSpan.MaxValue;
     private TimeSpan armedFor = TimeSpan.MaxValue;
-    private bool isFlushOwed;
+    private bool isFlushPending;
 
     /// <summary>Runs the first step before the log is visible to callers. A sole voter elects itself and applies its whole log.</summary>
     private void Begin(string path)
@@ -26,7 +26,7 @@ public sealed partial class RaftMetadataLog
         {
             turnTime = Now();
             core.Step(RaftInput.TimerFired.Instance, turnTime, effects);
-            CarryOut();
+            ExecuteEffects();
             Publish();
         }
         catch
@@ -44,7 +44,7 @@ public sealed partial class RaftMetadataLog
         lock (gate)
         {
             again = HasWork();
-            isTurnAsked = again;
+            isTurnScheduled = again;
         }
 
         if (again)
@@ -59,7 +59,7 @@ public sealed partial class RaftMetadataLog
         try
         {
             TakeQueued();
-            isDone = isFailed ? RefuseEverything() : Turn();
+            isDone = isFailed ? RejectAll() : Turn();
         }
         catch (Exception failure)
         {
@@ -74,7 +74,7 @@ public sealed partial class RaftMetadataLog
             again = HasWork() || !isDone;
             close = isClosing && !again && !isClosed && openProposals == 0 && !isSnapshotRunning;
             isClosed |= close;
-            isTurnAsked = again || close; // Stays set after closing, so no further turn is scheduled.
+            isTurnScheduled = again || close; // Stays set after closing, so no further turn is scheduled.
         }
 
         if (again)
@@ -134,7 +134,7 @@ public sealed partial class RaftMetadataLog
         ExpireRequests();
         bool isDone = MoveProposals();
         MoveReads();
-        CarryOut();
+        ExecuteEffects();
         FollowLeadership();
         SettleRequests();
         SnapshotWhenDue();
@@ -145,17 +145,17 @@ public sealed partial class RaftMetadataLog
     private void Step(RaftInput input) => core.Step(input, turnTime, effects);
 
     /// <summary>Executes the core's effects, flushes, and repeats with any resulting effects.</summary>
-    private void CarryOut()
+    private void ExecuteEffects()
     {
         while (effects.Count > 0)
         {
             if (WriteAll())
             {
-                AnswerTaken();
+                AcknowledgeForwarded();
                 SendAll();
             }
 
-            TellAll();
+            InvokeCallbacks();
             long applyTo = TakeOutcomes();
             effects.Clear();
             ApplyUpTo(applyTo);
@@ -210,7 +210,7 @@ public sealed partial class RaftMetadataLog
             coreDeadline = effect is RaftEffect.SetTimer set ? set.Deadline : coreDeadline;
         }
 
-        RefuseTaken(from);
+        RejectUnwritten(from);
         return false;
     }
 
@@ -262,8 +262,8 @@ public sealed partial class RaftMetadataLog
     /// <summary>Flushes all writes of this turn once and notifies the core, whose responses are sent in the next iteration.</summary>
     private void FlushWritten()
     {
-        bool isDeferred = options.Has(RaftFaults.CountBeforeFlush) && !isFlushOwed;
-        isFlushOwed = isDeferred;
+        bool isDeferred = options.Has(RaftFaults.CountBeforeFlush) && !isFlushPending;
+        isFlushPending = isDeferred;
         if (disk.LastIndex <= core.Durable || isDeferred)
         {
             return;
@@ -290,11 +290,11 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    private void TellAll()
+    private void InvokeCallbacks()
     {
         foreach (RaftEffect effect in effects)
         {
-            (effect as RaftEffect.Tell)?.What();
+            (effect as RaftEffect.InvokeCallback)?.What();
         }
     }
 
@@ -310,10 +310,10 @@ public sealed partial class RaftMetadataLog
                     applyTo = Math.Max(applyTo, apply.UpTo);
                     break;
                 case RaftEffect.ReadReady ready:
-                    NoteReadIndex(ready.Ticket, ready.Index);
+                    RecordReadIndex(ready.Ticket, ready.Index);
                     break;
-                case RaftEffect.ReadRefused refused:
-                    RetryRead(refused.Ticket);
+                case RaftEffect.ReadRejected rejected:
+                    RetryRead(rejected.Ticket);
                     break;
             }
         }

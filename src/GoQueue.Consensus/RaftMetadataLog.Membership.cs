@@ -31,14 +31,14 @@ public sealed partial class RaftMetadataLog
     {
         cancellationToken.ThrowIfCancellationRequested();
         AdminRequest request = new(what, Now() + options.RequestTimeout);
-        return PostRequest(() => QueueAdmin(request)) is { } refused ? refused : await request.Answer.Task.UnlessCancelledAsync(cancellationToken);
+        return PostRequest(() => QueueAdmin(request)) is { } error ? error : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
     }
 
     private void QueueAdmin(AdminRequest request)
     {
         if (admin.Count >= MaxOpenAdmin)
         {
-            request.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached"));
+            request.Completion.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached"));
             return;
         }
 
@@ -72,18 +72,18 @@ public sealed partial class RaftMetadataLog
 
     private void Administer(AdminRequest request)
     {
-        if (request.What is QuorumRequest.Transfer transfer)
+        if (request.Request is QuorumRequest.Transfer transfer)
         {
             BeginTransfer(request, transfer.Target);
             return;
         }
 
-        MembershipChange change = ((QuorumRequest.Change)request.What).What;
-        if (core.Check(change) is { } refused)
+        MembershipChange change = ((QuorumRequest.Change)request.Request).What;
+        if (core.Check(change) is { } error)
         {
-            if (refused.Code is not (ErrorCode.MetadataUnavailable or ErrorCode.NotController))
+            if (error.Code is not (ErrorCode.MetadataUnavailable or ErrorCode.NotController))
             {
-                request.End(refused);
+                request.End(error);
             }
 
             return; // Otherwise retried until the request times out.
@@ -125,11 +125,11 @@ public sealed partial class RaftMetadataLog
 
     private async Task ForwardAdminAsync(IPeerTransport peers, NodeId leader, AdminRequest request, TimeSpan timeout)
     {
-        Result<long> answer = await CallAsync(peers, leader, PeerMessageKind.QuorumAdmin, PeerCalls.WriteAdmin(request.What), timeout);
-        Post(() => EndForwardedAdmin(request, answer));
+        Result<long> response = await CallAsync(peers, leader, PeerMessageKind.QuorumAdmin, PeerCalls.WriteAdmin(request.Request), timeout);
+        Post(() => EndForwardedAdmin(request, response));
     }
 
-    private void EndForwardedAdmin(AdminRequest request, Result<long> answer)
+    private void EndForwardedAdmin(AdminRequest request, Result<long> response)
     {
         if (request.State != AdminState.Forwarded)
         {
@@ -137,7 +137,7 @@ public sealed partial class RaftMetadataLog
         }
 
         // Retrying is safe because membership changes are idempotent.
-        bool isWorthRepeating = !answer.IsOk && answer.Error.Code
+        bool isWorthRepeating = !response.IsOk && response.Error.Code
             is ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.StorageFailure
             or ErrorCode.OutcomeUnknown or ErrorCode.Overloaded;
         if (isWorthRepeating)
@@ -148,7 +148,7 @@ public sealed partial class RaftMetadataLog
         }
         else
         {
-            request.End(answer.IsOk ? null : answer.Error);
+            request.End(response.IsOk ? null : response.Error);
         }
     }
 
@@ -168,7 +168,7 @@ public sealed partial class RaftMetadataLog
         }
         else if (request.State == AdminState.HandingOver)
         {
-            NodeId target = ((QuorumRequest.Transfer)request.What).Target;
+            NodeId target = ((QuorumRequest.Transfer)request.Request).Target;
             bool isGivenUp = core.Role == RaftRole.Leader ? core.TransferTarget is null : core.Leader is { } other && other.Node != target;
             if (core.Leader?.Node == target)
             {

@@ -35,7 +35,7 @@ public sealed partial class RaftMetadataLog
     {
         sending.ResetWrittenCount();
         RaftMessageCodec.Write(message, to.Incarnation, sending);
-        bool isBulk = message is RaftMessage.SnapshotChunk or RaftMessage.SnapshotAnswer;
+        bool isBulk = message is RaftMessage.SnapshotChunk or RaftMessage.SnapshotAck;
         peers.TrySend(
             to.Node,
             isBulk ? PeerMessageKind.RaftSnapshot : PeerMessageKind.Raft,
@@ -66,8 +66,8 @@ public sealed partial class RaftMetadataLog
             }
 
             inbox.Add((new MemberId(arrivedMessage.From, arrivedMessage.Incarnation), message));
-            ask = !isTurnAsked;
-            isTurnAsked = true;
+            ask = !isTurnScheduled;
+            isTurnScheduled = true;
         }
 
         if (ask)
@@ -112,10 +112,10 @@ public sealed partial class RaftMetadataLog
             }
         }
 
-        TaskCompletionSource<Result<long>> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<Result<long>> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
-            if (RefusalNow() is { } refused)
+            if (CheckAvailable() is { } refused)
             {
                 return Reply(refused);
             }
@@ -129,12 +129,12 @@ public sealed partial class RaftMetadataLog
             remoteBatches++;
         }
 
-        if (!Post(() => TakeRemote(commands, answer)))
+        if (!Post(() => TakeRemote(commands, response)))
         {
             return Reply(new Error(ErrorCode.ShuttingDown, "the metadata log is closed"));
         }
 
-        return Reply(await answer.Task.UnlessCancelledAsync(cancellationToken));
+        return Reply(await response.Task.UnlessCancelledAsync(cancellationToken));
     }
 
     private async ValueTask<Result<PeerReply>> OnReadIndexAsync(PeerMessage call, CancellationToken cancellationToken)
@@ -145,7 +145,7 @@ public sealed partial class RaftMetadataLog
         }
 
         ReadRequest read = new(Now() + CallTimeout, isRemote: true);
-        return Reply(PostRequest(() => QueueRead(read)) is { } refused ? refused : await read.Answer.Task.UnlessCancelledAsync(cancellationToken));
+        return Reply(PostRequest(() => QueueRead(read)) is { } error ? error : await read.Completion.Task.UnlessCancelledAsync(cancellationToken));
     }
 
     private async ValueTask<Result<PeerReply>> OnAdminAsync(PeerMessage call, CancellationToken cancellationToken)
@@ -156,9 +156,9 @@ public sealed partial class RaftMetadataLog
         }
 
         AdminRequest request = new(what, Now() + options.RequestTimeout, isRemote: true);
-        Error? outcome = PostRequest(() => QueueAdmin(request)) is { } refused ? refused : await request.Answer.Task.UnlessCancelledAsync(cancellationToken);
+        Error? outcome = PostRequest(() => QueueAdmin(request)) is { } refused ? refused : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
         return Reply(outcome is { } error ? error : 0L);
     }
 
-    private static Result<PeerReply> Reply(Result<long> answer) => new PeerReply(PeerCalls.WriteAnswer(answer));
+    private static Result<PeerReply> Reply(Result<long> response) => new PeerReply(PeerCalls.WriteResponse(response));
 }

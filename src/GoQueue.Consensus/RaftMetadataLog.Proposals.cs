@@ -58,7 +58,7 @@ public sealed partial class RaftMetadataLog
         retryReadsAt = TimeSpan.Zero;
         foreach (Proposal proposal in pending.Values)
         {
-            proposal.IsTaken = false;
+            proposal.IsInFlight = false;
             proposal.Index = 0;
         }
 
@@ -73,7 +73,7 @@ public sealed partial class RaftMetadataLog
             return true;
         }
 
-        if (core.RefusesProposals is null)
+        if (core.ProposalError is null)
         {
             ProposeHere();
             return waiting.Count == 0;
@@ -126,9 +126,9 @@ public sealed partial class RaftMetadataLog
             }
 
             bytes += next.Size;
-            next.IsTaken = true;
+            next.IsInFlight = true;
             next.Attempts++;
-            next.Handed++;
+            next.PossibleAppends++;
             group.Add(waiting.Dequeue());
         }
     }
@@ -147,8 +147,8 @@ public sealed partial class RaftMetadataLog
 
     private async Task ForwardAsync(IPeerTransport peers, NodeId leader, SharedBuffer payload, List<(Proposal Proposal, int Attempt)> batch)
     {
-        Result<long> answer = await CallAsync(peers, leader, PeerMessageKind.Propose, payload, CallTimeout);
-        Post(() => EndForward(batch, answer));
+        Result<long> response = await CallAsync(peers, leader, PeerMessageKind.Propose, payload, CallTimeout);
+        Post(() => EndForward(batch, response));
     }
 
     private static async Task<Result<long>> CallAsync(IPeerTransport peers, NodeId leader, PeerMessageKind kind, SharedBuffer payload, TimeSpan timeout)
@@ -163,7 +163,7 @@ public sealed partial class RaftMetadataLog
 
             using (bytes)
             {
-                return PeerCalls.ReadAnswer(bytes.Span);
+                return PeerCalls.ReadResponse(bytes.Span);
             }
         }
         catch (Exception failure)
@@ -173,17 +173,17 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    private void EndForward(List<(Proposal Proposal, int Attempt)> batch, Result<long> answer)
+    private void EndForward(List<(Proposal Proposal, int Attempt)> batch, Result<long> response)
     {
         forwards--;
-        if (answer.IsOk)
+        if (response.IsOk)
         {
             return; // The leader has the proposals; they complete when they are applied here.
         }
 
-        bool isUntouched = answer.Error.Code is ErrorCode.Unreachable or ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.ShuttingDown
+        bool isUntouched = response.Error.Code is ErrorCode.Unreachable or ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.ShuttingDown
             or ErrorCode.Overloaded or ErrorCode.DiskFull or ErrorCode.InvalidArgument or ErrorCode.MalformedRequest or ErrorCode.UnsupportedBatchVersion;
-        bool isFinal = answer.Error.Code is ErrorCode.Overloaded or ErrorCode.DiskFull or ErrorCode.InvalidArgument or ErrorCode.MalformedRequest
+        bool isFinal = response.Error.Code is ErrorCode.Overloaded or ErrorCode.DiskFull or ErrorCode.InvalidArgument or ErrorCode.MalformedRequest
             or ErrorCode.UnsupportedBatchVersion;
         bool isBack = false;
         foreach ((Proposal proposal, int attempt) in batch)
@@ -193,25 +193,25 @@ public sealed partial class RaftMetadataLog
                 continue; // Already applied or abandoned.
             }
 
-            proposal.Handed -= isUntouched ? 1 : 0;
-            if (!proposal.IsTaken || proposal.Attempts != attempt)
+            proposal.PossibleAppends -= isUntouched ? 1 : 0;
+            if (!proposal.IsInFlight || proposal.Attempts != attempt)
             {
                 continue; // Already requeued or sent to another leader.
             }
 
-            if (isFinal && proposal.Handed == 0)
+            if (isFinal && proposal.PossibleAppends == 0)
             {
-                Drop(proposal, answer.Error);
+                Drop(proposal, response.Error);
                 continue;
             }
 
-            proposal.IsTaken = false;
+            proposal.IsInFlight = false;
             isBack = true;
         }
 
         if (isBack)
         {
-            waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsTaken));
+            waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsInFlight));
             retryProposalsAt = turnTime + RetryDelay;
         }
     }
@@ -229,30 +229,30 @@ public sealed partial class RaftMetadataLog
     }
 
     /// <summary>Appends proposals that another node forwarded.</summary>
-    private void TakeRemote(IReadOnlyList<ReadOnlyMemory<byte>> commands, TaskCompletionSource<Result<long>> answer)
+    private void TakeRemote(IReadOnlyList<ReadOnlyMemory<byte>> commands, TaskCompletionSource<Result<long>> response)
     {
         lock (gate)
         {
             remoteBatches--;
         }
 
-        if (core.RefusesProposals is { } refused)
+        if (core.ProposalError is { } error)
         {
-            answer.TrySetResult(refused);
+            response.TrySetResult(error);
             return;
         }
 
         long first = core.Log.LastIndex + 1;
         Step(new RaftInput.Propose(commands));
-        taken.Add((first, core.Log.LastIndex, answer));
+        taken.Add((first, core.Log.LastIndex, response));
     }
 
     /// <summary>Acknowledges forwarded proposals that are now in the log. They may take effect even if this node fails.</summary>
-    private void AnswerTaken()
+    private void AcknowledgeForwarded()
     {
-        foreach ((_, _, TaskCompletionSource<Result<long>> answer) in taken)
+        foreach ((_, _, TaskCompletionSource<Result<long>> response) in taken)
         {
-            answer.TrySetResult(0L);
+            response.TrySetResult(0L);
         }
 
         taken.Clear();
@@ -260,26 +260,26 @@ public sealed partial class RaftMetadataLog
 
     private void EndTaken(Error error)
     {
-        foreach ((_, _, TaskCompletionSource<Result<long>> answer) in taken)
+        foreach ((_, _, TaskCompletionSource<Result<long>> response) in taken)
         {
-            answer.TrySetResult(error);
+            response.TrySetResult(error);
         }
 
         taken.Clear();
     }
 
     /// <summary>Rejects the proposals from the given index on because the disk is full. None of them were replicated.</summary>
-    private void RefuseTaken(long from)
+    private void RejectUnwritten(long from)
     {
         Error full = new(ErrorCode.DiskFull, "not enough disk space for the change; free disk space and retry");
         EndTaken(full);
-        List<Proposal> failed = [.. pending.Values.Where(proposal => proposal.IsTaken && proposal.Index >= from)];
+        List<Proposal> failed = [.. pending.Values.Where(proposal => proposal.IsInFlight && proposal.Index >= from)];
         foreach (Proposal proposal in failed)
         {
-            proposal.Handed--;
+            proposal.PossibleAppends--;
             proposal.Index = 0;
-            proposal.IsTaken = false;
-            if (proposal.Handed == 0)
+            proposal.IsInFlight = false;
+            if (proposal.PossibleAppends == 0)
             {
                 Drop(proposal, full);
             }
@@ -302,7 +302,7 @@ public sealed partial class RaftMetadataLog
                 + "result"));
         }
 
-        waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsTaken));
+        waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsInFlight));
     }
 
     /// <summary>Fails proposals that have timed out. The error states whether they may still take effect.</summary>
@@ -311,7 +311,7 @@ public sealed partial class RaftMetadataLog
         bool isExpired = false;
         while (pending.Count > 0 && pending.First().Value is { } oldest && turnTime >= oldest.Deadline)
         {
-            Drop(oldest, oldest.Handed > 0
+            Drop(oldest, oldest.PossibleAppends > 0
                 ? new Error(ErrorCode.OutcomeUnknown,
                     $"the change was not committed within {options.RequestTimeout.TotalSeconds} s; it may still take effect")
                 : new Error(ErrorCode.MetadataUnavailable,
@@ -321,7 +321,7 @@ public sealed partial class RaftMetadataLog
 
         if (isExpired)
         {
-            waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsTaken));
+            waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsInFlight));
         }
     }
 }

@@ -17,13 +17,13 @@ public sealed partial class RaftMetadataLog
     private TimeSpan retryReadsAt;
     private long nextTicket = 1;
     private int openReads;
-    private bool isAskingLeader;
+    private bool isReadIndexInFlight;
 
     public async ValueTask<Result<long>> ReadIndexAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         ReadRequest read = new(Now() + options.RequestTimeout, isRemote: false);
-        return PostRequest(() => QueueRead(read)) is { } refused ? refused : await read.Answer.Task.UnlessCancelledAsync(cancellationToken);
+        return PostRequest(() => QueueRead(read)) is { } error ? error : await read.Completion.Task.UnlessCancelledAsync(cancellationToken);
     }
 
     /// <summary>Queues a request for the loop. Returns null if it was accepted, or else the error.</summary>
@@ -31,9 +31,9 @@ public sealed partial class RaftMetadataLog
     {
         lock (gate)
         {
-            if (RefusalNow() is { } refused)
+            if (CheckAvailable() is { } error)
             {
-                return refused;
+                return error;
             }
         }
 
@@ -44,7 +44,7 @@ public sealed partial class RaftMetadataLog
     {
         if (openReads >= MaxOpenReads)
         {
-            read.Answer.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {openReads} pending metadata reads is reached"));
+            read.Completion.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {openReads} pending metadata reads is reached"));
             return;
         }
 
@@ -75,17 +75,17 @@ public sealed partial class RaftMetadataLog
             return;
         }
 
-        RefuseRemoteReads();
-        if (readsWaiting.Count > 0 && !isAskingLeader && core.Leader is { } leader && environment.Peers is { } peers && turnTime >= retryReadsAt)
+        RejectRemoteReads();
+        if (readsWaiting.Count > 0 && !isReadIndexInFlight && core.Leader is { } leader && environment.Peers is { } peers && turnTime >= retryReadsAt)
         {
             // One read-index request covers all waiting reads. Later reads must wait for the next request.
-            isAskingLeader = true;
-            _ = AskLeaderAsync(peers, leader.Node, readsWaiting);
+            isReadIndexInFlight = true;
+            _ = RequestReadIndexAsync(peers, leader.Node, readsWaiting);
             readsWaiting = [];
         }
     }
 
-    private void RefuseRemoteReads()
+    private void RejectRemoteReads()
     {
         foreach (ReadRequest read in readsWaiting)
         {
@@ -98,20 +98,20 @@ public sealed partial class RaftMetadataLog
         readsWaiting.RemoveAll(read => read.IsRemote);
     }
 
-    private async Task AskLeaderAsync(IPeerTransport peers, NodeId leader, List<ReadRequest> reads)
+    private async Task RequestReadIndexAsync(IPeerTransport peers, NodeId leader, List<ReadRequest> reads)
     {
-        Result<long> answer = await CallAsync(peers, leader, PeerMessageKind.ReadIndex, PeerCalls.WriteRead(), CallTimeout);
-        Post(() => EndQuestion(reads, answer));
+        Result<long> response = await CallAsync(peers, leader, PeerMessageKind.ReadIndex, PeerCalls.WriteRead(), CallTimeout);
+        Post(() => CompleteReadIndexRequest(reads, response));
     }
 
-    private void EndQuestion(List<ReadRequest> reads, Result<long> answer)
+    private void CompleteReadIndexRequest(List<ReadRequest> reads, Result<long> response)
     {
-        isAskingLeader = false;
+        isReadIndexInFlight = false;
         foreach (ReadRequest read in reads)
         {
-            if (answer.IsOk)
+            if (response.IsOk)
             {
-                read.Index = answer.Value;
+                read.Index = response.Value;
                 readsAtIndex.Add(read);
             }
             else
@@ -122,7 +122,7 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    private void NoteReadIndex(long ticket, long index)
+    private void RecordReadIndex(long ticket, long index)
     {
         if (!readsByTicket.Remove(ticket, out ReadRequest? read))
         {
@@ -147,10 +147,10 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    private void EndRead(ReadRequest read, Result<long> answer)
+    private void EndRead(ReadRequest read, Result<long> response)
     {
         openReads--;
-        read.Answer.TrySetResult(answer);
+        read.Completion.TrySetResult(response);
     }
 
     /// <summary>Completes finished requests, after this turn's entries have been applied.</summary>
@@ -164,7 +164,7 @@ public sealed partial class RaftMetadataLog
             }
         }
 
-        readsAtIndex.RemoveAll(read => read.Answer.Task.IsCompleted);
+        readsAtIndex.RemoveAll(read => read.Completion.Task.IsCompleted);
         foreach (AdminRequest request in admin)
         {
             SettleAdmin(request);
@@ -195,10 +195,10 @@ public sealed partial class RaftMetadataLog
             isClosingNow = isClosing;
         }
 
-        closeBy ??= isClosingNow ? turnTime + ClosePatience : null;
+        closeBy ??= isClosingNow ? turnTime + CloseTimeout : null;
         if (turnTime >= closeBy)
         {
-            RefuseOpen(ErrorCode.ShuttingDown, "the metadata log is closing");
+            RejectPending(ErrorCode.ShuttingDown, "the metadata log is closing");
         }
     }
 

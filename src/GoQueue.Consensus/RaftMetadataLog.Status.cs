@@ -24,7 +24,7 @@ public sealed partial class RaftMetadataLog
                 AppliedIndex = facts.Applied,
                 Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
                 Members = [.. facts.Members.Select(member => new QuorumMemberStatus(
-                    member.Member, member.Role, member.Match, member.HeardAt is { } at ? now > at ? now - at : TimeSpan.Zero : null, member.IsCaughtUp))],
+                    member.Member, member.Role, member.Match, member.LastContact is { } at ? now > at ? now - at : TimeSpan.Zero : null, member.IsCaughtUp))],
             };
         }
     }
@@ -48,7 +48,7 @@ public sealed partial class RaftMetadataLog
     private StatusFacts MakeFacts(long sequence, TimeSpan at)
     {
         StatusFacts before = status?.Newest ?? StatusFacts.None;
-        bool mayAct = !isFailed && core.HasDecidedInTerm && state.AppliedIndex >= Math.Min(core.Commit, core.Durable) && core.Configuration.IsMember(self);
+        bool mayAct = !isFailed && core.HasCommittedInTerm && state.AppliedIndex >= Math.Min(core.Commit, core.Durable) && core.Configuration.IsMember(self);
         // A failed log receives no updates. Without a known controller, the broker is fenced and its partitions get new leaders.
         MemberId? leader = isFailed ? null : core.Leader;
         bool isNews = before.Leader != leader || before.Term != core.Term || before.MayAct != mayAct || !ReferenceEquals(before.Configuration, core.Configuration);

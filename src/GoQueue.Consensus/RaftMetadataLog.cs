@@ -48,7 +48,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private long nextSequence = 1;
     private int openProposals;
     private int remoteBatches;
-    private bool isTurnAsked = true; // Prevents turns from being scheduled until opening completes.
+    private bool isTurnScheduled = true; // Prevents turns from being scheduled until opening completes.
     private bool isClosing;
     private bool isFailed;
     private bool isClosed;
@@ -107,7 +107,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     /// <exception cref="MetadataLogUnusableException">The stored metadata cannot be used as it is.</exception>
     public static string? FindClusterId(ILogDirectory directory)
     {
-        OldProgramGuard.RefuseItsFiles(directory);
+        LegacyFormatGuard.ThrowIfLegacyFormat(directory);
         RaftSnapshot? snapshot = SnapshotFiles.LoadNewest(directory, []);
         return snapshot is not null && ReplicatedState.ReadSnapshot(snapshot.State.Span, snapshot.Index).TryGet(out ReplicatedState? state, out _) ? state.Image.ClusterId : null;
     }
@@ -140,7 +140,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
                 $"the command has {encoded.WrittenCount} bytes; the limit is {options.MaxGroupBytes}");
         }
 
-        return Enqueue(proposal) is { } refused ? refused : await proposal.Answer.UnlessCancelledAsync(cancellationToken);
+        return Enqueue(proposal) is { } error ? error : await proposal.Completion.UnlessCancelledAsync(cancellationToken);
     }
 
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
@@ -152,8 +152,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         bool ask;
         lock (gate)
         {
-            ask = !isClosing && !isTurnAsked;
-            isTurnAsked |= ask;
+            ask = !isClosing && !isTurnScheduled;
+            isTurnScheduled |= ask;
             isClosing = true;
         }
 
@@ -183,9 +183,9 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         bool ask;
         lock (gate)
         {
-            if (RefusalNow() is { } refused)
+            if (CheckAvailable() is { } error)
             {
-                return refused;
+                return error;
             }
 
             if (openProposals >= options.MaxQueuedProposals)
@@ -197,8 +197,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
             openProposals++;
             proposal.Sequence = nextSequence++;
             arrived.Enqueue(proposal);
-            ask = !isTurnAsked;
-            isTurnAsked = true;
+            ask = !isTurnScheduled;
+            isTurnScheduled = true;
         }
 
         if (ask)
@@ -210,7 +210,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     }
 
     /// <summary>Returns the error with which new requests are rejected, or null. The caller holds <c>gate</c>.</summary>
-    private Error? RefusalNow()
+    private Error? CheckAvailable()
     {
         if (isClosing)
         {
@@ -232,8 +232,8 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
             }
 
             posted.Enqueue(work);
-            ask = !isTurnAsked;
-            isTurnAsked = true;
+            ask = !isTurnScheduled;
+            isTurnScheduled = true;
         }
 
         if (ask)

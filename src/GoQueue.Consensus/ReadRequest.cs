@@ -5,7 +5,7 @@ namespace GoQueue.Consensus;
 /// <summary>A linearizable read. It waits for a confirmed read index, and then until that index is applied.</summary>
 internal sealed class ReadRequest(TimeSpan deadline, bool isRemote)
 {
-    public TaskCompletionSource<Result<long>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<Result<long>> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public TimeSpan Deadline { get; } = deadline;
 

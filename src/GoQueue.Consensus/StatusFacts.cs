@@ -4,7 +4,7 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus;
 
 /// <summary>A member as the loop saw it; times are on the loop's clock.</summary>
-internal sealed record MemberFacts(QuorumMember Member, QuorumRole Role, long? Match, TimeSpan? HeardAt, bool IsCaughtUp);
+internal sealed record MemberFacts(QuorumMember Member, QuorumRole Role, long? Match, TimeSpan? LastContact, bool IsCaughtUp);
 
 /// <summary>The quorum as the loop saw it at the end of a turn. Immutable.</summary>
 internal sealed record StatusFacts

@@ -20,7 +20,7 @@ internal static class ApiTableWriter
         foreach ((string area, Api api) in all)
         {
             to.Append($"        new(ApiKey.{api.Name}, {api.Versions.First}, {api.Versions.Last}, {api.Flexible}, static (ref BodyReader from) => new global::GoQueue.Kafka.{area}.{api.Name}Request(ref from)) ")
-                .Append($"{{ Announced = {api.Announced}, IsAct = {(api.IsAct ? "true" : "false")} }},\n");
+                .Append($"{{ Announced = {api.Announced}, IsAudited = {(api.IsAudited ? "true" : "false")} }},\n");
         }
 
         return to.Append("    ];\n}\n").ToString();

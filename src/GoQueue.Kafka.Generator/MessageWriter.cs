@@ -71,7 +71,7 @@ internal sealed class MessageWriter(Schema schema)
         Line("");
         Line($"static {name} IMessage<{name}>.Read(ref BodyReader from) => new(ref from);");
         Line("");
-        Line("public void Write(Answer to)");
+        Line("public void Write(ResponseWriter to)");
         Open();
         foreach (Field field in fields.Where(static field => field.Tag < 0))
         {

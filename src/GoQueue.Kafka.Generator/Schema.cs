@@ -32,7 +32,7 @@ internal sealed class Api(string name, int key, Range versions, int flexible, st
     public int Announced { get; set; } = versions.First;
 
     /// <summary>Whether the API is an administrative operation that changes shared state.</summary>
-    public bool IsAct { get; set; }
+    public bool IsAudited { get; set; }
 }
 
 /// <summary>A request, a response, or a structure embedded in a byte field.</summary>

@@ -54,7 +54,7 @@ internal sealed class SchemaReader(string area)
             case "api" when words.Length >= 4:
                 api = new Api(words[1], Number(words[2]), Versions(words[3]), ValueOf(words, "flexible", -1), above);
                 api.Announced = ValueOf(words, "announced", api.Versions.First);
-                api.IsAct = words.Contains("act");
+                api.IsAudited = words.Contains("act");
                 schema.Apis.Add(api);
                 return;
             case "request" when words.Length == 1 && api is not null:
@@ -134,7 +134,7 @@ internal sealed class SchemaReader(string area)
 
     private int Number(string word) => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : throw Error($"'{word}' is no number");
 
-    private SchemaException Error(string why) => new(number, why);
+    private SchemaException Error(string reason) => new(number, reason);
 }
 
 public sealed class SchemaException(int line, string message) : Exception(message)

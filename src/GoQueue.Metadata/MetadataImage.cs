@@ -174,7 +174,7 @@ public sealed record MetadataImage
     /// <summary>
     /// Returns true if the transaction is charged to the given quota. The brokers' internal transactions are never charged.
     /// </summary>
-    public bool IsHeldBy(QuotaSubject holder, TransactionImage transaction) => !TransactionName.IsOwn(transaction.Name) && IsHeldBy(holder, transaction.Name, transaction.Creator);
+    public bool IsHeldBy(QuotaSubject holder, TransactionImage transaction) => !TransactionName.IsInternal(transaction.Name) && IsHeldBy(holder, transaction.Name, transaction.Creator);
 
     private bool IsHeldBy(QuotaSubject holder, string name, Creator creator) =>
         holder.Name == (holder.Kind == QuotaKind.Tenant ? Tenants.OwnerOf(name) : holder.Kind == QuotaKind.User ? creator.User : creator.Client);

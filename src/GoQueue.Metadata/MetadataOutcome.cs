@@ -59,8 +59,8 @@ public abstract record MetadataOutcome
     public sealed record BrokerUnregistered(BrokerImage Broker) : MetadataOutcome;
 
     /// <param name="Applied">The number of changes that took effect.</param>
-    /// <param name="Refusals">The rejected changes with their errors, in order.</param>
-    public sealed record PartitionsAltered(int Applied, IReadOnlyList<PartitionRefusal> Refusals) : MetadataOutcome;
+    /// <param name="Rejections">The rejected changes with their errors, in order.</param>
+    public sealed record PartitionsAltered(int Applied, IReadOnlyList<PartitionRejection> Rejections) : MetadataOutcome;
 
     /// <param name="Partition">The updated partition.</param>
     public sealed record InSyncAltered(PartitionImage Partition) : MetadataOutcome;
@@ -113,4 +113,4 @@ public abstract record MetadataOutcome
 }
 
 /// <summary>A rejected change from a batch of partition changes.</summary>
-public readonly record struct PartitionRefusal(TopicPartition Partition, Error Reason);
+public readonly record struct PartitionRejection(TopicPartition Partition, Error Reason);

@@ -12,9 +12,9 @@ public sealed partial class MetadataState
         AccessRegistry access = Image.Access;
         foreach (AccessChange change in command.Changes)
         {
-            if (!access.With(change).TryGet(out AccessRegistry? next, out Error refused))
+            if (!access.With(change).TryGet(out AccessRegistry? next, out Error error))
             {
-                return new MetadataOutcome.Refused(refused);
+                return new MetadataOutcome.Refused(error);
             }
 
             if (change is AccessChange.AddKey { Key: var key } && !Image.Tenants.Contains(key.Tenant))
@@ -26,7 +26,7 @@ public sealed partial class MetadataState
             access = next;
         }
 
-        if (!command.MayLeaveNoAdmin && Image.Access.HasLastingAdmin && !access.HasLastingAdmin)
+        if (!command.MayLeaveNoAdmin && Image.Access.HasPermanentAdmin && !access.HasPermanentAdmin)
         {
             return Refused(ErrorCode.PreconditionFailed,
                 "no user would keep the admin role through a non-expiring key or an ACL; create another admin first, or force the "

@@ -39,9 +39,9 @@ public sealed partial class MetadataState
             IsFenced = true,
             IsDraining = isKnown && before!.IsDraining,
         };
-        Return how = isOtherDisk ? Return.WithOtherDisk : isKnown && before!.Epoch != command.Previous ? Return.AfterUncleanStop : Return.AfterCleanStop;
-        int removedFrom = TakeBack(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
-        TakeBackDeleted(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
+        RestartKind how = isOtherDisk ? RestartKind.WithOtherDisk : isKnown && before!.Epoch != command.Previous ? RestartKind.AfterUncleanStop : RestartKind.AfterCleanStop;
+        int removedFrom = DemoteRestartedBroker(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
+        DemoteInDeletedTopics(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
         Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.With(after) };
         return new MetadataOutcome.BrokerRegistered(after, removedFrom);
     }
@@ -93,7 +93,7 @@ public sealed partial class MetadataState
         }
 
         Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.Without(command.Node), Settings = Image.Settings.Without(command.Node) };
-        LeaveDeleted(command.Node, version);
+        RemoveFromDeletedTopics(command.Node, version);
         return new MetadataOutcome.BrokerUnregistered(before);
     }
 
@@ -102,21 +102,21 @@ public sealed partial class MetadataState
     /// partitions.
     /// </summary>
     /// <returns>The number of partitions from whose ISR or ELR the broker was removed.</returns>
-    private int TakeBack(NodeId node, Return how, BrokerEpoch before, long version)
+    private int DemoteRestartedBroker(NodeId node, RestartKind how, BrokerEpoch before, long version)
     {
         TopicRegistry registry = Image.Registry;
         List<ClusterEvent> events = [];
         int removedFrom = 0;
         foreach (TopicImage topic in Image.TopicsOn(node))
         {
-            bool mayLackRecords = how == Return.WithOtherDisk || (how == Return.AfterUncleanStop && !WasFlushedBy(topic, before));
+            bool mayLackRecords = how == RestartKind.WithOtherDisk || (how == RestartKind.AfterUncleanStop && !WasFlushedBy(topic, before));
             List<PartitionImage> changed = [];
             foreach (PartitionImage partition in topic.Partitions)
             {
                 bool hadPlace = partition.InSync.Contains(node) || partition.EligibleLeaders.Contains(node);
                 bool isLast = partition.InSync.Count + partition.EligibleLeaders.Count == 1;
-                bool loses = hadPlace && mayLackRecords && (!isLast || how == Return.WithOtherDisk);
-                bool lostLastLeader = how == Return.WithOtherDisk && (partition.Leader ?? partition.LastKnownLeader) == node;
+                bool loses = hadPlace && mayLackRecords && (!isLast || how == RestartKind.WithOtherDisk);
+                bool lostLastLeader = how == RestartKind.WithOtherDisk && (partition.Leader ?? partition.LastKnownLeader) == node;
                 if (loses || partition.Leader == node || lostLastLeader)
                 {
                     PartitionImage after = PartitionRules.WithoutReturned(partition, node, loses, topic.Settings.MinInSyncReplicas);
@@ -126,7 +126,7 @@ public sealed partial class MetadataState
 
                 if (hadPlace && mayLackRecords && isLast)
                 {
-                    ClusterEventKind kind = how == Return.WithOtherDisk ? ClusterEventKind.LastReplicaLost : ClusterEventKind.LastReplicaUnclean;
+                    ClusterEventKind kind = how == RestartKind.WithOtherDisk ? ClusterEventKind.LastReplicaLost : ClusterEventKind.LastReplicaUnclean;
                     events.Add(new ClusterEvent(version, kind, new TopicPartition(topic.Id, partition.Index), node, partition.Leader ?? partition.LastKnownLeader, partition.LeaderEpoch, null));
                 }
             }
@@ -150,7 +150,7 @@ public sealed partial class MetadataState
         Refused(ErrorCode.StaleBrokerEpoch, $"broker {broker.Node} is registered with epoch {broker.Epoch}, the change was for {seen}");
 
     /// <summary>The circumstances of a broker's restart.</summary>
-    private enum Return
+    private enum RestartKind
     {
         AfterCleanStop,
         AfterUncleanStop,

@@ -44,9 +44,9 @@ public sealed partial class MetadataState
         }
 
         int partitions = deleted.Topic.Partitions.Count;
-        if ((RefuseTenantOf(command.Name, TopicName.Validate(command.Name)) ?? Image.Registry.Refuses(command.Name, partitions) ?? RefuseTopics(command.Name, deleted.Topic.Creator, 1, partitions)) is { } refusal)
+        if ((CheckTenantOf(command.Name, TopicName.Validate(command.Name)) ?? Image.Registry.CheckAdd(command.Name, partitions) ?? CheckTopicQuotas(command.Name, deleted.Topic.Creator, 1, partitions)) is { } rejection)
         {
-            return new MetadataOutcome.Refused(refusal);
+            return new MetadataOutcome.Refused(rejection);
         }
 
         // Transactions that are still ending may have skipped the markers for this topic while it was deleted.
@@ -103,13 +103,13 @@ public sealed partial class MetadataState
     /// Updates the ISRs of soft-deleted topics when a broker restarts. Its data is intact unless its disk changed, or the process that
     /// crashed was already running at the deletion and may not have closed the logs.
     /// </summary>
-    private void TakeBackDeleted(NodeId node, Return how, BrokerEpoch before, long version)
+    private void DemoteInDeletedTopics(NodeId node, RestartKind how, BrokerEpoch before, long version)
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => deleted.Topic.Hosts.Contains(node)))
         {
-            bool mayLackRecords = how == Return.WithOtherDisk || (how == Return.AfterUncleanStop && before.Value <= deleted.Version && !WasFlushedBy(deleted.Topic, before));
+            bool mayLackRecords = how == RestartKind.WithOtherDisk || (how == RestartKind.AfterUncleanStop && before.Value <= deleted.Version && !WasFlushedBy(deleted.Topic, before));
             PartitionImage[] changed = mayLackRecords ? [.. deleted.Topic.Partitions
-                .Where(partition => partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == Return.WithOtherDisk))
+                .Where(partition => partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == RestartKind.WithOtherDisk))
                 .Select(partition => PartitionRules.WithoutReturned(partition, node, losesPlace: true, deleted.Topic.Settings.MinInSyncReplicas))] : [];
             if (changed.Length > 0)
             {
@@ -121,7 +121,7 @@ public sealed partial class MetadataState
     /// <summary>
     /// Removes an unregistered broker's replicas from soft-deleted topics. A topic that depended on them alone is permanently deleted.
     /// </summary>
-    private void LeaveDeleted(NodeId node, long version)
+    private void RemoveFromDeletedTopics(NodeId node, long version)
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => deleted.Topic.Hosts.Contains(node)))
         {

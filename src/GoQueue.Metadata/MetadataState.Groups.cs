@@ -11,7 +11,7 @@ public sealed partial class MetadataState
     private MetadataOutcome CreateGroup(CreateGroupCommand command, long version)
     {
         GroupRegistry groups = Image.GroupRegistry;
-        if (RefuseTenantOf(command.Name, GroupName.Validate(command.Name)) is { } foreign)
+        if (CheckTenantOf(command.Name, GroupName.Validate(command.Name)) is { } foreign)
         {
             return new MetadataOutcome.Refused(foreign);
         }
@@ -103,7 +103,7 @@ public sealed partial class MetadataState
             }
         }
 
-        return GroupRules.Next(before, command, version).TryGet(out GroupImage? after, out Error refused) ? Store(after) : new MetadataOutcome.Refused(refused);
+        return GroupRules.Next(before, command, version).TryGet(out GroupImage? after, out Error error) ? Store(after) : new MetadataOutcome.Refused(error);
     }
 
     private MetadataOutcome.GroupChanged Store(GroupImage after)

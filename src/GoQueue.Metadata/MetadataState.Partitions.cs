@@ -12,16 +12,16 @@ public sealed partial class MetadataState
     private MetadataOutcome.PartitionsAltered AlterPartitions(AlterPartitionsCommand command, long version)
     {
         TopicRegistry registry = Image.Registry;
-        List<PartitionRefusal> refusals = [];
+        List<PartitionRejection> rejections = [];
         List<ClusterEvent> events = [];
         List<PartitionImage> changed = [];
         for (int i = 0; i < command.Changes.Count; i++)
         {
             PartitionChange change = command.Changes[i];
             bool isKnown = Image.TryGetTopic(change.Partition.Topic, out TopicImage? topic);
-            if ((isKnown ? Refuse(topic!, change) : UnknownTopic(change.Partition.Topic).Reason) is { } refusal)
+            if ((isKnown ? Check(topic!, change) : UnknownTopic(change.Partition.Topic).Reason) is { } rejection)
             {
-                refusals.Add(new PartitionRefusal(change.Partition, refusal));
+                rejections.Add(new PartitionRejection(change.Partition, rejection));
             }
             else
             {
@@ -36,12 +36,12 @@ public sealed partial class MetadataState
             }
         }
 
-        if (refusals.Count < command.Changes.Count)
+        if (rejections.Count < command.Changes.Count)
         {
             Image = Image with { Version = version, Registry = registry, EventHistory = Image.EventHistory.With(events) };
         }
 
-        return new MetadataOutcome.PartitionsAltered(command.Changes.Count - refusals.Count, refusals);
+        return new MetadataOutcome.PartitionsAltered(command.Changes.Count - rejections.Count, rejections);
     }
 
     private static PartitionImage Next(TopicImage topic, PartitionChange change, long version, List<ClusterEvent> events)
@@ -63,7 +63,7 @@ public sealed partial class MetadataState
     /// Returns null if the change is allowed, or else the error. Rejects everything that would violate an invariant in
     /// <see cref="PartitionRules"/>.
     /// </summary>
-    private Error? Refuse(TopicImage topic, PartitionChange change)
+    private Error? Check(TopicImage topic, PartitionChange change)
     {
         if (Find(topic, change.Partition, change.Expected).TryGet(out PartitionImage? before, out Error error) == false)
         {
@@ -90,10 +90,10 @@ public sealed partial class MetadataState
             return new Error(ErrorCode.InvalidArgument, $"the ISR {change.InSync} of partition {change.Partition} is not part of its replicas {replicas}");
         }
 
-        return change.Election == ElectionKind.Clean ? RefuseClean(before, change) : RefuseUnclean(topic, before, change);
+        return change.Election == ElectionKind.Clean ? CheckCleanElection(before, change) : CheckUncleanElection(topic, before, change);
     }
 
-    private Error? RefuseClean(PartitionImage before, PartitionChange change)
+    private Error? CheckCleanElection(PartitionImage before, PartitionChange change)
     {
         bool isElectedFromEligible = change.Leader is { } elected && change.InSync.Count == 1 && before.EligibleLeaders.Contains(elected);
         if (!isElectedFromEligible && !before.InSync.ContainsAll(change.InSync))
@@ -107,15 +107,15 @@ public sealed partial class MetadataState
             return new Error(ErrorCode.InvalidArgument, $"the ISR of partition {change.Partition} is emptied, though {before.InSync} hold every record");
         }
 
-        return RefuseLeader(before, change);
+        return CheckLeader(before, change);
     }
 
-    private Error? RefuseUnclean(TopicImage topic, PartitionImage before, PartitionChange change) =>
+    private Error? CheckUncleanElection(TopicImage topic, PartitionImage before, PartitionChange change) =>
         change.Election == ElectionKind.Unclean && !topic.Settings.UncleanLeaderElection
             ? new Error(ErrorCode.InvalidConfiguration, $"topic {topic.Name} does not allow unclean elections")
-            : RefuseLeader(before, change);
+            : CheckLeader(before, change);
 
-    private Error? RefuseLeader(PartitionImage before, PartitionChange change)
+    private Error? CheckLeader(PartitionImage before, PartitionChange change)
     {
         if (change.Leader is not { } leader || leader == before.Leader)
         {
@@ -165,9 +165,9 @@ public sealed partial class MetadataState
 
         foreach (InSyncMember member in command.Members)
         {
-            if (RefuseMember(before, member) is { } refusal)
+            if (CheckInSyncMember(before, member) is { } rejection)
             {
-                return new MetadataOutcome.Refused(refusal);
+                return new MetadataOutcome.Refused(rejection);
             }
         }
 
@@ -180,7 +180,7 @@ public sealed partial class MetadataState
         return new MetadataOutcome.InSyncAltered(after);
     }
 
-    private Error? RefuseMember(PartitionImage partition, InSyncMember member)
+    private Error? CheckInSyncMember(PartitionImage partition, InSyncMember member)
     {
         if (!partition.Replicas.Contains(member.Node))
         {

@@ -89,9 +89,9 @@ public sealed partial class MetadataState
     /// Returns an error if the new topics or partitions would exceed a tenant, user or client quota. A quota below current usage removes
     /// nothing.
     /// </summary>
-    private Error? RefuseTopics(string topic, Creator creator, int topics, int partitions)
+    private Error? CheckTopicQuotas(string topic, Creator creator, int topics, int partitions)
     {
-        if (Image.Quotas.Count == 0 || (DeadLetterTopic.IsOne(topic) && !LimitsDeadLetterTopics))
+        if (Image.Quotas.Count == 0 || (DeadLetterTopic.IsDeadLetterTopic(topic) && !LimitsDeadLetterTopics))
         {
             return null;
         }
@@ -105,9 +105,9 @@ public sealed partial class MetadataState
             }
 
             (int ownTopics, int ownPartitions) = Image.CountTopics(holder);
-            if ((Refuse(holder, quota, QuotaResource.Topics, ownTopics, topics) ?? Refuse(holder, quota, QuotaResource.Partitions, ownPartitions, partitions)) is { } refused)
+            if ((Check(holder, quota, QuotaResource.Topics, ownTopics, topics) ?? Check(holder, quota, QuotaResource.Partitions, ownPartitions, partitions)) is { } error)
             {
-                return refused;
+                return error;
             }
         }
 
@@ -118,9 +118,9 @@ public sealed partial class MetadataState
     /// Returns an error if the change would exceed a quota on open transactions. Implicitly continued transactions count; the brokers'
     /// internal dead-letter transactions do not.
     /// </summary>
-    private Error? RefuseTransaction(TransactionChange change, TransactionRules rules)
+    private Error? CheckTransactionQuota(TransactionChange change, TransactionRules rules)
     {
-        if (Image.Quotas.Count == 0 || rules.OpenedBy(change) is not ({ } name, { } creator) || TransactionName.IsOwn(name))
+        if (Image.Quotas.Count == 0 || rules.OpenedBy(change) is not ({ } name, { } creator) || TransactionName.IsInternal(name))
         {
             return null;
         }
@@ -128,16 +128,16 @@ public sealed partial class MetadataState
         foreach (QuotaSubject holder in creator.HoldersIn(Image.Tenants.OwnerOf(name)))
         {
             Quota quota = Image.Quotas.Of(holder);
-            if (quota.LimitOf(QuotaResource.OpenTransactions) > 0 && Refuse(holder, quota, QuotaResource.OpenTransactions, rules.CountOpen(open => Image.IsHeldBy(holder, open)), 1) is { } refused)
+            if (quota.LimitOf(QuotaResource.OpenTransactions) > 0 && Check(holder, quota, QuotaResource.OpenTransactions, rules.CountOpen(open => Image.IsHeldBy(holder, open)), 1) is { } error)
             {
-                return refused;
+                return error;
             }
         }
 
         return null;
     }
 
-    private static Error? Refuse(QuotaSubject holder, Quota quota, QuotaResource resource, int used, int more) =>
+    private static Error? Check(QuotaSubject holder, Quota quota, QuotaResource resource, int used, int more) =>
         quota.LimitOf(resource) is > 0 and long limit && used + more > limit ? Quota.Exceeded(holder, resource, limit, used) : null;
 
     /// <summary>
@@ -158,5 +158,5 @@ public sealed partial class MetadataState
     /// <summary>
     /// Returns the name's validation error if its prefix is not an existing tenant. The slash is then an ordinary character.
     /// </summary>
-    private Error? RefuseTenantOf(string name, Error? fault) => TenantName.Of(name) is { } tenant && !Image.Tenants.Contains(tenant) ? fault : null;
+    private Error? CheckTenantOf(string name, Error? fault) => TenantName.Of(name) is { } tenant && !Image.Tenants.Contains(tenant) ? fault : null;
 }

@@ -9,9 +9,9 @@ public sealed partial class MetadataState
 {
     private MetadataOutcome CreateTopic(CreateTopicCommand command, long version)
     {
-        if ((RefuseTenantOf(command.Name, TopicName.Validate(command.Name)) ?? RefuseId(command.Id) ?? Image.Registry.Refuses(command.Name, command.Partitions.Count) ?? RefuseTopics(command.Name, command.Creator, 1, command.Partitions.Count) ?? RefusePlacement(command.Partitions, command.Settings)) is { } refusal)
+        if ((CheckTenantOf(command.Name, TopicName.Validate(command.Name)) ?? CheckTopicId(command.Id) ?? Image.Registry.CheckAdd(command.Name, command.Partitions.Count) ?? CheckTopicQuotas(command.Name, command.Creator, 1, command.Partitions.Count) ?? CheckPlacement(command.Partitions, command.Settings)) is { } rejection)
         {
-            return new MetadataOutcome.Refused(refusal);
+            return new MetadataOutcome.Refused(rejection);
         }
 
         TopicImage topic = new()
@@ -30,7 +30,7 @@ public sealed partial class MetadataState
         return new MetadataOutcome.TopicCreated(topic);
     }
 
-    private Error? RefuseId(TopicId id) => Image.TryGetTopic(id, out TopicImage? other) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belongs to topic {other.Name}")
+    private Error? CheckTopicId(TopicId id) => Image.TryGetTopic(id, out TopicImage? other) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belongs to topic {other.Name}")
         : Image.IsDeleted(id) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belonged to a topic that was deleted")
         : null;
 
@@ -46,9 +46,9 @@ public sealed partial class MetadataState
             return Refused(ErrorCode.PreconditionFailed, $"topic {before.Name} is at version {before.Version}, the change was based on {command.ExpectedVersion}");
         }
 
-        if (command.Settings.MinInSyncReplicas > before.Settings.MinInSyncReplicas && RefusePlacement(before.Partitions, command.Settings) is { } refusal)
+        if (command.Settings.MinInSyncReplicas > before.Settings.MinInSyncReplicas && CheckPlacement(before.Partitions, command.Settings) is { } rejection)
         {
-            return new MetadataOutcome.Refused(refusal);
+            return new MetadataOutcome.Refused(rejection);
         }
 
         TopicImage after = before.With(command.Settings, version);
@@ -80,7 +80,7 @@ public sealed partial class MetadataState
                 $"adding {command.Added.Count} partitions would exceed the cluster limit of {TopicRegistry.MaxPartitions}");
         }
 
-        if (RefuseTopics(before.Name, before.Creator, 0, command.Added.Count) is { } exceeded)
+        if (CheckTopicQuotas(before.Name, before.Creator, 0, command.Added.Count) is { } exceeded)
         {
             return new MetadataOutcome.Refused(exceeded);
         }
@@ -106,9 +106,9 @@ public sealed partial class MetadataState
             layout[i] = layout[i] with { Origin = new PartitionOrigin(parent.Index, command.AddedAt, Offset.None) };
         }
 
-        if ((PartitionLayout.ValidateCover(layout) ?? RefusePlacement(command.Added, before.Settings)) is { } refusal)
+        if ((PartitionLayout.ValidateCover(layout) ?? CheckPlacement(command.Added, before.Settings)) is { } rejection)
         {
-            return new MetadataOutcome.Refused(refusal);
+            return new MetadataOutcome.Refused(rejection);
         }
 
         TopicImage after = before.WithLayout(layout, version);
@@ -143,7 +143,7 @@ public sealed partial class MetadataState
     /// Rejects partitions with fewer replicas than the minimum ISR size, which could never commit. Unknown nodes are rejected only once a
     /// broker is registered, because version 1 data names nodes before they register.
     /// </summary>
-    private Error? RefusePlacement(IReadOnlyList<PartitionImage> partitions, TopicSettings settings)
+    private Error? CheckPlacement(IReadOnlyList<PartitionImage> partitions, TopicSettings settings)
     {
         foreach (PartitionImage partition in partitions)
         {

@@ -17,7 +17,7 @@ public sealed partial class MetadataState
         Result<TransactionImage>[] results = new Result<TransactionImage>[command.Changes.Count];
         for (int i = 0; i < results.Length; i++)
         {
-            results[i] = RefuseTransaction(command.Changes[i], rules) is { } exceeded ? exceeded : rules.Apply(command.Changes[i]);
+            results[i] = CheckTransactionQuota(command.Changes[i], rules) is { } exceeded ? exceeded : rules.Apply(command.Changes[i]);
         }
 
         if (rules.HasChanged)

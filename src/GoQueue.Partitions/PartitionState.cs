@@ -127,7 +127,7 @@ public sealed class PartitionState
     public ProducerDecision Decide(in RecordBatchHeader header, short since = -1)
     {
         ProducerDecision decision = producers.Decide(header, since);
-        return decision.IsAccept && Transactions.Refuses(header, out ProducerDecision? refusal) ? refusal.Value : decision;
+        return decision.IsAccept && Transactions.Rejects(header, out ProducerDecision? rejection) ? rejection.Value : decision;
     }
 
     /// <summary>
@@ -247,9 +247,9 @@ public sealed class PartitionState
     public static Result<PartitionState> ReadSnapshot(ReadOnlySpan<byte> snapshot, Offset at)
     {
         PartitionState state = new();
-        if (SnapshotReader.Read(snapshot, at, state) is { } refused)
+        if (SnapshotReader.Read(snapshot, at, state) is { } error)
         {
-            return refused;
+            return error;
         }
 
         if (state.FoldedTo <= state.unknownFrom)

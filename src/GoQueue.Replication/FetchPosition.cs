@@ -45,7 +45,7 @@ public readonly record struct FetchVerdict(ErrorCode Error, EpochEnd Diverging, 
 
 /// <summary>The leader's fetch response for one partition, without the data.</summary>
 /// <param name="LeaderLogStart">The first offset that the leader stores. A follower whose log ends earlier restarts there.</param>
-public readonly record struct FetchAnswer(LeaderEpoch LeaderEpoch, int Round, ErrorCode Error, EpochEnd Diverging, Offset HighWatermark, Offset LeaderLogStart)
+public readonly record struct PartitionFetchResponse(LeaderEpoch LeaderEpoch, int Round, ErrorCode Error, EpochEnd Diverging, Offset HighWatermark, Offset LeaderLogStart)
 {
     /// <summary>The start that the leader itself promises; the follower is to promise it too (ADR 0017).</summary>
     public Offset PromisedStart { get; init; }

@@ -8,7 +8,7 @@ public sealed partial class PartitionReplica
     private Offset leaderHighWatermark = Offset.None;
     private bool hasTruncatedOnce;
     private int round; // of the latest fetch
-    private bool isAnswerWanted; // false once the log has changed, which makes late or duplicate responses stale
+    private bool isResponseExpected; // false once the log has changed, which makes late or duplicate responses stale
 
     /// <summary>
     /// Starts following the leader in the view. Does not truncate (E2): only the first fetch response shows whether the log diverges.
@@ -30,7 +30,7 @@ public sealed partial class PartitionReplica
         leaderHighWatermark = Offset.None;
         leaderPromise = Offset.None;
         hasTruncatedOnce = false;
-        isAnswerWanted = false;
+        isResponseExpected = false;
         return options.Has(DeliberateBugs.TruncateToHighWatermark) && HighWatermark < LogEnd
             ? new FollowerStep(FollowerMove.Truncate, HighWatermark, IsBelowHighWatermark: false)
             : FollowerStep.Of(FollowerMove.Append);
@@ -47,38 +47,38 @@ public sealed partial class PartitionReplica
         Invariant.Check(LogEnd == DurableEnd, "a follower asks from its durable end", LogEnd.Value, DurableEnd.Value);
         bool isBlind = (options.Has(DeliberateBugs.OneRoundOfEpochTruncation) && hasTruncatedOnce) || options.Has(DeliberateBugs.TruncateToHighWatermark);
         LeaderEpoch last = isBlind || LogEnd <= logStart ? LeaderEpoch.None : own.EpochAt(new Offset(LogEnd.Value - 1));
-        isAnswerWanted = true;
+        isResponseExpected = true;
         return new FetchPosition(Epoch, LogEnd, last, PromisedStart, ++round);
     }
 
     /// <summary>Handles a fetch response. Its data may be appended only if the result is <see cref="FollowerMove.Append"/>.</summary>
     /// <param name="logStart">First offset of this replica's log.</param>
     /// <param name="own">This replica's epoch history.</param>
-    public FollowerStep Answered(in FetchAnswer answer, Offset logStart, IEpochHistory own)
+    public FollowerStep HandleFetchResponse(in PartitionFetchResponse response, Offset logStart, IEpochHistory own)
     {
-        if (Role != ReplicaRole.Follower || answer.LeaderEpoch != Epoch || answer.Round != round || !isAnswerWanted)
+        if (Role != ReplicaRole.Follower || response.LeaderEpoch != Epoch || response.Round != round || !isResponseExpected)
         {
             return FollowerStep.Of(FollowerMove.Ignore);
         }
 
-        if (answer.Error != ErrorCode.None)
+        if (response.Error != ErrorCode.None)
         {
-            bool cannotGoOn = LogEnd < answer.LeaderLogStart || LogEnd <= logStart; // an empty log has nothing to lose by starting elsewhere
-            return FollowerStep.Of(answer.Error == ErrorCode.OffsetOutOfRange && cannotGoOn ? FollowerMove.CatchUp : FollowerMove.Retry);
+            bool cannotGoOn = LogEnd < response.LeaderLogStart || LogEnd <= logStart; // an empty log has nothing to lose by starting elsewhere
+            return FollowerStep.Of(response.Error == ErrorCode.OffsetOutOfRange && cannotGoOn ? FollowerMove.CatchUp : FollowerMove.Retry);
         }
 
-        if (!answer.Diverging.IsUndefined)
+        if (!response.Diverging.IsUndefined)
         {
-            return Diverged(answer.Diverging, logStart, own);
+            return Diverged(response.Diverging, logStart, own);
         }
 
-        leaderHighWatermark = Offset.Max(leaderHighWatermark, answer.HighWatermark);
-        HearStart(answer);
-        return FollowerStep.Of(answer.OffersSegment ? FollowerMove.Ship : FollowerMove.Append);
+        leaderHighWatermark = Offset.Max(leaderHighWatermark, response.HighWatermark);
+        UpdateStartFromLeader(response);
+        return FollowerStep.Of(response.OffersSegment ? FollowerMove.Ship : FollowerMove.Append);
     }
 
     /// <summary>
-    /// Advances the high watermark toward the leader's and returns whether it moved. Call after <see cref="Answered"/> if there was nothing
+    /// Advances the high watermark toward the leader's and returns whether it moved. Call after <see cref="HandleFetchResponse"/> if there was nothing
     /// to append.
     /// </summary>
     public bool AdvanceAsFollower()

@@ -17,14 +17,14 @@ namespace GoQueue.Replication;
 public sealed partial class PartitionReplica
 {
     private InSyncProposal? pending; // the change that counts toward the high watermark
-    private InSyncProposal? asking; // what is sent: that change, or the committed ISR to resolve a doubt
+    private InSyncProposal? proposing; // what is sent: that change, or the committed ISR to resolve a doubt
     private NodeId? joining;
-    private bool isAsked;
+    private bool isProposalTaken;
     private bool isInDoubt;
-    private TimeSpan askNotBefore = TimeSpan.MinValue;
+    private TimeSpan proposeNotBefore = TimeSpan.MinValue;
 
     /// <summary>A proposal waits for <see cref="TakeProposal"/>.</summary>
-    public bool HasProposal => asking is not null && !isAsked;
+    public bool HasProposal => proposing is not null && !isProposalTaken;
 
     /// <summary>The undecided ISR change, if any. A replica that it adds already counts (R3).</summary>
     public InSyncProposal? PendingProposal => pending;
@@ -40,8 +40,8 @@ public sealed partial class PartitionReplica
             return null;
         }
 
-        isAsked = true;
-        return asking;
+        isProposalTaken = true;
+        return proposing;
     }
 
     /// <summary>
@@ -49,12 +49,12 @@ public sealed partial class PartitionReplica
     /// </summary>
     public bool ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome, TimeSpan now)
     {
-        if (!ReferenceEquals(asking, proposal))
+        if (!ReferenceEquals(proposing, proposal))
         {
             return false; // a newer view or leadership has settled it
         }
 
-        askNotBefore = now + options.ProposalRetry;
+        proposeNotBefore = now + options.ProposalRetry;
         switch (outcome)
         {
             case ProposalOutcome.Accepted:
@@ -68,7 +68,7 @@ public sealed partial class PartitionReplica
             default:
                 if (isInDoubt)
                 {
-                    asking = Draft(with: null, without: null);
+                    proposing = Draft(with: null, without: null);
                     return false;
                 }
 
@@ -80,24 +80,24 @@ public sealed partial class PartitionReplica
     private void ForgetProposal()
     {
         pending = null;
-        asking = null;
+        proposing = null;
         joining = null;
-        isAsked = false;
+        isProposalTaken = false;
         isInDoubt = false;
     }
 
-    private void RepeatProposal(TimeSpan now)
+    private void RetryProposal(TimeSpan now)
     {
-        if (asking is not null && isAsked && isInDoubt && now >= askNotBefore)
+        if (proposing is not null && isProposalTaken && isInDoubt && now >= proposeNotBefore)
         {
-            isAsked = false;
+            isProposalTaken = false;
         }
     }
 
     /// <summary>Proposes adding a follower to the ISR, based only on its progress in its current broker epoch (R5, R6).</summary>
     private void ProposeExpansion(FollowerProgress fetching, TimeSpan now)
     {
-        if (pending is not null || now < askNotBefore)
+        if (pending is not null || now < proposeNotBefore)
         {
             return;
         }
@@ -118,9 +118,9 @@ public sealed partial class PartitionReplica
     /// Proposes adding caught-up followers without waiting for a fetch, since they send no new position. They may have caught up during
     /// another proposal or while fenced. Their progress remains valid, and the lag window covers liveness.
     /// </summary>
-    private void ProposeLevel(TimeSpan now)
+    private void ProposeCaughtUp(TimeSpan now)
     {
-        if (now < askNotBefore)
+        if (now < proposeNotBefore)
         {
             return;
         }
@@ -149,7 +149,7 @@ public sealed partial class PartitionReplica
 
     private void ProposeShrink(TimeSpan now)
     {
-        if (pending is not null || now < askNotBefore)
+        if (pending is not null || now < proposeNotBefore)
         {
             return;
         }
@@ -167,8 +167,8 @@ public sealed partial class PartitionReplica
     private void Want(InSyncProposal proposal)
     {
         pending = proposal;
-        asking = proposal;
-        isAsked = false;
+        proposing = proposal;
+        isProposalTaken = false;
         isInDoubt = false;
     }
 

@@ -64,10 +64,10 @@ public sealed partial class PartitionReplica
         DurableEnd = durableEnd;
         EpochStart = logEnd;
         ForgetProposal();
-        askNotBefore = TimeSpan.MinValue;
+        proposeNotBefore = TimeSpan.MinValue;
         followers = [];
         FollowView(now);
-        BeginToTellStart();
+        InitializeLeaderStart();
         foreach (FollowerProgress follower in followers)
         {
             // ISR members get one lag window to fetch. Other followers must catch up first.
@@ -178,7 +178,7 @@ public sealed partial class PartitionReplica
                 return true;
             }
 
-            bool isSettled = asking is null && HasEnoughInSync;
+            bool isSettled = proposing is null && HasEnoughInSync;
             foreach (FollowerProgress follower in followers)
             {
                 isSettled &= follower.View.IsInSync && follower.DurableEnd >= LogEnd;
@@ -199,9 +199,9 @@ public sealed partial class PartitionReplica
             return false;
         }
 
-        RepeatProposal(now);
+        RetryProposal(now);
         ProposeShrink(now);
-        ProposeLevel(now);
+        ProposeCaughtUp(now);
         return AdvanceAsLeader(now); // a replica that held back the high watermark (R4) may now lag
     }
 

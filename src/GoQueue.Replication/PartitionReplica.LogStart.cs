@@ -58,16 +58,16 @@ public sealed partial class PartitionReplica
         return Role == ReplicaRole.Leader && AdvanceStart();
     }
 
-    private void HearStart(in FetchAnswer answer)
+    private void UpdateStartFromLeader(in PartitionFetchResponse response)
     {
-        leaderPromise = Offset.Max(leaderPromise, answer.PromisedStart);
-        LogStart = Offset.Max(LogStart, answer.LogStart);
+        leaderPromise = Offset.Max(leaderPromise, response.PromisedStart);
+        LogStart = Offset.Max(LogStart, response.LogStart);
     }
 
     /// <summary>
     /// Initializes the log start for a new leader epoch. After an unclean election, the log may end before the last known start.
     /// </summary>
-    private void BeginToTellStart()
+    private void InitializeLeaderStart()
     {
         LogStart = Offset.Min(LogStart, LogEnd);
         knowsStart = LogStart >= PromisedStart;

@@ -69,7 +69,7 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
             follower.CaughtUpAt = follower.View.IsInSync && follower.DurableEnd >= LogEnd ? now : follower.CaughtUpAt;
         }
 
-        isAnswerWanted &= logEnd == LogEnd;
+        isResponseExpected &= logEnd == LogEnd;
         LogEnd = logEnd;
     }
 
@@ -86,10 +86,10 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     /// Records that the log was truncated by <see cref="FollowerMove.Truncate"/> or emptied to restart at another offset. The remainder is
     /// durable.
     /// </summary>
-    public void LogWasCut(Offset end)
+    public void LogWasTruncated(Offset end)
     {
         Invariant.Check(Role != ReplicaRole.Leader, "a leader never cuts its log");
-        isAnswerWanted = false;
+        isResponseExpected = false;
         LogEnd = end;
         DurableEnd = end;
         HighWatermark = Offset.Min(HighWatermark, end);
@@ -103,7 +103,7 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     /// </summary>
     public void LogStartsOver(Offset start)
     {
-        LogWasCut(start);
+        LogWasTruncated(start);
         HighWatermark = start;
         PromisedStart = start;
         LogStart = start;

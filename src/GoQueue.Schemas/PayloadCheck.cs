@@ -38,7 +38,7 @@ public sealed class PayloadCheck
     /// <summary>The time spent so far on patterns that cannot be matched in linear time.</summary>
     internal TimeSpan BacktrackingTime { get; set; }
 
-    internal bool HasGivenUp { get; private set; }
+    internal bool IsAborted { get; private set; }
 
     /// <summary>False inside alternatives, where a failure is not yet final.</summary>
     internal bool IsReporting { get; set; }
@@ -50,7 +50,7 @@ public sealed class PayloadCheck
         check.path.Clear();
         check.Reason = string.Empty;
         check.IsReporting = true;
-        check.HasGivenUp = false;
+        check.IsAborted = false;
         check.stepsLeft = StepsAtLeast + (64L * payloadLength);
         check.ExplainsAlternatives = false;
         check.BacktrackingTime = TimeSpan.Zero;
@@ -60,11 +60,11 @@ public sealed class PayloadCheck
     /// <summary>Creates a check that is independent of the thread's own and only limits work.</summary>
     internal static PayloadCheck WithBudget(long steps) => new() { stepsLeft = steps };
 
-    internal bool Spend(long steps) => !HasGivenUp
-        && ((stepsLeft -= steps) >= 0 || GiveUp("validation takes too many steps because the schema nests alternatives"));
+    internal bool Spend(long steps) => !IsAborted
+        && ((stepsLeft -= steps) >= 0 || Abort("validation takes too many steps because the schema nests alternatives"));
 
     internal bool Step() => Spend(1)
-        && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || GiveUp("the value is nested too deeply"));
+        && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || Abort("the value is nested too deeply"));
 
     /// <summary>Returns the reason of a failure and clears its path, for a caller that tracks locations itself.</summary>
     internal string TakeReason()
@@ -76,7 +76,7 @@ public sealed class PayloadCheck
     /// <summary>Records an error. Always returns false.</summary>
     internal bool Fail(string reason)
     {
-        if (IsReporting && !HasGivenUp)
+        if (IsReporting && !IsAborted)
         {
             Reason = reason;
         }
@@ -87,10 +87,10 @@ public sealed class PayloadCheck
     /// <summary>
     /// Aborts validation. The payload counts as invalid, even inside an alternative that is allowed to fail. Always returns false.
     /// </summary>
-    internal bool GiveUp(string reason)
+    internal bool Abort(string reason)
     {
-        Reason = HasGivenUp ? Reason : reason;
-        HasGivenUp = true;
+        Reason = IsAborted ? Reason : reason;
+        IsAborted = true;
         return false;
     }
 

@@ -38,15 +38,15 @@ public abstract class SchemaDocument
     public virtual string Serialized => Text;
 
     /// <summary>
-    /// Returns up to <see cref="Findings.MaxCount"/> reasons why this schema cannot read data written with another. Empty if it can read
+    /// Returns up to <see cref="CompatibilityFindings.MaxCount"/> reasons why this schema cannot read data written with another. Empty if it can read
     /// all such data (S1).
     /// </summary>
-    public IReadOnlyList<string> WhyCannotRead(SchemaDocument writer)
+    public IReadOnlyList<string> CheckCompatibility(SchemaDocument writer)
     {
         try
         {
             return writer.Type != Type ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"]
-                : [.. Findings.Of(lengthWithReferences + writer.lengthWithReferences, findings => Compare(writer, findings)).Distinct().Take(Findings.MaxCount)];
+                : [.. CompatibilityFindings.Of(lengthWithReferences + writer.lengthWithReferences, findings => Compare(writer, findings)).Distinct().Take(CompatibilityFindings.MaxCount)];
         }
         catch (RegexMatchTimeoutException late)
         {
@@ -63,10 +63,10 @@ public abstract class SchemaDocument
     /// throws, and does bounded work for any input.
     /// </summary>
     /// <param name="isFramed">The payload follows a <see cref="SchemaFrame"/>, where Protobuf names the message type first.</param>
-    public PayloadCheck? WhyNot(ReadOnlySpan<byte> payload, bool isFramed)
+    public PayloadCheck? Validate(ReadOnlySpan<byte> payload, bool isFramed)
     {
         PayloadCheck check = PayloadCheck.Begin(payload.Length);
-        return Fits(payload, isFramed, check) && !check.HasGivenUp ? null : check;
+        return Fits(payload, isFramed, check) && !check.IsAborted ? null : check;
     }
 
     /// <summary>Renders a valid payload as JSON.</summary>
@@ -80,5 +80,5 @@ public abstract class SchemaDocument
 
     private protected abstract bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check);
 
-    private protected abstract IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings);
+    private protected abstract IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings);
 }

@@ -60,5 +60,5 @@ public static class SchemaParser
         }
     }
 
-    internal static Error Invalid(SchemaType type, string why) => new(ErrorCode.InvalidSchema, $"the {type} schema is not valid: {why}");
+    internal static Error Invalid(SchemaType type, string reason) => new(ErrorCode.InvalidSchema, $"the {type} schema is not valid: {reason}");
 }

@@ -83,7 +83,7 @@ public sealed partial class PartitionLog
         {
             // Persist this first: recovery treats a gap above this offset as corruption.
             (CleanerState.Load(directory) with { GapsBelow = expected }).Store(directory);
-            NoteGaps(expected);
+            AllowGapsBelow(expected);
         }
 
         cache.DropBelow(EndOffset);
@@ -243,7 +243,7 @@ public sealed partial class PartitionLog
 
         writeVector.Add(part.Memory);
 
-        RequireWhole(active); // Writing past the end of a truncated file would leave an undetected hole of zeros.
+        RequireNotTruncated(active); // Writing past the end of a truncated file would leave an undetected hole of zeros.
         Reserve(active, active.Size + bytes);
         try
         {
@@ -322,7 +322,7 @@ public sealed partial class PartitionLog
     {
         Segment active = Active;
         active.File.Flush();
-        RequireWhole(active); // before anything counts as durable
+        RequireNotTruncated(active); // before anything counts as durable
         active.FlushedSize = active.Size;
         flushedSinceCheckpoint += unflushedBytes;
         unflushedBytes = 0;
@@ -393,7 +393,7 @@ public sealed partial class PartitionLog
         {
             RequireRollFinished();
             Segment active = Active;
-            RequireWhole(active); // SetLength would pad an externally truncated file with zeros.
+            RequireNotTruncated(active); // SetLength would pad an externally truncated file with zeros.
             active.File.SetLength(active.Size);
             active.ReservedSize = active.Size;
             FlushActive();

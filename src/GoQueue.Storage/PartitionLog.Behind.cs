@@ -12,12 +12,12 @@ namespace GoQueue.Storage;
 /// </content>
 public sealed partial class PartitionLog
 {
-    private readonly Lock behind = new(); // held while the work is done; only the writer adds work
+    private readonly Lock backgroundLock = new(); // held while the work is done; only the writer adds work
     private Segment? unsealed;
     private UnsavedState? unsavedState;
 
-    /// <summary>True after a roll or <see cref="WriteStateBeside"/>, until <see cref="FinishRoll"/> completes. Thread-safe.</summary>
-    public bool HasWorkBeside => Volatile.Read(ref unsealed) is not null || Volatile.Read(ref unsavedState) is not null;
+    /// <summary>True after a roll or <see cref="WriteStateInBackground"/>, until <see cref="FinishRoll"/> completes. Thread-safe.</summary>
+    public bool HasBackgroundWork => Volatile.Read(ref unsealed) is not null || Volatile.Read(ref unsavedState) is not null;
 
     /// <summary>
     /// Completes the last roll, normally on a background thread. The writer also calls it before the next roll, truncation, retention or
@@ -26,9 +26,9 @@ public sealed partial class PartitionLog
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
     public void FinishRoll()
     {
-        lock (behind)
+        lock (backgroundLock)
         {
-            if (isClosed || IsFailed || !HasWorkBeside)
+            if (isClosed || IsFailed || !HasBackgroundWork)
             {
                 return;
             }
@@ -57,7 +57,7 @@ public sealed partial class PartitionLog
     /// </summary>
     /// <param name="state">Serializes the state. Called at most once, on the thread that writes the snapshot.</param>
     /// <param name="committed">As for <c>WriteState</c>.</param>
-    public void WriteStateBeside(Func<ReadOnlyMemory<byte>> state, Offset committed)
+    public void WriteStateInBackground(Func<ReadOnlyMemory<byte>> state, Offset committed)
     {
         CheckUsable();
         Invariant.Check(FlushedOffset == EndOffset, "a snapshot speaks of flushed records only", EndOffset.Value, FlushedOffset.Value);
@@ -76,7 +76,7 @@ public sealed partial class PartitionLog
 
         if (!segment.File.IsOwn())
         {
-            NoteDamage(segment.BaseOffset); // The file has been overwritten with another log's data.
+            RecordCorruption(segment.BaseOffset); // The file has been overwritten with another log's data.
         }
 
         if (segment.File.Reaches(segment.Size))
@@ -85,7 +85,7 @@ public sealed partial class PartitionLog
         }
         else
         {
-            NoteDamage(FindLoss(segment)); // Truncated externally since its last flush. Extending it with zeros would obscure the loss.
+            RecordCorruption(FindLoss(segment)); // Truncated externally since its last flush. Extending it with zeros would obscure the loss.
         }
 
         segment.File.Flush();

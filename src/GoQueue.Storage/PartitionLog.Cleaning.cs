@@ -29,7 +29,7 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Lets readers accept gaps below the offset. The value must already be durable in the cleaner state.</summary>
-    internal void NoteGaps(Offset below) => Volatile.Write(ref gapsBelow, Math.Max(gapsBelow, below.Value));
+    internal void AllowGapsBelow(Offset below) => Volatile.Write(ref gapsBelow, Math.Max(gapsBelow, below.Value));
 
     /// <summary>Writer only: see <see cref="LogCleaner.Swap"/>. False when a source is no longer part of the log.</summary>
     internal bool TrySwap(CompactedSegmentWriter writer)

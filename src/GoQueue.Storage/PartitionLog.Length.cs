@@ -20,7 +20,7 @@ public sealed partial class PartitionLog
         CheckUsable();
         try
         {
-            RequireWhole(Active);
+            RequireNotTruncated(Active);
         }
         catch (IOException cause)
         {
@@ -29,7 +29,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    private void RequireWhole(Segment segment)
+    private void RequireNotTruncated(Segment segment)
     {
         bool isActive = segment.End.IsNone;
         if (segment.File.Reaches(isActive ? segment.ReservedSize : segment.Size))
@@ -46,10 +46,10 @@ public sealed partial class PartitionLog
         }
 
         lost = lost.IsNone ? segment.BaseOffset : lost;
-        NoteDamage(lost);
+        RecordCorruption(lost);
         if (isActive)
         {
-            NoteLoss(segment);
+            CheckpointLoss(segment);
         }
 
         throw new DamagedLogException(
@@ -76,7 +76,7 @@ public sealed partial class PartitionLog
     /// file cannot reach. Recovery then verifies the whole segment and marks the lost range, even if a later write extended the file again.
     /// Without this, the loss might be mistaken for a torn tail.
     /// </summary>
-    private void NoteLoss(Segment active)
+    private void CheckpointLoss(Segment active)
     {
         try
         {

@@ -63,7 +63,7 @@ public sealed partial class PartitionLog
                 {
                     if (found.Error is { Code: ErrorCode.CorruptLog })
                     {
-                        NoteDamage(from);
+                        RecordCorruption(from);
                     }
 
                     return found;
@@ -267,18 +267,18 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Records corruption at an offset for <see cref="DamagedAt"/>. Only the lowest offset is kept; higher ones are found again after it is
+    /// Records corruption at an offset for <see cref="FirstCorruptOffset"/>. Only the lowest offset is kept; higher ones are found again after it is
     /// repaired. Thread-safe.
     /// </summary>
-    public void NoteDamage(Offset at)
+    public void RecordCorruption(Offset at)
     {
-        long known = Volatile.Read(ref damageFoundAt);
+        long known = Volatile.Read(ref corruptionFoundAt);
         while (known < 0 || at.Value < known)
         {
-            long before = Interlocked.CompareExchange(ref damageFoundAt, at.Value, known);
+            long before = Interlocked.CompareExchange(ref corruptionFoundAt, at.Value, known);
             if (before == known)
             {
-                FoundDamage?.Invoke();
+                OnCorruption?.Invoke();
                 return;
             }
 

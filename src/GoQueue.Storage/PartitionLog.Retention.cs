@@ -17,20 +17,20 @@ public sealed partial class PartitionLog
     /// <summary>
     /// The partition's last stored log start offset, clamped between <see cref="StartOffset"/> and <see cref="EndOffset"/>. Writer only.
     /// </summary>
-    public Offset ToldStart => Offset.Max(StartOffset, Offset.Min(logStart.Told, EndOffset));
+    public Offset ReportedStart => Offset.Max(StartOffset, Offset.Min(logStart.Reported, EndOffset));
 
     /// <summary>Persists the promised start and the log start offset if either has increased. Writer only.</summary>
     /// <exception cref="DiskFullException">The disk is full. The previous values remain.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
-    public void NoteStart(Offset promised, Offset told)
+    public void PersistStart(Offset promised, Offset told)
     {
         CheckUsable();
-        if (promised <= PromisedStart && told <= ToldStart)
+        if (promised <= PromisedStart && told <= ReportedStart)
         {
             return;
         }
 
-        LogStartFile next = new(Offset.Max(promised, logStart.Promised), Offset.Max(told, logStart.Told));
+        LogStartFile next = new(Offset.Max(promised, logStart.Promised), Offset.Max(told, logStart.Reported));
         try
         {
             next.Store(directory);
@@ -88,7 +88,7 @@ public sealed partial class PartitionLog
         {
             if (Active.Size > 0 && IsAged(Active, now))
             {
-                SealIfThereIsRoom();
+                SealUnlessDiskFull();
             }
         }
         catch (IOException cause) when (cause is not DiskFullException)
@@ -114,7 +114,7 @@ public sealed partial class PartitionLog
         {
             if (Active.Size > 0 && EndOffset <= start)
             {
-                SealIfThereIsRoom();
+                SealUnlessDiskFull();
             }
 
             FinishRoll();
@@ -181,7 +181,7 @@ public sealed partial class PartitionLog
         {
             RemoveCleanMarker();
             Segment target = segments[FindSegment(segments, end)];
-            RequireWhole(target); // SetLength would pad an externally truncated file with zeros.
+            RequireNotTruncated(target); // SetLength would pad an externally truncated file with zeros.
             (long position, Offset cut) = Truncation.FindCut(target.File, target.FloorPosition(end), target.Size, target.BaseOffset, end);
             Truncation.Begin(directory, Epochs, end, cut);
             Interlocked.Increment(ref truncations);
@@ -269,7 +269,7 @@ public sealed partial class PartitionLog
         Segment active = Active;
         if (active.Size > 0 && EndOffset <= notBeyond && IsExpired(segments.Length - 1, retentionMillis, now))
         {
-            SealIfThereIsRoom();
+            SealUnlessDiskFull();
         }
 
         FinishRoll();
@@ -293,7 +293,7 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Rolls the active segment unless the disk is full. Earlier segments can be deleted regardless, which frees space.</summary>
-    private void SealIfThereIsRoom()
+    private void SealUnlessDiskFull()
     {
         try
         {

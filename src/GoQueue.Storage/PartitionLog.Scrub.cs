@@ -7,7 +7,7 @@ namespace GoQueue.Storage;
 /// <content>
 /// Scrubbing reads and verifies segments from disk in the background, so that corruption is found while other replicas are still intact. In
 /// the active segment, it covers the data that was flushed when the pass began. Corruption is reported as for a read
-/// (<see cref="DamagedAt"/>).
+/// (<see cref="FirstCorruptOffset"/>).
 /// </content>
 public sealed partial class PartitionLog
 {
@@ -29,7 +29,7 @@ public sealed partial class PartitionLog
             UnixMillis last = segment.ScrubbedAt;
             // A future time means that the clock was set back.
             bool isDue = last.IsNone || last > now || now.Value - last.Value >= interval.TotalMilliseconds;
-            if (isDue && size > 0 && segment != Volatile.Read(ref unsealed) && seenTruncations % 2 == 0 && !HasDamage(segment.BaseOffset))
+            if (isDue && size > 0 && segment != Volatile.Read(ref unsealed) && seenTruncations % 2 == 0 && !HasCorruption(segment.BaseOffset))
             {
                 return new ScrubPosition(segment.BaseOffset, 0, segment.BaseOffset) { Pass = new ScrubPass(segment, size, end, seenTruncations) };
             }
@@ -59,9 +59,9 @@ public sealed partial class PartitionLog
         try
         {
             long limit = Math.Min(pass.EndPosition, from.Position + maxBytes);
-            segment.File.Forget(from.Position, maxBytes + ScanChunkBytes);
+            segment.File.DropFromCache(from.Position, maxBytes + ScanChunkBytes);
             ScrubPosition reached = Verify(from, limit, pass.EndPosition);
-            segment.File.Forget(from.Position, reached.Position - from.Position + ScanChunkBytes);
+            segment.File.DropFromCache(from.Position, reached.Position - from.Position + ScanChunkBytes);
             int bytes = (int)Math.Min(reached.Position - from.Position, int.MaxValue);
             bool isDone = reached.Position >= pass.EndPosition;
             bool isAtEnd = pass.End.IsNone || reached.Next == pass.End || (reached.Next < pass.End && MayHaveGaps(segment));
@@ -74,7 +74,7 @@ public sealed partial class PartitionLog
             if (!isSound)
             {
                 Offset last = pass.End.IsNone ? reached.Next : new Offset(pass.End.Value - 1);
-                NoteDamage(Offset.Max(Offset.Min(reached.Next, last), from.Segment));
+                RecordCorruption(Offset.Max(Offset.Min(reached.Next, last), from.Segment));
             }
 
             if (isDone || !isSound)

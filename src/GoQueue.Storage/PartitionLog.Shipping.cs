@@ -21,7 +21,7 @@ public sealed partial class PartitionLog
         int first = FindSegment(list, end);
         Segment candidate = list[first];
         bool isFit = candidate.BaseOffset == end && !candidate.End.IsNone && candidate.Size > 0 && !candidate.IsUnfitToShip
-            && !HasDamage(end);
+            && !HasCorruption(end);
         return isFit ? list.Length - 1 - first : 0;
     }
 
@@ -135,7 +135,7 @@ public sealed partial class PartitionLog
                 FlushActive();
             }
 
-            NoteWhatComes(incoming);
+            PersistGapsAndEpochs(incoming);
             bool isReplaced = sealing.BaseOffset == incoming.Described.BaseOffset; // The active segment is empty.
             Segment adopted = incoming.TakeName(now);
             adopted.FlushedSize = adopted.Size;
@@ -177,14 +177,14 @@ public sealed partial class PartitionLog
     /// Persists an incoming segment's gaps and epochs before the segment itself, because recovery treats an unrecorded gap as corruption.
     /// Both are harmless if the segment is never added.
     /// </summary>
-    private void NoteWhatComes(IncomingSegment incoming)
+    private void PersistGapsAndEpochs(IncomingSegment incoming)
     {
         Epochs.DropContradicting(incoming.Epochs[0].Epoch, EndOffset);
         Invariant.Check(incoming.Epochs[0].Epoch >= Epochs.Latest, "leader epochs do not go back in a log", Epochs.Latest.Value, incoming.Epochs[0].Epoch.Value);
         if (incoming.HasGaps && incoming.Described.EndOffset > GapsBelow)
         {
             (CleanerState.Load(directory) with { GapsBelow = incoming.Described.EndOffset }).Store(directory);
-            NoteGaps(incoming.Described.EndOffset);
+            AllowGapsBelow(incoming.Described.EndOffset);
         }
 
         foreach (EpochStart epoch in incoming.Epochs)
@@ -196,7 +196,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    private bool HasDamage(Offset segmentBase)
+    private bool HasCorruption(Offset segmentBase)
     {
         foreach (CorruptRange range in Volatile.Read(ref corruptRanges))
         {

@@ -21,7 +21,7 @@ public sealed partial class PartitionLog
         Flush();
         try
         {
-            NoteCommitted(committed);
+            PersistCommitted(committed);
             Volatile.Write(ref unsavedState, null); // This snapshot supersedes any pending one.
             FinishRoll();
             StateFiles.Write(directory, EndOffset, state, options.StateSnapshots, CommittedEnd);
@@ -38,7 +38,7 @@ public sealed partial class PartitionLog
     public void WriteState(ReadOnlySpan<byte> state) => WriteState(state, EndOffset);
 
     /// <summary>
-    /// The persisted offset below which all records are known to be committed. Advanced by snapshots and by <see cref="NoteCommitted"/>.
+    /// The persisted offset below which all records are known to be committed. Advanced by snapshots and by <see cref="PersistCommitted"/>.
     /// </summary>
     public Offset CommittedEnd => new(Volatile.Read(ref committedEnd));
 
@@ -46,7 +46,7 @@ public sealed partial class PartitionLog
     /// Persists the committed end, capped at <see cref="FlushedOffset"/>. If the disk is full, a later call persists it. Writer only.
     /// </summary>
     /// <exception cref="FlushFailedException">The log has failed.</exception>
-    public void NoteCommitted(Offset end)
+    public void PersistCommitted(Offset end)
     {
         try
         {
@@ -58,7 +58,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Like <see cref="NoteCommitted"/>, but guarantees that the value is durable on return.</summary>
+    /// <summary>Like <see cref="PersistCommitted"/>, but guarantees that the value is durable on return.</summary>
     /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     /// <exception cref="FlushFailedException">The log has failed.</exception>
     internal void RequireCommitted(Offset end)
@@ -79,7 +79,7 @@ public sealed partial class PartitionLog
     /// <exception cref="DiskFullException">The disk is full. The previous value remains.</exception>
     private void StoreCommitted(Offset end)
     {
-        lock (behind)
+        lock (backgroundLock)
         {
             if (end > CommittedEnd)
             {

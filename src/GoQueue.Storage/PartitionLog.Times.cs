@@ -22,9 +22,9 @@ public sealed partial class PartitionLog
             int seenTruncations = Volatile.Read(ref truncations);
             Offset limit = Offset.Min(upTo, EndOffset);
             Result<Offset>? found = FindTime(Volatile.Read(ref segments), time, from, limit);
-            if (found is Result<Offset> answer && Volatile.Read(ref truncations) == seenTruncations && seenTruncations % 2 == 0)
+            if (found is Result<Offset> response && Volatile.Read(ref truncations) == seenTruncations && seenTruncations % 2 == 0)
             {
-                return answer;
+                return response;
             }
 
             Thread.Yield();

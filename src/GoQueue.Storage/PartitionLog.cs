@@ -30,7 +30,7 @@ public sealed partial class PartitionLog : IDisposable
     private long flushedOffset;
     private int truncations; // odd while a truncation runs; readers that saw it change start over
     private CorruptRange[] corruptRanges;
-    private long damageFoundAt = -1;
+    private long corruptionFoundAt = -1;
     private long gapsBelow;
     private long checkpointedSegment;
 
@@ -121,12 +121,12 @@ public sealed partial class PartitionLog : IDisposable
     public IReadOnlyList<CorruptRange> CorruptRanges => Volatile.Read(ref corruptRanges);
 
     /// <summary>The first retained offset known to be corrupt, from recovery or a later read; None if there is none. Thread-safe.</summary>
-    public Offset DamagedAt
+    public Offset FirstCorruptOffset
     {
         get
         {
             Offset start = StartOffset;
-            Offset found = new(Volatile.Read(ref damageFoundAt)); // Found by a read; -1 for none.
+            Offset found = new(Volatile.Read(ref corruptionFoundAt)); // Found by a read; -1 for none.
             Offset first = found.Value >= 0 && found >= start ? found : Offset.None;
             foreach (CorruptRange range in CorruptRanges)
             {
@@ -141,7 +141,7 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>Invoked, from any thread, when corruption is found after the log was opened. It must return quickly.</summary>
-    public Action? FoundDamage { get; set; }
+    public Action? OnCorruption { get; set; }
 
     /// <summary>Below this offset, compaction may have left gaps between batches.</summary>
     internal Offset GapsBelow => new(Volatile.Read(ref gapsBelow));
@@ -209,7 +209,7 @@ public sealed partial class PartitionLog : IDisposable
             return;
         }
 
-        lock (behind)
+        lock (backgroundLock)
         {
             isClosed = true; // No FinishRoll is running, and none will start.
         }

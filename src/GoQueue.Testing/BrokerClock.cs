@@ -66,7 +66,7 @@ internal sealed class BrokerClock : TimeProvider
             timer = System.CreateTimer(
                 _ =>
                 {
-                    if (Rings())
+                    if (TryFire())
                     {
                         callback(state);
                     }
@@ -118,7 +118,7 @@ internal sealed class BrokerClock : TimeProvider
         /// <summary>
         /// Returns true once each time the timer is armed, even if the system timer expires while the clock is being advanced.
         /// </summary>
-        private bool Rings()
+        private bool TryFire()
         {
             lock (clock.gate)
             {

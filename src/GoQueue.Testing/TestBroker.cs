@@ -18,7 +18,7 @@ public sealed class TestBroker : IAsyncDisposable
 
     /// <summary>Caps the step between schedule runs, because after a longer gap the broker does not catch up on every missed run.</summary>
     private static readonly TimeSpan LongestStepBetweenRuns = TimeSpan.FromMinutes(4);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DueWorkTimeout = TimeSpan.FromSeconds(30);
 
     private readonly string folder;
     private readonly BrokerClock clock;
@@ -154,7 +154,7 @@ public sealed class TestBroker : IAsyncDisposable
         UnixMillis? next;
         while ((next = host.NextDue(now)) is null)
         {
-            if (TimeProvider.System.GetElapsedTime(began) > Patience)
+            if (TimeProvider.System.GetElapsedTime(began) > DueWorkTimeout)
             {
                 throw new TimeoutException($"the broker has not finished the work that was due at {now}");
             }

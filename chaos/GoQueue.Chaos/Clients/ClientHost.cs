@@ -16,9 +16,9 @@ namespace GoQueue.Chaos.Clients;
 /// <param name="program">The command that starts <c>goqueue-chaos</c>.</param>
 /// <param name="run">Name of the run.</param>
 /// <param name="orderOf">Builds each process's configuration from its name and start offsets.</param>
-internal sealed class ClientHost(string name, IReadOnlyList<string> program, string run, IHistoryRecorder recorder, Func<string, IReadOnlyDictionary<int, long>, ClientOrder> orderOf) : IAsyncDisposable
+internal sealed class ClientHost(string name, IReadOnlyList<string> program, string run, IHistoryRecorder recorder, Func<string, IReadOnlyDictionary<int, long>, ClientProcessConfig> orderOf) : IAsyncDisposable
 {
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(45);
 
     private readonly ConcurrentDictionary<int, HistoryEvent> open = [];
     private readonly ConcurrentDictionary<int, long> positions = [];
@@ -43,7 +43,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
     public int LeftOpen { get; private set; }
 
     /// <summary>Describes an unexpected exit of the process; null if there was none.</summary>
-    public string? Mishap { get; private set; }
+    public string? UnexpectedExit { get; private set; }
 
     /// <summary>Returns the command that starts another instance of this program.</summary>
     public static IReadOnlyList<string> OwnProgram()
@@ -67,14 +67,14 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         process = Process.Start(start) ?? throw new HarnessException($"client {name} did not start");
         ProcessId = process.Id;
         Orphans.Add(process.Id);
-        ClientOrder order = orderOf($"{name}.{starts.ToString(CultureInfo.InvariantCulture)}", positions.ToDictionary());
-        Tell(JsonSerializer.Serialize(order, JsonSerializerOptions.Web));
+        ClientProcessConfig config = orderOf($"{name}.{starts.ToString(CultureInfo.InvariantCulture)}", positions.ToDictionary());
+        SendLine(JsonSerializer.Serialize(config, JsonSerializerOptions.Web));
         Process begun = process;
         pumping = Task.Run(() => PumpAsync(begun));
     }
 
     /// <summary>Waits until a send is in flight and returns how many are, or 0 on timeout.</summary>
-    public async Task<int> SomeSendsAsync(TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<int> SomeSendsAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
         while (true)
@@ -86,7 +86,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
                 return sends;
             }
 
-            TimeSpan left = patience - Stopwatch.GetElapsedTime(began);
+            TimeSpan left = timeout - Stopwatch.GetElapsedTime(began);
             if (left <= TimeSpan.Zero)
             {
                 return 0;
@@ -102,7 +102,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
     {
         mayEnd = true;
         Signals.Send(ProcessId, Signals.Kill);
-        await pumping.WaitAsync(EndPatience);
+        await pumping.WaitAsync(EndTimeout);
     }
 
     public void Pause() => Signals.Send(ProcessId, Signals.Stop);
@@ -114,19 +114,19 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
     public async Task StopAsync()
     {
         mayEnd = true;
-        Tell(ClientLines.Stop);
+        SendLine(ClientLines.Stop);
         try
         {
-            await pumping.WaitAsync(EndPatience);
+            await pumping.WaitAsync(EndTimeout);
         }
         catch (TimeoutException)
         {
             throw new HarnessException($"client {name} did not exit");
         }
 
-        if (Mishap is not null)
+        if (UnexpectedExit is not null)
         {
-            throw new HarnessException(Mishap);
+            throw new HarnessException(UnexpectedExit);
         }
     }
 
@@ -150,12 +150,12 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         {
             if (line == ClientLines.NewProcess)
             {
-                Tell(recorder.NewProcess().ToString(CultureInfo.InvariantCulture));
+                SendLine(recorder.NewProcess().ToString(CultureInfo.InvariantCulture));
             }
             else if (TryParse(line) is { } said)
             {
                 Take(said);
-                Tell(ClientLines.Written);
+                SendLine(ClientLines.Written);
             }
         }
 
@@ -163,7 +163,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         Orphans.Remove(begun.Id);
         if (!mayEnd)
         {
-            Mishap = $"client {name} (process {begun.Id}) exited unexpectedly with code {begun.ExitCode}";
+            UnexpectedExit = $"client {name} (process {begun.Id}) exited unexpectedly with code {begun.ExitCode}";
         }
 
         foreach (HistoryEvent asked in open.Values.OrderBy(static asked => asked.Process))
@@ -215,7 +215,7 @@ internal sealed class ClientHost(string name, IReadOnlyList<string> program, str
         }
     }
 
-    private void Tell(string line)
+    private void SendLine(string line)
     {
         try
         {

@@ -9,10 +9,10 @@ namespace GoQueue.Chaos.Clients;
 internal sealed class RemoteRecorder(TextWriter toHarness) : IHistoryRecorder
 {
     private readonly Lock gate = new();
-    private readonly BlockingCollection<string> answers = [];
+    private readonly BlockingCollection<string> replies = [];
 
     /// <summary>Delivers a reply from the harness.</summary>
-    public void Answer(string line) => answers.Add(line);
+    public void OnReply(string line) => replies.Add(line);
 
     public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)
     {
@@ -29,7 +29,7 @@ internal sealed class RemoteRecorder(TextWriter toHarness) : IHistoryRecorder
         {
             toHarness.WriteLine(line);
             toHarness.Flush();
-            return answers.Take();
+            return replies.Take();
         }
     }
 }

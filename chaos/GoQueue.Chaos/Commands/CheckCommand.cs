@@ -16,7 +16,7 @@ internal static class CheckCommand
         bool isJson = given.Switch("--json");
         given.Finish(words: 1);
         string file = HistoryFile.Of(given);
-        Verdict verdict = HistoryChecker.CheckFile(file, options => options with { MinimumOk = Judgement.MinimumOk });
+        Verdict verdict = HistoryChecker.CheckFile(file, options => options with { MinimumOk = TrialVerdict.MinimumOk });
         if (isJson)
         {
             output.WriteLine(JsonSerializer.Serialize(verdict, Json));

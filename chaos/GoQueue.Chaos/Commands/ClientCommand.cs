@@ -22,23 +22,23 @@ internal static class ClientCommand
         given.Finish();
         // The harness decides when to stop.
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true);
-        ClientOrder order = JsonSerializer.Deserialize<ClientOrder>(await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"), JsonSerializerOptions.Web)!;
+        ClientProcessConfig config = JsonSerializer.Deserialize<ClientProcessConfig>(await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"), JsonSerializerOptions.Web)!;
         using CancellationTokenSource stop = new();
         RemoteRecorder recorder = new(new StreamWriter(Console.OpenStandardOutput()));
         Thread listening = new(() => Listen(recorder, stop)) { IsBackground = true, Name = "from the harness" };
         listening.Start();
 
-        WorkloadPlan plan = new() { Topic = order.Topic, Partitions = order.Partitions, Bytes = order.Bytes };
-        ProducerSender sender = new(() => order.Endpoints, plan, recorder, order.Name, Lanes, order.PerSecond);
-        Dictionary<int, long> from = Enumerable.Range(0, order.Partitions).ToDictionary(partition => partition, partition => order.Positions.GetValueOrDefault(partition));
-        ConsumerPoller poller = new(() => order.Endpoints, plan, recorder, from, rack: null);
+        WorkloadPlan plan = new() { Topic = config.Topic, Partitions = config.Partitions, Bytes = config.Bytes };
+        ProducerSender sender = new(() => config.Endpoints, plan, recorder, config.Name, Lanes, config.PerSecond);
+        Dictionary<int, long> from = Enumerable.Range(0, config.Partitions).ToDictionary(partition => partition, partition => config.Positions.GetValueOrDefault(partition));
+        ConsumerPoller poller = new(() => config.Endpoints, plan, recorder, from, rack: null);
         using Rest rest = new(reusesConnections: false);
-        GroupClients groups = new(new AnyNode(rest, () => order.Addresses), plan, recorder);
-        Worker? worker = order.Groups.Contains("queue") ? groups.Worker(order.Name, Random.Shared) : null;
-        Member? member = order.Groups.Contains("group") ? groups.Member(Random.Shared) : null;
+        GroupClients groups = new(new AnyNode(rest, () => config.Addresses), plan, recorder);
+        Worker? worker = config.Groups.Contains("queue") ? groups.Worker(config.Name, Random.Shared) : null;
+        Member? member = config.Groups.Contains("group") ? groups.Member(Random.Shared) : null;
         // Stable across restarts, so that a killed process's open transaction is aborted.
-        string lasting = $"pipeline-{order.Name.Split('.')[0]}";
-        Pipeline? pipeline = order.Groups.Contains("pipeline") ? new Pipeline(() => order.Endpoints, plan, recorder, lasting, Random.Shared, stop.Token) : null;
+        string lasting = $"pipeline-{config.Name.Split('.')[0]}";
+        Pipeline? pipeline = config.Groups.Contains("pipeline") ? new Pipeline(() => config.Endpoints, plan, recorder, lasting, Random.Shared, stop.Token) : null;
         await Task.WhenAll(
             Task.Run(() => sender.RunAsync(stop.Token)), Task.Run(() => poller.RunAsync(stop.Token)),
             Task.Run(() => worker?.RunAsync(stop.Token) ?? Task.CompletedTask), Task.Run(() => member?.RunAsync(stop.Token) ?? Task.CompletedTask),
@@ -56,7 +56,7 @@ internal static class ClientCommand
             }
             else
             {
-                recorder.Answer(line);
+                recorder.OnReply(line);
             }
         }
 

@@ -8,10 +8,10 @@ internal static class ListCommand
 {
     public static async Task<int> RunAsync()
     {
-        Abilities abilities = await Abilities.OfThisMachineAsync();
+        MachineCapabilities abilities = await MachineCapabilities.OfThisMachineAsync();
         foreach (FaultKind kind in Catalogue.All)
         {
-            string obstacle = abilities.Obstacle(kind.Needs) is { } why ? $"  [not here: {why}]" : string.Empty;
+            string obstacle = abilities.Obstacle(kind.Needs) is { } reason ? $"  [not here: {reason}]" : string.Empty;
             Console.WriteLine($"{kind.Name,-26}{kind.Title}{obstacle}");
         }
 

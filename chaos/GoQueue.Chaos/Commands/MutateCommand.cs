@@ -28,7 +28,7 @@ internal static class MutateCommand
             throw new HarnessException($"{file}: {(reader.Problems.Count > 0 ? reader.Problems[0] : "no history")}; only a complete history can be mutated");
         }
 
-        CheckOptions options = new() { Configuration = run.Configuration, MinimumOk = Judgement.MinimumOk };
+        CheckOptions options = new() { Configuration = run.Configuration, MinimumOk = TrialVerdict.MinimumOk };
         if (HistoryChecker.Check(events, options) is { Valid: not Validity.True } verdict)
         {
             throw new HarnessException($"{file} is already invalid: {verdict}");

@@ -29,7 +29,7 @@ internal static class ReportCommand
             }
 
             string folder = Path.GetDirectoryName(Path.GetFullPath(file))!;
-            Verdict verdict = Judgement.Check(file);
+            Verdict verdict = TrialVerdict.Check(file);
             trials.Add(TrialReader.Read(Path.GetFileName(folder), file, verdict, folder) with { HistoryFile = Path.Combine(Path.GetFileName(folder), Path.GetFileName(file)) });
         }
 

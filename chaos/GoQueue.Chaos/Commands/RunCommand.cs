@@ -18,7 +18,7 @@ internal sealed class RunCommand(ChaosOptions options)
     private const int MaxReports = 500;
 
     private readonly CancellationTokenSource stop = new();
-    private readonly List<Judgement> judgements = [];
+    private readonly List<TrialVerdict> judgements = [];
     private readonly List<TrialReport> reports = [];
     private readonly List<string> notPossible = [];
 
@@ -43,7 +43,7 @@ internal sealed class RunCommand(ChaosOptions options)
             Console.WriteLine($"removed {cleaned} resources left by a killed run");
         }
 
-        Abilities abilities = options.IsPlain ? Abilities.Plain("excluded by --plain") : await Abilities.OfThisMachineAsync();
+        MachineCapabilities abilities = options.IsPlain ? MachineCapabilities.Plain("excluded by --plain") : await MachineCapabilities.OfThisMachineAsync();
         Dictionary<string, string> leftOut = [];
         FaultKind[] possible = [.. Possible(abilities, leftOut)];
         foreach (IGrouping<string, string> left in leftOut.GroupBy(kind => kind.Value, kind => kind.Key))
@@ -80,7 +80,7 @@ internal sealed class RunCommand(ChaosOptions options)
         return Conclude();
     }
 
-    private async Task RunAsync(Trial trial, Abilities abilities)
+    private async Task RunAsync(Trial trial, MachineCapabilities abilities)
     {
         string folder = Path.Combine(options.Out, trial.Name);
         if (File.Exists(Path.Combine(folder, TrialRunner.HistoryFile)))
@@ -93,33 +93,33 @@ internal sealed class RunCommand(ChaosOptions options)
         WorkloadPlan work = IsAttached ? options.Workload with { Topic = $"{options.Workload.Topic}-{Environment.ProcessId}-{judgements.Count}" } : options.Workload;
         TrialRunner runner = new((of, folder) => MakerOf(of, folder, abilities), work, IsAttached ? options.Attach.Count : options.Nodes, options.Settings, Console.WriteLine);
         TrialOutcome outcome = await runner.RunAsync(trial, folder, stop.Token);
-        Judgement judgement = Judgement.Of(outcome);
-        judgements.Add(judgement);
-        WriteReports(judgement);
-        foreach (string note in judgement.Notes)
+        TrialVerdict verdict = TrialVerdict.Of(outcome);
+        judgements.Add(verdict);
+        WriteReports(verdict);
+        foreach (string note in verdict.Notes)
         {
             Console.WriteLine($"  note: {note}");
         }
 
-        foreach (string reason in judgement.Reasons.Take(12))
+        foreach (string reason in verdict.Reasons.Take(12))
         {
             Console.WriteLine($"  - {reason}");
         }
 
-        foreach (Anomaly information in judgement.Verdict.Anomalies.Where(anomaly => anomaly.Level == AnomalyLevel.Information))
+        foreach (Anomaly information in verdict.Verdict.Anomalies.Where(anomaly => anomaly.Level == AnomalyLevel.Information))
         {
             Console.WriteLine($"  {information}");
         }
 
-        Console.WriteLine($"  {Word(judgement.Valid)}: {string.Join(", ", judgement.Verdict.Operations.Where(count => count.Invoked > 0).Select(count => $"{count.Operation} {count.Ok}/{count.Fail}/{count.Info}"))} (ok/fail/info)");
+        Console.WriteLine($"  {Word(verdict.Valid)}: {string.Join(", ", verdict.Verdict.Operations.Where(count => count.Invoked > 0).Select(count => $"{count.Operation} {count.Ok}/{count.Fail}/{count.Info}"))} (ok/fail/info)");
     }
 
     /// <summary>
     /// Updates the reports after each trial. In a long soak, the run report drops the oldest valid trials, which keep their own reports.
     /// </summary>
-    private void WriteReports(Judgement judgement)
+    private void WriteReports(TrialVerdict verdict)
     {
-        reports.Add(RunReports.WriteTrial(judgement));
+        reports.Add(RunReports.WriteTrial(verdict));
         if (reports.Count > MaxReports && reports.FindIndex(report => report.Valid == Validity.True) is >= 0 and int oldest)
         {
             reports.RemoveAt(oldest);
@@ -130,7 +130,7 @@ internal sealed class RunCommand(ChaosOptions options)
 
     private bool IsAttached => options.Attach.Count > 0;
 
-    private ITestBedMaker MakerOf(Trial trial, string folder, Abilities abilities)
+    private ITestBedMaker MakerOf(Trial trial, string folder, MachineCapabilities abilities)
     {
         if (IsAttached)
         {
@@ -142,7 +142,7 @@ internal sealed class RunCommand(ChaosOptions options)
     }
 
     /// <summary>Returns the supported faults and records why the others are unsupported.</summary>
-    private IEnumerable<FaultKind> Possible(Abilities abilities, Dictionary<string, string> leftOut)
+    private IEnumerable<FaultKind> Possible(MachineCapabilities abilities, Dictionary<string, string> leftOut)
     {
         foreach (FaultKind kind in Catalogue.All)
         {
@@ -157,7 +157,7 @@ internal sealed class RunCommand(ChaosOptions options)
                     leftOut.Add(kind.Name, kind.Hooks is { } deeds ? $"no --hook {deeds.Begin} and {deeds.End} given" : "not possible on an attached cluster");
                 }
             }
-            else if (kind.Grip == Grip.Clients && options.Workload.IsOverKafka)
+            else if (kind.Scope == FaultScope.Clients && options.Workload.IsOverKafka)
             {
                 leftOut.Add(kind.Name, "Kafka clients do not run in separate processes");
             }
@@ -211,14 +211,14 @@ internal sealed class RunCommand(ChaosOptions options)
 
     private static FaultKind Named(string name, FaultKind[] possible, Dictionary<string, string> leftOut) =>
         possible.FirstOrDefault(kind => kind.Name == name)
-        ?? (leftOut.TryGetValue(name, out string? why) ? throw new HarnessException($"{name} is not possible here: {why}") : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list"));
+        ?? (leftOut.TryGetValue(name, out string? reason) ? throw new HarnessException($"{name} is not possible here: {reason}") : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list"));
 
     /// <summary>Prints the summary line and returns the exit code.</summary>
     private int Conclude()
     {
         // An interrupted soak counts only trials that completed or are invalid.
-        Judgement[] counted = options.IsSoak ? [.. judgements.Where(judgement => judgement.Outcome.IsWhole || judgement.Valid == Validity.False)] : [.. judgements];
-        Validity valid = counted.Any(judgement => judgement.Valid == Validity.False) ? Validity.False
+        TrialVerdict[] counted = options.IsSoak ? [.. judgements.Where(verdict => verdict.Outcome.IsWhole || verdict.Valid == Validity.False)] : [.. judgements];
+        Validity valid = counted.Any(trialVerdict => trialVerdict.Valid == Validity.False) ? Validity.False
             : counted.Length == 0 || counted.Any(judgement => judgement.Valid == Validity.Unknown) || (stop.IsCancellationRequested && !options.IsSoak) ? Validity.Unknown
             : Validity.True;
         string where = counted.Length == 1 ? Path.Combine(counted[0].Outcome.Folder, RunReports.FileName) : File.Exists(ReportFile) ? ReportFile : options.Out;

@@ -71,7 +71,7 @@ internal sealed class ControlGroup
     ];
 
     /// <summary>Limits the cgroup to a fraction of one CPU; null removes the limit.</summary>
-    public void BoundProcessor(double? share)
+    public void LimitCpu(double? share)
     {
         string quota = share is { } part ? Text((long)(part * PeriodMicroseconds)) : IsUnified ? "max" : "-1";
         if (IsUnified)
@@ -98,7 +98,7 @@ internal sealed class ControlGroup
     /// the OOM killer.
     /// </summary>
     /// <returns>False if usage cannot be reduced to the limit.</returns>
-    public bool TryBoundMemory(long? bytes)
+    public bool TryLimitMemory(long? bytes)
     {
         try
         {
@@ -115,10 +115,10 @@ internal sealed class ControlGroup
     public long TimesShortOfMemory() => IsUnified ? Statistic("memory", "memory.events", "high") : long.Parse(Read("memory", "memory.failcnt"), CultureInfo.InvariantCulture);
 
     /// <summary>Returns the number of OOM kills.</summary>
-    public long TimesEnded() => Statistic("memory", IsUnified ? "memory.events" : "memory.oom_control", "oom_kill");
+    public long OomKills() => Statistic("memory", IsUnified ? "memory.events" : "memory.oom_control", "oom_kill");
 
     /// <summary>Limits the read and write bandwidth of a block device, given as <c>major:minor</c>; null removes the limit.</summary>
-    public void BoundDisk(string device, long? bytesPerSecond)
+    public void LimitDisk(string device, long? bytesPerSecond)
     {
         if (IsUnified)
         {

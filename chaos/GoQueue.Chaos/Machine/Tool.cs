@@ -14,8 +14,8 @@ internal sealed record ToolResult(int Code, string Output, string Errors)
 /// <summary>Runs system tools (<c>ip</c>, <c>nft</c>, <c>mount</c>, ...) to completion.</summary>
 internal static class Tool
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan OutputPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(2);
 
     /// <exception cref="HarnessException">The tool failed.</exception>
     public static async Task<string> RunAsync(string program, params string[] arguments)
@@ -43,9 +43,9 @@ internal static class Tool
             process.StandardInput.Close();
             Task<string> output = process.StandardOutput.ReadToEndAsync();
             Task<string> errors = process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(WaitTimeout);
             // A background child may keep the output pipes open indefinitely.
-            await ((Task)Task.WhenAll(output, errors)).WaitAsync(OutputPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)Task.WhenAll(output, errors)).WaitAsync(OutputTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new ToolResult(process.ExitCode, output.IsCompletedSuccessfully ? await output : string.Empty, errors.IsCompletedSuccessfully ? await errors : string.Empty);
         }
         catch (Win32Exception)
@@ -54,7 +54,7 @@ internal static class Tool
         }
         catch (TimeoutException)
         {
-            return new ToolResult(-1, string.Empty, $"timed out after {Patience.TotalSeconds:0} s");
+            return new ToolResult(-1, string.Empty, $"timed out after {WaitTimeout.TotalSeconds:0} s");
         }
     }
 

@@ -9,7 +9,7 @@ namespace GoQueue.Chaos.Nemesis;
 internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sort) : Fault
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource stop = new();
     private Task storming = Task.CompletedTask;
@@ -44,7 +44,7 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
 
     private async Task StormAsync(Random draw)
     {
-        string[] all = [.. bed.Grounds.Select(ground => ground.Node.Id)];
+        string[] all = [.. bed.Nodes.Select(resources => resources.Node.Id)];
         while (!stop.IsCancellationRequested)
         {
             Node[] asking = [.. bed.Cluster.Nodes.Where(node => node.Serves)];
@@ -52,10 +52,10 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
             {
                 Node node = asking[draw.Next(asking.Length)];
                 (string path, object body) = await RequestAsync(node, draw, all);
-                RestAnswer answer = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Post, path, body, Patience, CancellationToken.None);
-                last = answer.ToString();
+                NodeRestResponse response = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Post, path, body, WaitTimeout, CancellationToken.None);
+                last = response.ToString();
                 Interlocked.Increment(ref asked);
-                if (answer.IsOk)
+                if (response.IsOk)
                 {
                     Interlocked.Increment(ref accepted);
                 }

@@ -10,14 +10,14 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> members, string scratch, bool hasKafka) : ITestBedMaker
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
     private Cluster? cluster;
 
     public async Task<TestBed> MakeAsync(int count, string damagedNode, string topic, CancellationToken cancellationToken)
     {
         cluster = Cluster.Empty(string.Empty, scratch, reusesConnections: false);
         IReadOnlyDictionary<string, (int Grpc, int Kafka)> ports = await PortsAsync(cancellationToken);
-        List<Ground> grounds = [];
+        List<TestNodeResources> grounds = [];
         foreach ((string name, Uri address) in members)
         {
             string host = (await Dns.GetHostAddressesAsync(address.Host, cancellationToken))[0].ToString();
@@ -29,7 +29,7 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
             NodePorts place = new(address.Port, ports[name].Grpc, 0, 0) { Host = host, Kafka = ports[name].Kafka };
             Node node = new(name, place, string.Empty, string.Empty, Path.Combine(scratch, $"{name}.log")) { IsRemote = true };
             cluster.Add(node);
-            grounds.Add(new Ground(node, null, null, null));
+            grounds.Add(new TestNodeResources(node, null, null, null));
         }
 
         return new TestBed(cluster, null, null, grounds, damagedNode, topic)
@@ -49,14 +49,14 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
     /// <summary>Queries the ports of the nodes, which must all belong to one running cluster.</summary>
     private async Task<IReadOnlyDictionary<string, (int Grpc, int Kafka)>> PortsAsync(CancellationToken cancellationToken)
     {
-        using HttpClient http = new() { Timeout = Patience };
+        using HttpClient http = new() { Timeout = WaitTimeout };
         List<string> failures = [];
         foreach ((string name, Uri address) in members)
         {
             try
             {
-                using JsonDocument answer = JsonDocument.Parse(await http.GetStringAsync(new Uri(address, "/v1/admin/brokers"), cancellationToken));
-                Dictionary<string, (int, int)> ports = answer.RootElement.GetProperty("brokers").EnumerateArray().ToDictionary(
+                using JsonDocument response = JsonDocument.Parse(await http.GetStringAsync(new Uri(address, "/v1/admin/brokers"), cancellationToken));
+                Dictionary<string, (int, int)> ports = response.RootElement.GetProperty("brokers").EnumerateArray().ToDictionary(
                     broker => broker.GetProperty("node").GetString()!,
                     broker => (PortOf(broker.GetProperty("grpcEndpoint")), broker.TryGetProperty("kafkaEndpoint", out JsonElement kafka) && kafka.ValueKind == JsonValueKind.String ? PortOf(kafka) : 0));
                 string? stranger = members.Select(member => member.Name).FirstOrDefault(member => !ports.ContainsKey(member));

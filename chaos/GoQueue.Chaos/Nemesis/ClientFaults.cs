@@ -5,26 +5,26 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>A fault of one client process, in the middle of a send.</summary>
 internal abstract class ClientFault(TestBed bed, Random random) : Fault
 {
-    private static readonly TimeSpan SendPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(5);
     private ClientHost? client;
 
     protected ClientHost Client => client!;
 
     public sealed override async Task BeginAsync(CancellationToken cancellationToken)
     {
-        client = bed.Clients.Count == 0 ? throw new NothingLeftException("no client runs in a separate process in this run") : bed.Clients[random.Next(bed.Clients.Count)];
+        client = bed.Clients.Count == 0 ? throw new NoFaultTargetException("no client runs in a separate process in this run") : bed.Clients[random.Next(bed.Clients.Count)];
         Target = $"{client.Name} (process {client.ProcessId})";
-        int sends = await client.SomeSendsAsync(SendPatience, cancellationToken);
+        int sends = await client.SomeSendsAsync(SendTimeout, cancellationToken);
         if (sends == 0)
         {
-            throw new NothingLeftException($"{client.Name} sent nothing for {SendPatience.TotalSeconds:0} s");
+            throw new NoFaultTargetException($"{client.Name} sent nothing for {SendTimeout.TotalSeconds:0} s");
         }
 
         Target += $", {sends} {(sends == 1 ? "send" : "sends")} open";
-        await HappenAsync();
+        await InjectAsync();
     }
 
-    protected abstract Task HappenAsync();
+    protected abstract Task InjectAsync();
 }
 
 /// <summary>Kills a client with SIGKILL and starts a replacement when the fault ends.</summary>
@@ -33,7 +33,7 @@ internal sealed class ClientKill(TestBed bed, Random random) : ClientFault(bed, 
     private int leftOpen;
     private bool wasKilled;
 
-    protected override async Task HappenAsync()
+    protected override async Task InjectAsync()
     {
         int before = Client.LeftOpen;
         wasKilled = true;
@@ -60,14 +60,14 @@ internal sealed class ClientPause(TestBed bed, Random random) : ClientFault(bed,
 {
     private bool isPaused;
 
-    protected override Task HappenAsync()
+    protected override Task InjectAsync()
     {
         Client.Pause();
         isPaused = true;
         return Task.CompletedTask;
     }
 
-    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Processes.WhyNotStoppedAsync(Client.ProcessId, cancellationToken);
+    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Processes.CheckStoppedAsync(Client.ProcessId, cancellationToken);
 
     public override Task EndAsync(CancellationToken cancellationToken)
     {

@@ -11,11 +11,11 @@ namespace GoQueue.Chaos.Nemesis;
 internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fault
 {
     private const string Right = "+0 x1.0";
-    private const int MostSeconds = 600;
+    private const int MaxSeconds = 600;
     private static readonly TimeSpan Enough = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MostUntilRight = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxUntilRight = TimeSpan.FromSeconds(15);
     private readonly HttpClient http = new() { Timeout = TimeSpan.FromSeconds(2) };
-    private Ground? victim;
+    private TestNodeResources? victim;
     private string shown = Right;
 
     public override bool IsHidden => victim is not null && bed.IsTaken(victim.Node.Id);
@@ -26,8 +26,8 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
     public override Task BeginAsync(CancellationToken cancellationToken)
     {
         // The node is not reserved, so other faults may hit it while its clock is skewed.
-        victim = bed.Grounds[random.Next(bed.Grounds.Count)];
-        int seconds = random.Next(30, MostSeconds) * (random.Next(2) == 0 ? 1 : -1);
+        victim = bed.Nodes[random.Next(bed.Nodes.Count)];
+        int seconds = random.Next(30, MaxSeconds) * (random.Next(2) == 0 ? 1 : -1);
         shown = isDrift
             ? (random.Next(2) == 0 ? "+0 x3.0" : "+0 x0.3")
             : string.Create(CultureInfo.InvariantCulture, $"{seconds:+0;-0}");
@@ -57,7 +57,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
         long written = Stopwatch.GetTimestamp();
         while (await OffAsync(victim, cancellationToken) is { } off && off.Duration() >= Enough)
         {
-            if (Stopwatch.GetElapsedTime(written) > MostUntilRight)
+            if (Stopwatch.GetElapsedTime(written) > MaxUntilRight)
             {
                 throw new HarnessException($"the clock of {victim.Node.Id} is still off by {off.TotalSeconds:0.0} s");
             }
@@ -67,12 +67,12 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
     }
 
     /// <summary>Returns the node's clock skew, or null if it does not respond. A starting node takes its clock from the file.</summary>
-    private async Task<TimeSpan?> OffAsync(Ground ground, CancellationToken cancellationToken)
+    private async Task<TimeSpan?> OffAsync(TestNodeResources resources, CancellationToken cancellationToken)
     {
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri(ground.Node.Ports.HttpAddress, "/health"), cancellationToken);
-            return (answer.Headers.Date ?? DateTimeOffset.UtcNow) - DateTimeOffset.UtcNow;
+            using HttpResponseMessage response = await http.GetAsync(new Uri(resources.Node.Ports.HttpAddress, "/health"), cancellationToken);
+            return (response.Headers.Date ?? DateTimeOffset.UtcNow) - DateTimeOffset.UtcNow;
         }
         catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)
         {

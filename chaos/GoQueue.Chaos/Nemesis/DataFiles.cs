@@ -7,34 +7,34 @@ internal static class DataFiles
 {
     private const int HeaderBytes = 61;
     private const int SegmentHeaderBytes = 4096;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(15);
 
-    public static string[] Of(string data, DamageWhat sort)
+    public static string[] Of(string data, CorruptionTarget sort)
     {
         string metadata = Path.Combine(data, "metadata");
         string partitions = Path.Combine(data, "partitions");
         return sort switch
         {
-            DamageWhat.Segments => Files(partitions, "*.log"),
-            DamageWhat.Indexes => [.. Files(partitions, "*.index"), .. Files(partitions, "*.timeindex")],
-            DamageWhat.Checkpoints => [.. Files(partitions, "checkpoint"), .. Files(partitions, "leader-epochs"), .. Files(partitions, "*.state"), .. Files(partitions, "clean")],
-            DamageWhat.RaftLog => Files(metadata, "*.log"),
-            DamageWhat.Vote => Files(metadata, "raft-state"),
+            CorruptionTarget.Segments => Files(partitions, "*.log"),
+            CorruptionTarget.Indexes => [.. Files(partitions, "*.index"), .. Files(partitions, "*.timeindex")],
+            CorruptionTarget.Checkpoints => [.. Files(partitions, "checkpoint"), .. Files(partitions, "leader-epochs"), .. Files(partitions, "*.state"), .. Files(partitions, "clean")],
+            CorruptionTarget.RaftLog => Files(metadata, "*.log"),
+            CorruptionTarget.Vote => Files(metadata, "raft-state"),
             _ => Files(metadata, "snapshot-*"),
         };
     }
 
     /// <summary>Waits until a data directory has a non-empty file of the given kind.</summary>
-    /// <exception cref="NothingLeftException">No such file appeared in time.</exception>
-    public static async Task AreThereAsync(string data, DamageWhat sort, CancellationToken cancellationToken)
+    /// <exception cref="NoFaultTargetException">No such file appeared in time.</exception>
+    public static async Task AreThereAsync(string data, CorruptionTarget sort, CancellationToken cancellationToken)
     {
         try
         {
-            await Wait.UntilAsync($"there are {sort}", Patience, () => Task.FromResult(Of(data, sort).Any(IsUsed)), cancellationToken);
+            await Wait.UntilAsync($"there are {sort}", WaitTimeout, () => Task.FromResult(Of(data, sort).Any(IsUsed)), cancellationToken);
         }
         catch (HarnessException)
         {
-            throw new NothingLeftException($"{data} held no {sort} for {Patience.TotalSeconds:0} s");
+            throw new NoFaultTargetException($"{data} held no {sort} for {WaitTimeout.TotalSeconds:0} s");
         }
     }
 

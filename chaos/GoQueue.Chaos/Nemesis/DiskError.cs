@@ -6,7 +6,7 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class DiskError(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         Victims[0].Disk!.ShutDown();
         return Task.CompletedTask;

@@ -9,7 +9,7 @@ internal abstract class Fault
     public string Target { get; protected set; } = string.Empty;
 
     /// <summary>How long to wait for the effect, if that can exceed the fault's planned duration.</summary>
-    public virtual TimeSpan EffectPatience => TimeSpan.Zero;
+    public virtual TimeSpan EffectTimeout => TimeSpan.Zero;
 
     /// <summary>
     /// Whether another fault has reserved the node on which the effect would show. An effect that is masked in this way is not an error.
@@ -34,4 +34,4 @@ internal abstract class Fault
 /// The fault has no target: other faults have reserved it, or it does not exist. The fault is skipped. If it is always skipped, the verdict
 /// is unknown.
 /// </summary>
-internal sealed class NothingLeftException(string what) : Exception(what);
+internal sealed class NoFaultTargetException(string what) : Exception(what);

@@ -3,7 +3,7 @@ using GoQueue.Chaos.Machine;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>The resources that a fault reserves, which determine whether two faults can overlap.</summary>
-internal enum Grip
+internal enum FaultScope
 {
     /// <summary>Nothing; compatible with every fault.</summary>
     Loose,
@@ -37,7 +37,7 @@ internal enum Grip
 /// <param name="Name">As on the command line.</param>
 /// <param name="Title">A human-readable description.</param>
 /// <param name="Seconds">The minimum and maximum duration.</param>
-internal sealed record FaultKind(string Name, string Title, Grip Grip, (double Least, double Most) Seconds, Func<TestBed, Random, Fault> Make)
+internal sealed record FaultKind(string Name, string Title, FaultScope Scope, (double Least, double Most) Seconds, Func<TestBed, Random, Fault> Make)
 {
     public Needs Needs { get; init; }
 
@@ -64,20 +64,20 @@ internal sealed record FaultKind(string Name, string Title, Grip Grip, (double L
         }
 
         return Hooks is { } deeds && hooks.TryGetValue(deeds.Begin, out string? begin) && hooks.TryGetValue(deeds.End, out string? end)
-            ? this with { Needs = Needs.Nothing, Grip = Grip.SomeNodes, Make = (bed, random) => new HookFault(bed, random, begin, end) }
+            ? this with { Needs = Needs.Nothing, Scope = FaultScope.SomeNodes, Make = (bed, random) => new HookFault(bed, random, begin, end) }
             : null;
     }
 
     /// <summary>Returns whether the two faults can run concurrently.</summary>
-    public bool GoesWith(FaultKind other) => (Grip, other.Grip) switch
+    public bool GoesWith(FaultKind other) => (Scope, other.Scope) switch
     {
-        (Grip.Cuts, Grip.Roads) or (Grip.Roads, Grip.Cuts) => false,
-        (Grip.Loose or Grip.Cuts, _) or (_, Grip.Loose or Grip.Cuts) => true,
-        (Grip.SomeNodes, Grip.SomeNodes or Grip.DamagedNode) or (Grip.DamagedNode, Grip.SomeNodes) => HasRoomFor(other, Math.Max(Nodes, other.Nodes)),
-        (Grip.AllNodes, Grip.SomeNodes or Grip.AllNodes or Grip.DamagedNode) => false,
-        (Grip.SomeNodes or Grip.DamagedNode, Grip.AllNodes) => false,
-        _ => Grip != other.Grip,
+        (FaultScope.Cuts, FaultScope.Roads) or (FaultScope.Roads, FaultScope.Cuts) => false,
+        (FaultScope.Loose or FaultScope.Cuts, _) or (_, FaultScope.Loose or FaultScope.Cuts) => true,
+        (FaultScope.SomeNodes, FaultScope.SomeNodes or FaultScope.DamagedNode) or (FaultScope.DamagedNode, FaultScope.SomeNodes) => FitsWith(other, Math.Max(Nodes, other.Nodes)),
+        (FaultScope.AllNodes, FaultScope.SomeNodes or FaultScope.AllNodes or FaultScope.DamagedNode) => false,
+        (FaultScope.SomeNodes or FaultScope.DamagedNode, FaultScope.AllNodes) => false,
+        _ => Scope != other.Scope,
     };
 
-    private bool HasRoomFor(FaultKind other, int nodes) => Takes(nodes) + other.Takes(nodes) <= nodes;
+    private bool FitsWith(FaultKind other, int nodes) => Takes(nodes) + other.Takes(nodes) <= nodes;
 }

@@ -5,14 +5,14 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>A node is cut off and connected again every few hundred milliseconds, by drops or by resets.</summary>
 internal sealed class Flapping(TestBed bed, Random random, Cut cut) : LinkFault(bed, random, Patterns.Single)
 {
-    private const int LeastMillis = 200;
-    private const int MostMillis = 1_500;
+    private const int MinMillis = 200;
+    private const int MaxMillis = 1_500;
     private readonly CancellationTokenSource stop = new();
     private Task flapping = Task.CompletedTask;
     private int cuts;
     private int silences;
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         flapping = FlapAsync(new Random(Random.Next()));
         return Task.CompletedTask;
@@ -32,21 +32,21 @@ internal sealed class Flapping(TestBed bed, Random random, Cut cut) : LinkFault(
     {
         while (!stop.IsCancellationRequested)
         {
-            foreach (Way way in Ways)
+            foreach (DirectedLink link in Links)
             {
-                await Bed.Cuts.CutAsync(cut, AddressOf(way.From), way.To);
+                await Bed.Cuts.CutAsync(cut, AddressOf(link.From), link.To);
             }
 
             Interlocked.Increment(ref cuts);
-            if (Volatile.Read(ref silences) == 0 && await TryAsync(Ways[0]) != Reached.Connected)
+            if (Volatile.Read(ref silences) == 0 && await TryAsync(Links[0]) != Reached.Connected)
             {
                 Interlocked.Increment(ref silences);
             }
 
             await PauseAsync(pauses);
-            foreach (Way way in Ways)
+            foreach (DirectedLink directedLink in Links)
             {
-                await Bed.Cuts.HealAsync(cut, AddressOf(way.From), way.To);
+                await Bed.Cuts.HealAsync(cut, AddressOf(directedLink.From), directedLink.To);
             }
 
             await PauseAsync(pauses);
@@ -54,5 +54,5 @@ internal sealed class Flapping(TestBed bed, Random random, Cut cut) : LinkFault(
     }
 
     private async Task PauseAsync(Random pauses) =>
-        await Task.Delay(pauses.Next(LeastMillis, MostMillis), stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(pauses.Next(MinMillis, MaxMillis), stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

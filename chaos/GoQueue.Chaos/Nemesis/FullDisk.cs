@@ -3,7 +3,7 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>Fills a node's disk, and frees the space when the fault ends.</summary>
 internal sealed class FullDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         Victims[0].Disk!.Fill();
         return Task.CompletedTask;

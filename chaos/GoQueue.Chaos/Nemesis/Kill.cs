@@ -5,14 +5,14 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class Kill(TestBed bed, Random random, int count) : NodeFault(bed, random, count)
 {
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             victim.Node.KillNow();
         }
 
-        await Task.WhenAll(Victims.Select(victim => victim.Node.GoneAsync()));
+        await Task.WhenAll(Victims.Select(victim => victim.Node.WaitForExitAsync()));
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
@@ -20,7 +20,7 @@ internal sealed class Kill(TestBed bed, Random random, int count) : NodeFault(be
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             Launch(victim.Node);
         }

@@ -9,23 +9,23 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
-    private static readonly TimeSpan StepPatience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(40);
     private Node? added;
     private string? stuck;
     private bool isRemoved;
     private Task changing = Task.CompletedTask;
 
     // The node that may lose its files: wiping a second one could take the last copy of what the first one lost.
-    protected override IReadOnlyList<Ground> Choose() => [Bed.Take(Bed.DamagedNode)];
+    protected override IReadOnlyList<TestNodeResources> Choose() => [Bed.Take(Bed.DamagedNode)];
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         changing = ChangeAsync(cancellationToken);
         return Task.CompletedTask;
     }
 
     /// <summary>Allows time for a node to join and for another to be drained, stopped and removed.</summary>
-    public override TimeSpan EffectPatience => 3 * StepPatience;
+    public override TimeSpan EffectTimeout => 3 * StepTimeout;
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
         Task.FromResult(isRemoved ? null : stuck ?? $"{Target} is not removed yet");
@@ -42,7 +42,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         Launch(leaving);
         if (added is not null)
         {
-            bool isBack = await leaving.BecomesReadyAsync(StepPatience, cancellationToken);
+            bool isBack = await leaving.BecomesReadyAsync(StepTimeout, cancellationToken);
             if (isBack && await RetireAsync(added, leaving, cancellationToken) is { } problem)
             {
                 Bed.Note($"{added.Id} could not be removed again: {problem}");
@@ -70,7 +70,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         try
         {
             await AskAsync(other, HttpMethod.Post, $"/v1/admin/brokers/{leaving.Id}/drain", cancellationToken);
-            await Wait.UntilAsync($"{leaving.Id} has no replicas", StepPatience, async () =>
+            await Wait.UntilAsync($"{leaving.Id} has no replicas", StepTimeout, async () =>
                 await Bed.Cluster.TryTopicAsync(other, Bed.Topic, cancellationToken) is { } topic && topic.Partitions.All(partition => !partition.Replicas.Contains(leaving.Id)), cancellationToken);
             await leaving.StopAsync();
             await AskAsync(other, HttpMethod.Delete, $"/v1/admin/brokers/{leaving.Id}", cancellationToken);
@@ -84,11 +84,11 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
 
     private async Task AskAsync(Node node, HttpMethod method, string path, CancellationToken cancellationToken)
     {
-        RestAnswer answer = new(0, default);
-        await Wait.UntilAsync($"{method} {path}", StepPatience, async () =>
+        NodeRestResponse response = new(0, default);
+        await Wait.UntilAsync($"{method} {path}", StepTimeout, async () =>
         {
-            answer = await Bed.Cluster.Rest.SendAsync(node, method, path, method == HttpMethod.Post ? new { } : null, TimeSpan.FromSeconds(10), cancellationToken);
-            return answer.IsOk;
+            response = await Bed.Cluster.Rest.SendAsync(node, method, path, method == HttpMethod.Post ? new { } : null, TimeSpan.FromSeconds(10), cancellationToken);
+            return response.IsOk;
         }, cancellationToken);
     }
 }

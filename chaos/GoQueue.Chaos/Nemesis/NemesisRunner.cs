@@ -14,14 +14,14 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Action<string> say)
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Watch = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan WorkPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan WorkTime = TimeSpan.FromSeconds(3);
 
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private readonly List<string> crashes = [];
-    private readonly Dictionary<string, int> told = []; // last reported crashed process ID per node
+    private readonly Dictionary<string, int> reportedCrashes = []; // last reported crashed process ID per node
     private int faults;
 
     /// <summary>Faults that took effect.</summary>
@@ -46,14 +46,14 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     public async Task RunAsync(IReadOnlyList<Window> windows, TimeSpan length, CancellationToken cancellationToken)
     {
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bed.FoundDown = EndedByItself;
+        bed.FoundDown = HandleCrash;
         Task watching = WatchAsync(over.Token);
         try
         {
             for (int i = 0; i < windows.Count && (i == 0 || clock.Elapsed < length); i++)
             {
-                bed.IsDamageDue = windows[i].Faults.Any(static fault => fault.Kind.Grip == Grip.DamagedNode);
-                await Task.WhenAll(windows[i].Faults.Select(fault => HappenAsync(fault, cancellationToken)));
+                bed.IsDamageDue = windows[i].Faults.Any(static fault => fault.Kind.Scope == FaultScope.DamagedNode);
+                await Task.WhenAll(windows[i].Faults.Select(fault => RunFaultAsync(fault, cancellationToken)));
                 if (windows[i].IsFollowedByRecovery && i + 1 < windows.Count && await Healing.WaitAsync(bed, cancellationToken) is { } wrong)
                 {
                     say($"  NOT RECOVERED: {wrong}");
@@ -84,7 +84,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     /// </summary>
     private async Task WaitForWorkAsync(CancellationToken cancellationToken)
     {
-        TimeSpan until = clock.Elapsed + WorkPatience;
+        TimeSpan until = clock.Elapsed + WorkTimeout;
         while (!await TakesMessagesAsync(cancellationToken))
         {
             if (clock.Elapsed > until)
@@ -92,18 +92,18 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
                 return;
             }
 
-            await Task.Delay(LookAgain, cancellationToken);
+            await Task.Delay(PollInterval, cancellationToken);
         }
 
         await Task.Delay(WorkTime, cancellationToken);
     }
 
     private async Task<bool> TakesMessagesAsync(CancellationToken cancellationToken) =>
-        bed.Grounds.Select(ground => ground.Node).FirstOrDefault(node => node.Serves) is { } serving
+        bed.Nodes.Select(resources => resources.Node).FirstOrDefault(node => node.Serves) is { } serving
         && await bed.Cluster.TryTopicAsync(serving, bed.Topic, cancellationToken) is { } topic
         && topic.Partitions.All(partition => partition.Leader is not null && 2 * partition.InSync.Count > partition.Replicas.Count);
 
-    private async Task HappenAsync(PlannedFault planned, CancellationToken cancellationToken)
+    private async Task RunFaultAsync(PlannedFault planned, CancellationToken cancellationToken)
     {
         await UntilAsync(planned.From, cancellationToken);
         Fault fault = planned.Kind.Make(bed, new Random(planned.Seed));
@@ -117,12 +117,12 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
             Record(planned, fault, number, FaultEdge.Making, null);
             await fault.BeginAsync(cancellationToken);
             hasBegun = true;
-            TimeSpan patience = clock.Elapsed + fault.EffectPatience;
+            TimeSpan timeout = clock.Elapsed + fault.EffectTimeout;
             bool wasHidden = fault.IsHidden;
             seenInstead = await fault.VerifyEffectAsync(cancellationToken);
-            while (seenInstead is not null && (clock.Elapsed < until || clock.Elapsed < patience))
+            while (seenInstead is not null && (clock.Elapsed < until || clock.Elapsed < timeout))
             {
-                await Task.Delay(LookAgain, cancellationToken);
+                await Task.Delay(PollInterval, cancellationToken);
                 wasHidden |= fault.IsHidden;
                 seenInstead = await fault.VerifyEffectAsync(cancellationToken);
             }
@@ -131,7 +131,7 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
             Record(planned, fault, number, FaultEdge.Begin, seenInstead, isSkipped);
             await UntilAsync(until, cancellationToken);
         }
-        catch (NothingLeftException nothing)
+        catch (NoFaultTargetException nothing)
         {
             seenInstead = nothing.Message;
             isSkipped = true;
@@ -217,17 +217,17 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     }
 
     /// <summary>Reports a crash once per process and restarts the node.</summary>
-    private void EndedByItself(Node node)
+    private void HandleCrash(Node node)
     {
         string what = $"{node.Id} (process {node.ProcessId}) exited unexpectedly {clock.Elapsed.TotalSeconds:0.0} s after the start";
         lock (crashes)
         {
-            if (told.GetValueOrDefault(node.Id) == node.ProcessId)
+            if (reportedCrashes.GetValueOrDefault(node.Id) == node.ProcessId)
             {
                 return;
             }
 
-            told[node.Id] = node.ProcessId;
+            reportedCrashes[node.Id] = node.ProcessId;
             crashes.Add(what);
         }
 
@@ -239,17 +239,17 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     {
         while (!over.IsCancellationRequested)
         {
-            foreach (Ground ground in bed.Grounds.Where(ground => !ground.Node.IsRunning && !bed.IsTaken(ground.Node.Id)))
+            foreach (TestNodeResources resources in bed.Nodes.Where(testNodeResources => !testNodeResources.Node.IsRunning && !bed.IsTaken(testNodeResources.Node.Id)))
             {
-                int process = ground.Node.ProcessId;
+                int process = resources.Node.ProcessId;
                 // Check again: a fault may have just released and restarted the node.
                 await Task.Delay(Watch, CancellationToken.None);
-                if (ground.Node.IsRunning || bed.IsTaken(ground.Node.Id) || ground.Node.ProcessId != process)
+                if (resources.Node.IsRunning || bed.IsTaken(resources.Node.Id) || resources.Node.ProcessId != process)
                 {
                     continue;
                 }
 
-                EndedByItself(ground.Node);
+                HandleCrash(resources.Node);
             }
 
             await Task.Delay(Watch, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

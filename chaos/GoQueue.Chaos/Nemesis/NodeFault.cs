@@ -5,24 +5,24 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>A fault that reserves its target nodes exclusively.</summary>
 internal abstract class NodeFault(TestBed bed, Random random, int count) : Fault
 {
-    private IReadOnlyList<Ground> victims = [];
+    private IReadOnlyList<TestNodeResources> victims = [];
 
     protected TestBed Bed => bed;
 
     protected Random Random => random;
 
-    protected IReadOnlyList<Ground> Victims => victims;
+    protected IReadOnlyList<TestNodeResources> Victims => victims;
 
     public sealed override async Task BeginAsync(CancellationToken cancellationToken)
     {
         victims = Choose();
         Target = string.Join(", ", victims.Select(victim => victim.Node.Id));
-        foreach (Ground victim in victims.Where(victim => !victim.Node.IsRunning))
+        foreach (TestNodeResources victim in victims.Where(victim => !victim.Node.IsRunning))
         {
             bed.FoundDown(victim.Node);
         }
 
-        await HappenAsync(cancellationToken);
+        await InjectAsync(cancellationToken);
     }
 
     public sealed override async Task EndAsync(CancellationToken cancellationToken)
@@ -40,9 +40,9 @@ internal abstract class NodeFault(TestBed bed, Random random, int count) : Fault
         }
     }
 
-    protected virtual IReadOnlyList<Ground> Choose() => bed.Take(random, count);
+    protected virtual IReadOnlyList<TestNodeResources> Choose() => bed.Take(random, count);
 
-    protected abstract Task HappenAsync(CancellationToken cancellationToken);
+    protected abstract Task InjectAsync(CancellationToken cancellationToken);
 
     protected abstract Task HealAsync(CancellationToken cancellationToken);
 

@@ -8,27 +8,27 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class OldDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
     private bool cameBack;
 
     // The node that may lose its files: wiping a second one could take the last copy of what the first one lost.
-    protected override IReadOnlyList<Ground> Choose() => [Bed.Take(Bed.DamagedNode)];
+    protected override IReadOnlyList<TestNodeResources> Choose() => [Bed.Take(Bed.DamagedNode)];
 
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
         Node node = Victims[0].Node;
         string old = node.Data + "-old";
-        await DataFiles.AreThereAsync(node.Data, DamageWhat.Segments, cancellationToken);
+        await DataFiles.AreThereAsync(node.Data, CorruptionTarget.Segments, cancellationToken);
         await node.KillAsync();
         Directory.Move(node.Data, old);
         node.Launch();
-        bool hasJoined = await node.BecomesReadyAsync(JoinPatience, cancellationToken);
+        bool hasJoined = await node.BecomesReadyAsync(JoinTimeout, cancellationToken);
         await WipedDisk.ReplaceAsync(node);
         Directory.Move(old, node.Data);
         node.Launch();
         if (!hasJoined)
         {
-            throw new NothingLeftException($"{node.Id} did not join with an empty disk within {JoinPatience.TotalSeconds:0} s, so its previous disk never became stale");
+            throw new NoFaultTargetException($"{node.Id} did not join with an empty disk within {JoinTimeout.TotalSeconds:0} s, so its previous disk never became stale");
         }
 
         cameBack = true;

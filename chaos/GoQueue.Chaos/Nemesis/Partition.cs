@@ -6,37 +6,37 @@ namespace GoQueue.Chaos.Nemesis;
 /// A network partition: drops or resets packets on some links. Links to the clients are cut only in the client-to-node direction, which
 /// also stalls the node's traffic.
 /// </summary>
-internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadOnlyList<string>, IEnumerable<Way>> pattern) : LinkFault(bed, random, pattern)
+internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadOnlyList<string>, IEnumerable<DirectedLink>> pattern) : LinkFault(bed, random, pattern)
 {
-    private readonly List<Way> made = [];
+    private readonly List<DirectedLink> made = [];
 
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
-        foreach (Way way in Ways.Where(way => way.To != Way.Clients))
+        foreach (DirectedLink link in Links.Where(directedLink => directedLink.To != DirectedLink.Clients))
         {
-            await Bed.Cuts.CutAsync(cut, AddressOf(way.From), way.To);
-            made.Add(way);
+            await Bed.Cuts.CutAsync(cut, AddressOf(link.From), link.To);
+            made.Add(link);
         }
     }
 
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
-        foreach (Way way in made)
+        foreach (DirectedLink link in made)
         {
-            Reached reached = await TryAsync(way);
+            Reached reached = await TryAsync(link);
             if (reached == Reached.Connected)
             {
-                return $"{way} still connects";
+                return $"{link} still connects";
             }
 
             if (cut == Cut.Drop && reached == Reached.Refused)
             {
-                return $"{way} rejects connections instead of dropping packets";
+                return $"{link} rejects connections instead of dropping packets";
             }
 
-            if (await Bed.Cuts.CaughtAsync(cut, way.To) == 0)
+            if (await Bed.Cuts.CaughtAsync(cut, link.To) == 0)
             {
-                return $"the firewall rule at {way.To} matched no packets";
+                return $"the firewall rule at {link.To} matched no packets";
             }
         }
 
@@ -45,9 +45,9 @@ internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadO
 
     public override async Task EndAsync(CancellationToken cancellationToken)
     {
-        foreach (Way way in made)
+        foreach (DirectedLink link in made)
         {
-            await Bed.Cuts.HealAsync(cut, AddressOf(way.From), way.To);
+            await Bed.Cuts.HealAsync(cut, AddressOf(link.From), link.To);
         }
     }
 }

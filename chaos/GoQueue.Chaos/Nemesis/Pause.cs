@@ -3,9 +3,9 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>SIGSTOP of some nodes: the process is there and does nothing, its connections stay open.</summary>
 internal sealed class Pause(TestBed bed, Random random, int count) : NodeFault(bed, random, count)
 {
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             victim.Node.Pause();
         }
@@ -15,11 +15,11 @@ internal sealed class Pause(TestBed bed, Random random, int count) : NodeFault(b
 
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
-            if (await Processes.WhyNotStoppedAsync(victim.Node.ProcessId, cancellationToken) is { } why)
+            if (await Processes.CheckStoppedAsync(victim.Node.ProcessId, cancellationToken) is { } reason)
             {
-                return $"{why} ({victim.Node.Id})";
+                return $"{reason} ({victim.Node.Id})";
             }
         }
 
@@ -28,7 +28,7 @@ internal sealed class Pause(TestBed bed, Random random, int count) : NodeFault(b
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             victim.Node.Resume();
         }

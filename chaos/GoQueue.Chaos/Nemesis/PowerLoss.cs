@@ -11,17 +11,17 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
     private readonly byte[] mark = new byte[64];
     private readonly string number = random.Next().ToString(System.Globalization.CultureInfo.InvariantCulture);
 
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
         Random.NextBytes(mark);
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             // Always new files: what replaces the content of an old one is flushed by ext4 when it is closed.
             Write(victim, Flushed, isFlushed: true);
             Write(victim, Unflushed, isFlushed: false);
         }
 
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             // Pause the node first, so that it cannot react to the failing disk. Then shut down the disk and kill the node.
             if (victim.Node.IsRunning)
@@ -33,16 +33,16 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
             victim.Node.KillNow();
         }
 
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
-            await victim.Node.GoneAsync();
+            await victim.Node.WaitForExitAsync();
             await victim.Disk!.RemountAsync();
         }
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             string id = victim.Node.Id;
             if (!Holds(victim, Flushed))
@@ -61,7 +61,7 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
-        foreach (Ground victim in Victims)
+        foreach (TestNodeResources victim in Victims)
         {
             Launch(victim.Node);
         }
@@ -69,7 +69,7 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
         return Task.CompletedTask;
     }
 
-    private void Write(Ground victim, string name, bool isFlushed)
+    private void Write(TestNodeResources victim, string name, bool isFlushed)
     {
         using FileStream file = new(PathOf(victim, name), FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
         file.Write(mark);
@@ -79,9 +79,9 @@ internal sealed class PowerLoss(TestBed bed, Random random, int count) : NodeFau
         }
     }
 
-    private string PathOf(Ground victim, string name) => Path.Combine(victim.Disk!.Folder, $"{name}-{number}");
+    private string PathOf(TestNodeResources victim, string name) => Path.Combine(victim.Disk!.Folder, $"{name}-{number}");
 
-    private bool Holds(Ground victim, string name)
+    private bool Holds(TestNodeResources victim, string name)
     {
         string path = PathOf(victim, name);
         return File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(mark);

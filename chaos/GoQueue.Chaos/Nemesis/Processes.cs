@@ -5,7 +5,7 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>Reads process state from /proc.</summary>
 internal static class Processes
 {
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns whether the process exists and is not a zombie.</summary>
     public static bool IsThere(int process) => State(process) is not (null or 'Z' or 'X');
@@ -27,11 +27,11 @@ internal static class Processes
     /// <summary>
     /// Waits for a process to stop, which takes a while if it is starved of CPU. Returns null on success, otherwise its state.
     /// </summary>
-    public static async Task<string?> WhyNotStoppedAsync(int process, CancellationToken cancellationToken)
+    public static async Task<string?> CheckStoppedAsync(int process, CancellationToken cancellationToken)
     {
         for (long told = Stopwatch.GetTimestamp(); State(process) != 'T'; await Task.Delay(10, cancellationToken))
         {
-            if (Stopwatch.GetElapsedTime(told) > StopPatience)
+            if (Stopwatch.GetElapsedTime(told) > StopTimeout)
             {
                 return $"process {process} is in state {State(process)}";
             }

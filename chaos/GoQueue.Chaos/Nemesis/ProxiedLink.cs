@@ -7,28 +7,28 @@ namespace GoQueue.Chaos.Nemesis;
 /// Routes a node's peer connections, in both directions, through a fault-injecting proxy. The kernel redirects new connections, and
 /// existing ones are reset to force a reconnect.
 /// </summary>
-internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkManners> manners, TimeSpan repeatAfter = default)
+internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkBehavior> manners, TimeSpan repeatAfter = default)
     : LinkFault(bed, random, Patterns.Single)
 {
-    private readonly Dictionary<Way, LinkProxy> proxies = [];
+    private readonly Dictionary<DirectedLink, LinkProxy> proxies = [];
     private readonly CancellationTokenSource stop = new();
     private Task repeating = Task.CompletedTask;
 
-    public override bool IsHidden => Ways.Count > 0 && Bed.IsTaken(Ways[0].From);
+    public override bool IsHidden => Links.Count > 0 && Bed.IsTaken(Links[0].From);
 
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
-        LinkManners chosen = manners(Random);
-        foreach (Way way in Ways)
+        LinkBehavior chosen = manners(Random);
+        foreach (DirectedLink link in Links)
         {
-            LinkProxy proxy = new(IPAddress.Parse(Bed.Network.OwnAddress), new IPEndPoint(IPAddress.Parse(Bed.Network.AddressOf(way.To)), Bed[way.To].Node.Ports.Peer));
-            proxies.Add(way, proxy);
-            await Bed.Cuts.LeadAsync(way.From, Bed.Network.AddressOf(way.To), Bed.Network.OwnAddress, proxy.Port);
+            LinkProxy proxy = new(IPAddress.Parse(Bed.Network.OwnAddress), new IPEndPoint(IPAddress.Parse(Bed.Network.AddressOf(link.To)), Bed[link.To].Node.Ports.Peer));
+            proxies.Add(link, proxy);
+            await Bed.Cuts.RedirectAsync(link.From, Bed.Network.AddressOf(link.To), Bed.Network.OwnAddress, proxy.Port);
         }
 
-        foreach (Way way in Ways)
+        foreach (DirectedLink directedLink in Links)
         {
-            await Bed.Cuts.BreakAsync(way.From, Bed.Network.AddressOf(way.To));
+            await Bed.Cuts.BreakAsync(directedLink.From, Bed.Network.AddressOf(directedLink.To));
         }
 
         if (repeatAfter == TimeSpan.Zero)
@@ -49,9 +49,9 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkM
         await stop.CancelAsync();
         await repeating;
         stop.Dispose();
-        foreach (Way way in proxies.Keys)
+        foreach (DirectedLink link in proxies.Keys)
         {
-            await Bed.Cuts.UnleadAsync(way.From, Bed.Network.AddressOf(way.To));
+            await Bed.Cuts.RemoveRedirectAsync(link.From, Bed.Network.AddressOf(link.To));
         }
 
         foreach (LinkProxy proxy in proxies.Values)
@@ -60,11 +60,11 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkM
         }
     }
 
-    private void Behave(LinkManners how)
+    private void Behave(LinkBehavior how)
     {
         foreach (LinkProxy proxy in proxies.Values)
         {
-            proxy.Manners = how;
+            proxy.Behavior = how;
         }
     }
 
@@ -72,14 +72,14 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkM
     /// Alternates between normal and faulty behavior. A permanent stall would be a plain partition, and a link without replies would never
     /// come up.
     /// </summary>
-    private async Task RepeatAsync(LinkManners bad)
+    private async Task RepeatAsync(LinkBehavior bad)
     {
         while (!stop.IsCancellationRequested)
         {
             await Task.Delay(repeatAfter, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Behave(bad);
             await Task.Delay(repeatAfter, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Behave(LinkManners.Plain);
+            Behave(LinkBehavior.Plain);
         }
     }
 }

@@ -3,14 +3,14 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>SIGTERM of one node after the other; each starts again and is ready before the next.</summary>
-internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed, random, bed.Grounds.Count)
+internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed, random, bed.Nodes.Count)
 {
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(45);
     private readonly CancellationTokenSource stop = new();
     private Task rolling = Task.CompletedTask;
     private int restarted;
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         rolling = RollAsync();
         return Task.CompletedTask;
@@ -23,9 +23,9 @@ internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed
     {
         await stop.CancelAsync();
         await rolling;
-        foreach (Ground ground in Victims)
+        foreach (TestNodeResources resources in Victims)
         {
-            Launch(ground.Node);
+            Launch(resources.Node);
         }
 
         stop.Dispose();
@@ -33,7 +33,7 @@ internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed
 
     private async Task RollAsync()
     {
-        foreach (Node node in Victims.Select(ground => ground.Node))
+        foreach (Node node in Victims.Select(resources => resources.Node))
         {
             if (stop.IsCancellationRequested)
             {
@@ -48,9 +48,9 @@ internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed
 
             node.Launch();
             Interlocked.Increment(ref restarted);
-            if (!await node.BecomesReadyAsync(ReadyPatience, CancellationToken.None))
+            if (!await node.BecomesReadyAsync(ReadyTimeout, CancellationToken.None))
             {
-                Bed.Note($"{node.Id} was not ready {ReadyPatience.TotalSeconds:0} s after a restart");
+                Bed.Note($"{node.Id} was not ready {ReadyTimeout.TotalSeconds:0} s after a restart");
             }
         }
     }

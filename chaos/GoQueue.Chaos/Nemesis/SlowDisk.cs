@@ -11,9 +11,9 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
     private const int ProbeKibibytes = 64;
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(0.5);
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
-        Victims[0].Group!.BoundDisk(Victims[0].Disk!.Number, BytesPerSecond);
+        Victims[0].Group!.LimitDisk(Victims[0].Disk!.Number, BytesPerSecond);
         return Task.CompletedTask;
     }
 
@@ -32,7 +32,7 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
-        Victims[0].Group!.BoundDisk(Victims[0].Disk!.Number, null);
+        Victims[0].Group!.LimitDisk(Victims[0].Disk!.Number, null);
         return Task.CompletedTask;
     }
 }

@@ -10,17 +10,17 @@ namespace GoQueue.Chaos.Nemesis;
 /// Limits a node's outbound bandwidth with a kernel token bucket, preferring a partition leader. Traffic depends on what the node leads, so
 /// the limit is lowered until packets are delayed.
 /// </summary>
-internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, random, static nodes => [new Way(nodes[0], nodes[1])])
+internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, random, static nodes => [new DirectedLink(nodes[0], nodes[1])])
 {
     private const int FirstKilobits = 400;
-    private const int LeastKilobits = 25;
+    private const int MinKilobits = 25;
     private static readonly TimeSpan Narrower = TimeSpan.FromSeconds(1.5);
     private readonly Stopwatch sinceNarrowed = new();
     private int kilobits = FirstKilobits;
 
-    public override bool IsHidden => Ways.Count > 0 && Bed.IsTaken(Victim);
+    public override bool IsHidden => Links.Count > 0 && Bed.IsTaken(Victim);
 
-    private string Victim => Ways[0].From;
+    private string Victim => Links[0].From;
 
     protected override async Task<string?> FirstAsync(IReadOnlyList<string> drawn, CancellationToken cancellationToken)
     {
@@ -29,7 +29,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
         return drawn.FirstOrDefault(node => topic?.Partitions.Any(partition => partition.Leader == node) == true);
     }
 
-    protected override Task HappenAsync(CancellationToken cancellationToken) => NarrowAsync();
+    protected override Task InjectAsync(CancellationToken cancellationToken) => NarrowAsync();
 
     /// <summary>Checks the token bucket's count of over-limit packets.</summary>
     public override async Task<string?> VerifyEffectAsync(CancellationToken cancellationToken)
@@ -39,7 +39,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
             return null;
         }
 
-        if (kilobits > LeastKilobits && sinceNarrowed.Elapsed > Narrower)
+        if (kilobits > MinKilobits && sinceNarrowed.Elapsed > Narrower)
         {
             kilobits /= 2;
             await NarrowAsync();
@@ -50,7 +50,7 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
 
     public override async Task EndAsync(CancellationToken cancellationToken)
     {
-        if (Ways.Count > 0)
+        if (Links.Count > 0)
         {
             await TcAsync("qdisc", "delete", "dev", PrivateNetwork.LinkInside, "root");
         }

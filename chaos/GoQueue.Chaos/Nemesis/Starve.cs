@@ -4,15 +4,15 @@ using GoQueue.Harness;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>Limits a node to a few percent of one CPU.</summary>
-internal sealed class StarveProcessor(TestBed bed, Random random) : NodeFault(bed, random, 1)
+internal sealed class StarveCpu(TestBed bed, Random random) : NodeFault(bed, random, 1)
 {
     private const double Share = 0.05;
     private long before;
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         before = Victims[0].Group!.TimesThrottled();
-        Victims[0].Group!.BoundProcessor(Share);
+        Victims[0].Group!.LimitCpu(Share);
         return Task.CompletedTask;
     }
 
@@ -21,7 +21,7 @@ internal sealed class StarveProcessor(TestBed bed, Random random) : NodeFault(be
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {
-        Victims[0].Group!.BoundProcessor(null);
+        Victims[0].Group!.LimitCpu(null);
         return Task.CompletedTask;
     }
 }
@@ -34,18 +34,18 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
 {
     private const long FirstSpareBytes = 12 << 20;
     private const long PageBytes = 4096;
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(10);
     private long before;
     private long endedBefore;
     private long spare = FirstSpareBytes;
 
     /// <summary>An idle node may not allocate for a while, however low its limit is.</summary>
-    public override TimeSpan EffectPatience => TimeSpan.FromSeconds(20);
+    public override TimeSpan EffectTimeout => TimeSpan.FromSeconds(20);
 
-    protected override Task HappenAsync(CancellationToken cancellationToken)
+    protected override Task InjectAsync(CancellationToken cancellationToken)
     {
         before = Victims[0].Group!.TimesShortOfMemory();
-        endedBefore = Victims[0].Group!.TimesEnded();
+        endedBefore = Victims[0].Group!.OomKills();
         Bound();
         return Task.CompletedTask;
     }
@@ -65,11 +65,11 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
 
     protected override async Task HealAsync(CancellationToken cancellationToken)
     {
-        Victims[0].Group!.TryBoundMemory(null);
-        if (Victims[0].Group!.TimesEnded() > endedBefore)
+        Victims[0].Group!.TryLimitMemory(null);
+        if (Victims[0].Group!.OomKills() > endedBefore)
         {
             // The process may still be exiting.
-            await Wait.UntilAsync($"{Target} is gone", EndPatience, () => Task.FromResult(!Victims[0].Node.IsRunning), cancellationToken);
+            await Wait.UntilAsync($"{Target} is gone", EndTimeout, () => Task.FromResult(!Victims[0].Node.IsRunning), cancellationToken);
             Bed.Note($"{Target} was terminated by the OOM killer");
         }
 
@@ -87,9 +87,9 @@ internal sealed class StarveMemory(TestBed bed, Random random) : NodeFault(bed, 
         while (accepted - refused > PageBytes)
         {
             long middle = refused + ((accepted - refused) / 2);
-            (refused, accepted) = group.TryBoundMemory(middle) ? (refused, middle) : (middle, accepted);
+            (refused, accepted) = group.TryLimitMemory(middle) ? (refused, middle) : (middle, accepted);
         }
 
-        group.TryBoundMemory(accepted + spare);
+        group.TryLimitMemory(accepted + spare);
     }
 }

@@ -9,10 +9,10 @@ using GoQueue.Harness.Clusters;
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>A node and its optional disk, cgroup and clock file.</summary>
-internal sealed record Ground(Node Node, LoopDisk? Disk, ControlGroup? Group, string? ClockFile);
+internal sealed record TestNodeResources(Node Node, LoopDisk? Disk, ControlGroup? Group, string? ClockFile);
 
 /// <summary>The cluster under test and its system resources.</summary>
-internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cuts, IReadOnlyList<Ground> grounds, string damagedNode, string topic)
+internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cuts, IReadOnlyList<TestNodeResources> grounds, string damagedNode, string topic)
 {
     private readonly ConcurrentQueue<string> notes = new();
     private readonly ConcurrentDictionary<string, byte> damagedFiles = new(StringComparer.Ordinal);
@@ -26,7 +26,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     public Cuts Cuts => cuts ?? throw new HarnessException("this run has no private network");
 
     /// <summary>Nodes that belong to the cluster from its start on, in the order of their names.</summary>
-    public IReadOnlyList<Ground> Grounds => grounds;
+    public IReadOnlyList<TestNodeResources> Nodes => grounds;
 
     /// <summary>The topic under load.</summary>
     public string Topic => topic;
@@ -52,7 +52,7 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     /// <summary>The notes for the run's report.</summary>
     public IReadOnlyList<string> Notes => [.. notes];
 
-    public Ground this[string node] => grounds.First(ground => ground.Node.Id == node);
+    public TestNodeResources this[string node] => grounds.First(resources => resources.Node.Id == node);
 
     /// <summary>Records that a node's files were deliberately corrupted.</summary>
     public void Damaged(string node) => damagedFiles.TryAdd(node, 0);
@@ -64,21 +64,21 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     public void Note(string what) => notes.Enqueue(what);
 
     /// <summary>Reserves free nodes, chosen by <paramref name="random"/>, until <see cref="Release"/>.</summary>
-    /// <exception cref="NothingLeftException">Too few nodes are free.</exception>
-    public IReadOnlyList<Ground> Take(Random random, int count)
+    /// <exception cref="NoFaultTargetException">Too few nodes are free.</exception>
+    public IReadOnlyList<TestNodeResources> Take(Random random, int count)
     {
         lock (gate)
         {
-            Ground[] free = [.. grounds.Where(ground => !taken.Contains(ground.Node.Id))];
+            TestNodeResources[] free = [.. grounds.Where(resources => !taken.Contains(resources.Node.Id))];
             // Shuffle all nodes, not only the free ones, so that a seed yields the same order regardless of other faults.
-            string[] order = [.. grounds.Select(ground => ground.Node.Id)];
+            string[] order = [.. grounds.Select(testNodeResources => testNodeResources.Node.Id)];
             random.Shuffle(order);
             if (free.Length < count)
             {
-                throw new NothingLeftException($"{count} nodes are required, but only {free.Length} are unaffected by other faults");
+                throw new NoFaultTargetException($"{count} nodes are required, but only {free.Length} are unaffected by other faults");
             }
 
-            Ground[] chosen =
+            TestNodeResources[] chosen =
             [
                 .. order.Where(id => !taken.Contains(id)).OrderBy(id => SparesDamagedNode && (count > 1 || IsDamageDue) && id == damagedNode).Take(count).Select(id => this[id]),
             ];
@@ -88,20 +88,20 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
     }
 
     /// <summary>Reserves a specific node.</summary>
-    /// <exception cref="NothingLeftException">Another fault has reserved the node.</exception>
-    public Ground Take(string node)
+    /// <exception cref="NoFaultTargetException">Another fault has reserved the node.</exception>
+    public TestNodeResources Take(string node)
     {
         lock (gate)
         {
-            return taken.Add(node) ? this[node] : throw new NothingLeftException($"another fault is active on {node}");
+            return taken.Add(node) ? this[node] : throw new NoFaultTargetException($"another fault is active on {node}");
         }
     }
 
-    public void Release(IEnumerable<Ground> nodes)
+    public void Release(IEnumerable<TestNodeResources> nodes)
     {
         lock (gate)
         {
-            taken.ExceptWith(nodes.Select(ground => ground.Node.Id));
+            taken.ExceptWith(nodes.Select(resources => resources.Node.Id));
         }
     }
 

@@ -49,12 +49,12 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
 
         // The cluster id carries the name of the run: so do the command lines of its servers.
         cluster = Cluster.Empty(bin, Scratch, name.ToString(), reusesConnections: false);
-        List<Ground> grounds = [];
+        List<TestNodeResources> grounds = [];
         for (int number = 1; number <= count; number++)
         {
-            Ground ground = await MakeGroundAsync($"n{number.ToString(CultureInfo.InvariantCulture)}");
-            grounds.Add(ground);
-            cluster.Add(ground.Node);
+            TestNodeResources resources = await MakeGroundAsync($"n{number.ToString(CultureInfo.InvariantCulture)}");
+            grounds.Add(resources);
+            cluster.Add(resources.Node);
         }
 
         await cluster.FormAsync([], cancellationToken);
@@ -63,8 +63,8 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         {
             AddNodeAsync = async stop =>
             {
-                Ground ground = await MakeGroundAsync($"n{next++.ToString(CultureInfo.InvariantCulture)}");
-                Node node = ground.Node;
+                TestNodeResources testNodeResources = await MakeGroundAsync($"n{next++.ToString(CultureInfo.InvariantCulture)}");
+                Node node = testNodeResources.Node;
                 cluster.Add(node);
                 node.Arguments = ["--peers", cluster.Peers([.. grounds.Select(other => other.Node), node]), "--cluster-id", cluster.Id, .. node.Arguments];
                 await node.StartAsync(stop);
@@ -114,7 +114,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         }
     }
 
-    private async Task<Ground> MakeGroundAsync(string id)
+    private async Task<TestNodeResources> MakeGroundAsync(string id)
     {
         List<string> through = [];
         NodePorts ports = NodePortsOf(await AddressAsync(id));
@@ -153,7 +153,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
             Arguments = ["--rack", id, .. Scrubs.Arguments, .. settings.SelectMany(static setting => new[] { "--set", setting })],
             Variables = clock is null ? ShortLived : new Dictionary<string, string>([.. ShortLived, .. WallClock.Variables(clockLibrary!, clock)]),
         };
-        return new Ground(node, disk, group, clock);
+        return new TestNodeResources(node, disk, group, clock);
     }
 
     private async Task<string?> AddressAsync(string id) => network is null ? null : await network.AddAsync(id);

@@ -20,12 +20,12 @@ internal sealed class WipedDisk(TestBed bed, Random random) : NodeFault(bed, ran
     }
 
     // The node that may lose its files: wiping a second one could take the last copy of what the first one lost.
-    protected override IReadOnlyList<Ground> Choose() => [Bed.Take(Bed.DamagedNode)];
+    protected override IReadOnlyList<TestNodeResources> Choose() => [Bed.Take(Bed.DamagedNode)];
 
-    protected override async Task HappenAsync(CancellationToken cancellationToken)
+    protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
         // A recently wiped node has no data to lose yet.
-        await DataFiles.AreThereAsync(Victims[0].Node.Data, DamageWhat.Segments, cancellationToken);
+        await DataFiles.AreThereAsync(Victims[0].Node.Data, CorruptionTarget.Segments, cancellationToken);
         await ReplaceAsync(Victims[0].Node);
     }
 

@@ -26,7 +26,7 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
 
     /// <summary>Installs the empty nftables rule set in a node's namespace.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="peerPort">The peer port, whose outgoing connections can be redirected (<see cref="LeadAsync"/>).</param>
+    /// <param name="peerPort">The peer port, whose outgoing connections can be redirected (<see cref="RedirectAsync"/>).</param>
     public Task PrepareAsync(string node, int peerPort) => ApplyAsync(node, $$"""
         table inet {{Table}} {
           set dropped { type ipv4_addr; }
@@ -53,11 +53,11 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
     public Task HealAsync(Cut kind, string fromAddress, string toNode) => CountAsync(kind, fromAddress, toNode, -1);
 
     /// <summary>Redirects a node's new peer connections for an address to a proxy port.</summary>
-    public Task LeadAsync(string node, string toAddress, string viaAddress, int viaPort) =>
+    public Task RedirectAsync(string node, string toAddress, string viaAddress, int viaPort) =>
         ApplyAsync(node, $"add element ip {Table}roads roads {{ {toAddress} : {viaAddress} . {viaPort} }}");
 
     /// <summary>Removes a redirection.</summary>
-    public Task UnleadAsync(string node, string toAddress) => ApplyAsync(node, $"delete element ip {Table}roads roads {{ {toAddress} }}");
+    public Task RemoveRedirectAsync(string node, string toAddress) => ApplyAsync(node, $"delete element ip {Table}roads roads {{ {toAddress} }}");
 
     /// <summary>Ends the connections that the node has with a peer now; both ends see a reset.</summary>
     public Task BreakAsync(string node, string peerAddress) => Tool.TryAsync("nsenter", [.. network.Into(node).Skip(1), "ss", "-K", "dst", peerAddress]);

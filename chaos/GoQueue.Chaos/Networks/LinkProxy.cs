@@ -6,9 +6,9 @@ using System.Threading.Channels;
 namespace GoQueue.Chaos.Networks;
 
 /// <summary>The faults that a proxy applies to its traffic. Changes also affect existing connections.</summary>
-internal sealed record LinkManners
+internal sealed record LinkBehavior
 {
-    public static readonly LinkManners Plain = new();
+    public static readonly LinkBehavior Plain = new();
 
     /// <summary>Every byte arrives this much later, each way.</summary>
     public TimeSpan Delay { get; init; }
@@ -40,7 +40,7 @@ internal sealed class LinkProxy : IAsyncDisposable
     private readonly HashSet<Socket> open = [];
     private readonly Lock gate = new();
     private readonly Task accepting;
-    private LinkManners manners = LinkManners.Plain;
+    private LinkBehavior behavior = LinkBehavior.Plain;
     private long connections;
     private long bytes;
     private long held;
@@ -64,10 +64,10 @@ internal sealed class LinkProxy : IAsyncDisposable
     /// <summary>How often bytes were due and held back because the link is stalled.</summary>
     public long Held => Interlocked.Read(ref held);
 
-    public LinkManners Manners
+    public LinkBehavior Behavior
     {
-        get => Volatile.Read(ref manners);
-        set => Volatile.Write(ref manners, value);
+        get => Volatile.Read(ref behavior);
+        set => Volatile.Write(ref behavior, value);
     }
 
     /// <summary>Resets every connection that is there now.</summary>
@@ -191,7 +191,7 @@ internal sealed class LinkProxy : IAsyncDisposable
             {
                 while (true)
                 {
-                    LinkManners now = Manners;
+                    LinkBehavior now = Behavior;
                     if (isReply && now.LoseRepliesAndReset > TimeSpan.Zero)
                     {
                         await Task.Delay(now.LoseRepliesAndReset, stop.Token);

@@ -18,9 +18,9 @@ internal enum Reached
 /// <summary>Tests TCP connectivity as a node would connect.</summary>
 internal static class Reach
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(700);
 
-    /// <summary>Blocks for up to <see cref="Patience"/>; for threads of <see cref="PrivateNetwork.InsideAsync"/>.</summary>
+    /// <summary>Blocks for up to <see cref="WaitTimeout"/>; for threads of <see cref="PrivateNetwork.InsideAsync"/>.</summary>
     public static Reached Try(string host, int port)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
@@ -31,7 +31,7 @@ internal static class Reach
         }
         catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
         {
-            if (!socket.Poll(Patience, SelectMode.SelectWrite))
+            if (!socket.Poll(WaitTimeout, SelectMode.SelectWrite))
             {
                 return Reached.Silence;
             }

@@ -18,7 +18,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
 {
     private const int RecordsInAnEvent = 2_000;
     private const int Repeats = 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly List<Log> logs = [];
 
@@ -123,7 +123,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     private async Task<IEnumerable<Log>> ReadAllAsync(string node, int[] partitions, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(WaitTimeout);
         Dictionary<int, Log> byPartition = partitions.ToDictionary(partition => partition, partition => new Log(node, partition, []));
         await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-final" });
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = plan.Topic, Partitions = partitions, Rack = node, StopAtEnd = true });

@@ -10,7 +10,7 @@ internal static class Healing
 {
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the problem that remains at the timeout, or null if the cluster recovered.</summary>
     public static async Task<string?> WaitAsync(TestBed bed, CancellationToken cancellationToken)
@@ -18,12 +18,12 @@ internal static class Healing
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
-            foreach (Ground ground in bed.Grounds.Where(ground => bed.WasDamaged(ground.Node.Id) && Damage.SaysThatItStopped(ground.Node)))
+            foreach (TestNodeResources resources in bed.Nodes.Where(testNodeResources => bed.WasDamaged(testNodeResources.Node.Id) && CorruptionFault.HasMetadataLogFailed(testNodeResources.Node)))
             {
-                await Damage.RepairAsync(bed, ground.Node, cancellationToken);
+                await CorruptionFault.RepairAsync(bed, resources.Node, cancellationToken);
             }
 
-            foreach (Ground ground in bed.Grounds.Where(ground => !ground.Node.IsRunning))
+            foreach (TestNodeResources ground in bed.Nodes.Where(ground => !ground.Node.IsRunning))
             {
                 ground.Node.Launch();
             }
@@ -40,7 +40,7 @@ internal static class Healing
 
     private static async Task<string?> WrongAsync(TestBed bed, CancellationToken cancellationToken)
     {
-        foreach (Node node in bed.Grounds.Select(ground => ground.Node))
+        foreach (Node node in bed.Nodes.Select(resources => resources.Node))
         {
             if (!node.Serves)
             {
@@ -48,21 +48,21 @@ internal static class Healing
             }
 
             TopicView? topic = await bed.Cluster.TryTopicAsync(node, bed.Topic, cancellationToken);
-            if (topic?.IsWhole != true)
+            if (topic?.IsFullyInSync != true)
             {
                 return topic is null ? $"{node.Id} does not describe the topic" : topic.ToString();
             }
 
-            RestAnswer quorum = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/quorum", null, Patience, cancellationToken);
+            NodeRestResponse quorum = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/quorum", null, WaitTimeout, cancellationToken);
             if (!quorum.IsOk || quorum.Text("leader") is not { Length: > 0 })
             {
                 return $"{node.Id} knows no leader of the quorum: {quorum}";
             }
 
             int voters = quorum.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() == "voter");
-            if (voters < ((Math.Min(bed.Grounds.Count, 5) - 1) | 1)) // the controller keeps an odd number of voters
+            if (voters < ((Math.Min(bed.Nodes.Count, 5) - 1) | 1)) // the controller keeps an odd number of voters
             {
-                return $"{voters} of {bed.Grounds.Count} nodes vote";
+                return $"{voters} of {bed.Nodes.Count} nodes vote";
             }
         }
 

@@ -13,16 +13,16 @@ internal static class RunReports
     public const string FileName = "report.html";
 
     /// <summary>Rereads the history for the charts, writes the trial's report and returns its entry for the run's report.</summary>
-    public static TrialReport WriteTrial(Judgement judgement)
+    public static TrialReport WriteTrial(TrialVerdict verdict)
     {
-        TrialReport trial = TrialReader.Read(judgement.Outcome.Trial.Name, judgement.Outcome.HistoryFile, judgement.Verdict, judgement.Outcome.Folder) with
+        TrialReport trial = TrialReader.Read(verdict.Outcome.Trial.Name, verdict.Outcome.HistoryFile, verdict.Verdict, verdict.Outcome.Folder) with
         {
-            Valid = judgement.Valid,
-            Reasons = [.. judgement.Outcome.Crashes, .. judgement.Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(), .. judgement.Verdict.Reasons],
-            Notes = [.. judgement.Notes],
+            Valid = verdict.Valid,
+            Reasons = [.. verdict.Outcome.Crashes, .. verdict.Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(), .. verdict.Verdict.Reasons],
+            Notes = [.. verdict.Notes],
         };
-        ReportPage.Write(RunOf(trial.Name, [trial with { HistoryFile = Path.GetFileName(judgement.Outcome.HistoryFile) }], [], null), Path.Combine(judgement.Outcome.Folder, FileName));
-        return trial with { HistoryFile = Path.Combine(trial.Name, Path.GetFileName(judgement.Outcome.HistoryFile)) };
+        ReportPage.Write(RunOf(trial.Name, [trial with { HistoryFile = Path.GetFileName(verdict.Outcome.HistoryFile) }], [], null), Path.Combine(verdict.Outcome.Folder, FileName));
+        return trial with { HistoryFile = Path.Combine(trial.Name, Path.GetFileName(verdict.Outcome.HistoryFile)) };
     }
 
     /// <param name="title">The run's title.</param>

@@ -27,7 +27,7 @@ internal static class Scrubs
     /// <summary>Waits until every node has scrubbed all its data since this call.</summary>
     /// <exception cref="HarnessException">A node did not finish in time.</exception>
     public static async Task WaitAsync(TestBed bed, CancellationToken cancellationToken) =>
-        await Task.WhenAll(bed.Grounds.Select(ground => WaitAsync(bed.Cluster, ground.Node, cancellationToken)));
+        await Task.WhenAll(bed.Nodes.Select(resources => WaitAsync(bed.Cluster, resources.Node, cancellationToken)));
 
     private static async Task WaitAsync(Cluster cluster, Node node, CancellationToken cancellationToken)
     {

@@ -32,9 +32,9 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     private const int ClientProcesses = 2;
 
     /// <summary>The percentage that consumers must have read. They normally keep up, but stop shortly after the last sends.</summary>
-    private const int LeastReadPercent = 90;
+    private const int MinReadPercent = 90;
 
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AfterRecovery = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(1);
 
@@ -48,7 +48,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         Directory.CreateDirectory(folder);
         int count = Math.Max(nodes, trial.Nodes);
         string historyFile = Path.Combine(folder, HistoryFile);
-        int processes = trial.Kinds.Any(kind => kind.Grip == Grip.Clients) ? ClientProcesses : 0;
+        int processes = trial.Kinds.Any(kind => kind.Scope == FaultScope.Clients) ? ClientProcesses : 0;
         WorkloadPlan work = plan with { Seed = trial.Seed, ClientProcesses = processes };
         using HistoryWriter history = HistoryWriter.Create(historyFile, Describe(trial, work, count));
         ITestBedMaker maker = makerOf(trial, folder);
@@ -60,7 +60,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         {
             string damaged = "n" + (1 + (trial.Seed % count)).ToString(System.Globalization.CultureInfo.InvariantCulture);
             bed = await maker.MakeAsync(count, damaged, work.Topic, cancellationToken);
-            bed.SparesDamagedNode = trial.Mixing != Mixing.Drawn && trial.Kinds.Any(kind => kind.Grip == Grip.DamagedNode);
+            bed.SparesDamagedNode = trial.Mixing != Mixing.Drawn && trial.Kinds.Any(kind => kind.Scope == FaultScope.DamagedNode);
             foreach (WorkloadPlan one in work.Topics)
             {
                 await bed.Cluster.CreateTopicAsync(one.Topic, one.Partitions, one.Replicas, one.MinInSync, one.Settings, cancellationToken);
@@ -94,7 +94,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     {
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Workload });
         long started = Stopwatch.GetTimestamp();
-        GroupEnds groups = new(bed, work, history);
+        GroupDrain groups = new(bed, work, history);
         string? wrong;
         await using (AllWorkloads clients = AllWorkloads.Start(bed.Cluster, work, history))
         {
@@ -105,7 +105,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             wrong = await Healing.WaitAsync(bed, cancellationToken);
             history.Record(HistoryProcess.Harness, wrong is null ? EventType.Ok : EventType.Fail, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, wrong);
             say(wrong is null ? $"  recovered {Stopwatch.GetElapsedTime(healed).TotalSeconds:0.0} s after the last fault" : $"  NOT RECOVERED: {wrong}");
-            if (wrong is null && bed.Grounds.Any(ground => bed.WasDamaged(ground.Node.Id)))
+            if (wrong is null && bed.Nodes.Any(resources => bed.WasDamaged(resources.Node.Id)))
             {
                 await Scrubs.WaitAsync(bed, cancellationToken);
                 wrong = await Healing.WaitAsync(bed, cancellationToken); // what the scrub found is replaced
@@ -121,11 +121,11 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             dueSends = clients.SendsPerSecond * Stopwatch.GetElapsedTime(started).TotalSeconds;
             await clients.QuietAsync();
             // first, because its output feeds the other groups
-            await new GroupEnds(bed, work.Inputs, history).DrainAsync(cancellationToken);
-            await TransactionEnds.WaitAsync(bed, work, cancellationToken);
-            await new DelayEnds(bed, work, history).WaitAsync(cancellationToken);
+            await new GroupDrain(bed, work.Inputs, history).DrainAsync(cancellationToken);
+            await TransactionDrain.WaitAsync(bed, work, cancellationToken);
+            await new DelayedDrain(bed, work, history).WaitAsync(cancellationToken);
             await groups.DrainAsync(cancellationToken);
-            await new GroupEnds(bed, work.Priorities, history).DrainAsync(cancellationToken);
+            await new GroupDrain(bed, work.Priorities, history).DrainAsync(cancellationToken);
             await clients.StopAsync();
         }
 
@@ -157,7 +157,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     private static async Task ProbeAsync(TestBed bed, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
         await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-probe" });
-        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = ProbePatience, MaxBlock = ProbePatience });
+        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = ProbeTimeout, MaxBlock = ProbeTimeout });
         ClientProcess process = new(history);
         for (int partition = 0; partition < work.Partitions; partition++)
         {
@@ -171,10 +171,10 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
                 process.Ok(Operation.Send, value with { Records = [new HistoryRecord(report.Offset < 0 ? null : report.Offset, message)] });
                 history.Observe(Operation.Probe, probe);
             }
-            catch (GoQueueException refusal)
+            catch (GoQueueException rejection)
             {
-                process.Failed(Road.Producer, Operation.Send, value, refusal);
-                history.Record(HistoryProcess.Harness, EventType.Info, Operation.Probe, probe, refusal.Code.ToString());
+                process.Failed(RequestChannel.Producer, Operation.Send, value, rejection);
+                history.Record(HistoryProcess.Harness, EventType.Info, Operation.Probe, probe, rejection.Code.ToString());
             }
         }
     }
@@ -189,7 +189,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             await TopicsAsync(bed, node, work, history, cancellationToken);
         }
 
-        RestAnswer events = await bed.Cluster.Rest.GetAsync(bed.Cluster.Serving(), "/v1/admin/events", cancellationToken);
+        NodeRestResponse events = await bed.Cluster.Rest.GetAsync(bed.Cluster.Serving(), "/v1/admin/events", cancellationToken);
         if (events.IsOk && events.Body.TryGetProperty("events", out System.Text.Json.JsonElement all))
         {
             foreach (System.Text.Json.JsonElement one in all.EnumerateArray())
@@ -204,7 +204,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     /// </summary>
     private static async Task TopicsAsync(TestBed bed, Node node, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
-        RestAnswer topics = await bed.Cluster.Rest.GetAsync(node, "/v1/topics", cancellationToken);
+        NodeRestResponse topics = await bed.Cluster.Rest.GetAsync(node, "/v1/topics", cancellationToken);
         if (topics.IsOk)
         {
             IEnumerable<TopicEntry> own = topics.Body.GetProperty("topics").EnumerateArray()
@@ -252,7 +252,7 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             DoLeasesSurviveFaults = false,
             AreFaultsDrawn = trial.Mixing == Mixing.Drawn,
             RecoveryBoundMillis = (long)Healing.Bound.TotalMilliseconds,
-            LeastReadPercent = LeastReadPercent,
+            LeastReadPercent = MinReadPercent,
             SessionMillis = (long)GroupClients.Session.TotalMilliseconds,
             Other = new Dictionary<string, string>
             {

@@ -196,7 +196,7 @@ internal sealed class AllWorkloads : IAsyncDisposable
 
     private void Start(string name, Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
     {
-        ClientHost host = new(name, ClientHost.OwnProgram(), RunName.Own.ToString(), recorder, (process, positions) => new ClientOrder
+        ClientHost host = new(name, ClientHost.OwnProgram(), RunName.Own.ToString(), recorder, (process, positions) => new ClientProcessConfig
         {
             Name = process,
             Endpoints = cluster.Endpoints,

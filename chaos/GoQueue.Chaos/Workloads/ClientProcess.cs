@@ -25,17 +25,17 @@ internal sealed class ClientProcess(IHistoryRecorder recorder)
     public void Ok(Operation operation, OperationValue value, string? node = null) => recorder.Ok(number, operation, value, node);
 
     /// <summary>Records an error as a definite failure or an unknown outcome, according to <c>Outcomes</c>.</summary>
-    public void Refused(Road road, Operation operation, OperationValue value, ErrorCode code) => Settle(Outcomes.Of(road, code), operation, value, ErrorCodes.Name(code));
+    public void Refused(RequestChannel api, Operation operation, OperationValue value, ErrorCode code) => Settle(Outcomes.Of(api, code), operation, value, ErrorCodes.Name(code));
 
     /// <summary>Records an error from its REST code name.</summary>
-    public void Refused(Road road, Operation operation, OperationValue value, string code) => Settle(Outcomes.Of(road, code), operation, value, code);
+    public void Refused(RequestChannel api, Operation operation, OperationValue value, string code) => Settle(Outcomes.Of(api, code), operation, value, code);
 
     /// <summary>Records an observation that has no request.</summary>
-    public void Told(Operation operation, OperationValue value) => recorder.Record(number, EventType.Ok, operation, value);
+    public void Observe(Operation operation, OperationValue value) => recorder.Record(number, EventType.Ok, operation, value);
 
     /// <summary>Records an error from a REST response.</summary>
-    public void Refused(Road road, Operation operation, OperationValue value, RestAnswer answer) =>
-        Settle(Outcomes.Of(road, answer), operation, value, answer.IsUnsent ? "NOT_CONNECTED" : answer.Code);
+    public void Refused(RequestChannel api, Operation operation, OperationValue value, NodeRestResponse response) =>
+        Settle(Outcomes.Of(api, response), operation, value, response.IsUnsent ? "NOT_CONNECTED" : response.Code);
 
     /// <summary>A transaction that certainly is not committed, and never will be.</summary>
     public void Aborted(TransactionValue value, ErrorCode code) => recorder.Fail(number, Operation.Transaction, value, code == ErrorCode.None ? "aborted" : ErrorCodes.Name(code));
@@ -44,15 +44,15 @@ internal sealed class ClientProcess(IHistoryRecorder recorder)
     public void Unknown(Operation operation, OperationValue value, string error) => Settle(EventType.Info, operation, value, error);
 
     /// <summary>Records an exception from the client library.</summary>
-    public void Failed(Road road, Operation operation, OperationValue value, Exception failure)
+    public void Failed(RequestChannel api, Operation operation, OperationValue value, Exception failure)
     {
-        if (failure is GoQueueException refusal)
+        if (failure is GoQueueException rejection)
         {
-            Refused(road, operation, value, refusal.Code);
+            Refused(api, operation, value, rejection.Code);
         }
         else
         {
-            Settle(road == Road.Read ? EventType.Fail : EventType.Info, operation, value, failure.GetType().Name);
+            Settle(api == RequestChannel.Read ? EventType.Fail : EventType.Info, operation, value, failure.GetType().Name);
         }
     }
 

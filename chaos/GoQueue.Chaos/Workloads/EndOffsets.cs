@@ -12,11 +12,11 @@ namespace GoQueue.Chaos.Workloads;
 /// </summary>
 internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(8);
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', cluster.Endpoints), ClientId = "chaos-ends", RequestTimeout = Patience, ConnectTimeout = TimeSpan.FromSeconds(2) });
+        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', cluster.Endpoints), ClientId = "chaos-ends", RequestTimeout = WaitTimeout, ConnectTimeout = TimeSpan.FromSeconds(2) });
         ClientProcess process = new(recorder);
         await new Pace(perSecond).RunAsync(
             async () =>
@@ -35,24 +35,24 @@ internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRec
             PartitionOffsets offsets = await client.Admin.GetOffsetsAsync(asked.Topic, asked.Partition);
             process.Ok(Operation.EndOffset, asked with { Start = offsets.LogStart, End = offsets.HighWatermark, LastStable = offsets.LastStable });
         }
-        catch (GoQueueException refusal)
+        catch (GoQueueException rejection)
         {
-            process.Failed(Road.Read, Operation.EndOffset, asked, refusal);
+            process.Failed(RequestChannel.Read, Operation.EndOffset, asked, rejection);
         }
     }
 
     private async Task AskAsync(ClientProcess process, Node node, EndOffsetValue asked)
     {
         process.Invoke(Operation.EndOffset, asked);
-        RestAnswer answer = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{asked.Topic}/partitions/{asked.Partition}/offsets", null, Patience, CancellationToken.None);
-        if (answer.IsOk)
+        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{asked.Topic}/partitions/{asked.Partition}/offsets", null, WaitTimeout, CancellationToken.None);
+        if (response.IsOk)
         {
-            long Offset(string name) => answer.Body.GetProperty(name).GetInt64();
+            long Offset(string name) => response.Body.GetProperty(name).GetInt64();
             process.Ok(Operation.EndOffset, asked with { Start = Offset("logStartOffset"), End = Offset("highWatermark"), LastStable = Offset("lastStableOffset") }, node.Id);
         }
         else
         {
-            process.Refused(Road.Read, Operation.EndOffset, asked, answer);
+            process.Refused(RequestChannel.Read, Operation.EndOffset, asked, response);
         }
     }
 }

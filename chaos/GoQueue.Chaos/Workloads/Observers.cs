@@ -10,7 +10,7 @@ namespace GoQueue.Chaos.Workloads;
 internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(2);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -27,7 +27,7 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         string boot = node.ProcessId.ToString(CultureInfo.InvariantCulture);
         foreach (string name in plan.Topics.Select(static one => one.Topic))
         {
-            RestAnswer topic = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, Patience, CancellationToken.None);
+            NodeRestResponse topic = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, WaitTimeout, CancellationToken.None);
             if (topic.IsOk)
             {
                 foreach (JsonElement partition in topic.Body.GetProperty("partitions").EnumerateArray())
@@ -37,7 +37,7 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
             }
         }
 
-        RestAnswer state = await cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/cluster", null, Patience, CancellationToken.None);
+        NodeRestResponse state = await cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/cluster", null, WaitTimeout, CancellationToken.None);
         if (state.IsOk)
         {
             recorder.Observe(Operation.Metadata, new MetadataValue { Version = state.Body.GetProperty("metadataVersion").GetInt64(), Boot = boot }, node.Id);

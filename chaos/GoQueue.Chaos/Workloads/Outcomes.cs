@@ -5,7 +5,7 @@ using GoQueue.History.Events;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>How an operation was sent, which determines what an error implies.</summary>
-internal enum Road
+internal enum RequestChannel
 {
     /// <summary>
     /// A send by the library's idempotent producer. It retries internally, so the last error does not rule out an earlier success.
@@ -63,21 +63,21 @@ internal static class Outcomes
         ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.MessageTooLarge,
     ];
 
-    public static EventType Of(Road road, ErrorCode code) => road switch
+    public static EventType Of(RequestChannel api, ErrorCode code) => api switch
     {
-        Road.Read => EventType.Fail,
-        Road.RestPublish => RefusedPublish.Contains(code) ? EventType.Fail : EventType.Info,
-        Road.Group => RefusedConsumer.Contains(code) ? EventType.Fail : EventType.Info,
-        Road.RestAdmin => RefusedChange.Contains(code) ? EventType.Fail : EventType.Info,
+        RequestChannel.Read => EventType.Fail,
+        RequestChannel.RestPublish => RefusedPublish.Contains(code) ? EventType.Fail : EventType.Info,
+        RequestChannel.Group => RefusedConsumer.Contains(code) ? EventType.Fail : EventType.Info,
+        RequestChannel.RestAdmin => RefusedChange.Contains(code) ? EventType.Fail : EventType.Info,
         _ => NeverSent.Contains(code) ? EventType.Fail : EventType.Info,
     };
 
     /// <summary>Classifies a REST response. A request that never connected had no effect.</summary>
-    public static EventType Of(Road road, RestAnswer answer) => answer.IsUnsent ? EventType.Fail : Of(road, answer.Code);
+    public static EventType Of(RequestChannel api, NodeRestResponse response) => response.IsUnsent ? EventType.Fail : Of(api, response.Code);
 
     /// <summary>Classifies a REST error code name. For a write, an unrecognized name means an unknown outcome.</summary>
-    public static EventType Of(Road road, string code) =>
-        CodeOf(code) is { } known ? Of(road, known) : road == Road.Read ? EventType.Fail : EventType.Info;
+    public static EventType Of(RequestChannel api, string code) =>
+        CodeOf(code) is { } known ? Of(api, known) : api == RequestChannel.Read ? EventType.Fail : EventType.Info;
 
     private static ErrorCode? CodeOf(string name)
     {

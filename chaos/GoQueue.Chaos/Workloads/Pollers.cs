@@ -14,12 +14,12 @@ namespace GoQueue.Chaos.Workloads;
 /// </summary>
 internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, IReadOnlyDictionary<int, long> from, string? rack)
 {
-    private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The approximate message limit per poll, which keeps history lines small. The next poll follows immediately.</summary>
-    private const int MostMessages = 5_000;
+    private const int MaxMessages = 5_000;
 
     private readonly Dictionary<int, long> positions = new(from);
 
@@ -52,11 +52,11 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
             try
             {
                 // The library reads ahead, so what a poll gives may have come a little earlier.
-                messages = await ready.TakeAsync(PollPatience, batch => Take(batch, polled), MostMessages);
+                messages = await ready.TakeAsync(PollTimeout, batch => Take(batch, polled), MaxMessages);
             }
             catch (Exception failure) when (failure is GoQueueException or OperationCanceledException or ObjectDisposedException)
             {
-                process.Failed(Road.Read, Operation.Poll, asked with { Partitions = [] }, failure);
+                process.Failed(RequestChannel.Read, Operation.Poll, asked with { Partitions = [] }, failure);
                 return;
             }
 
@@ -66,7 +66,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
                 return;
             }
 
-            if (messages < MostMessages)
+            if (messages < MaxMessages)
             {
                 await Task.Delay(Between, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -111,7 +111,7 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
 internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, Random random)
 {
     private const int PageMessages = 200;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(200);
 
     public async Task RunAsync(CancellationToken stop)
@@ -137,14 +137,14 @@ internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRec
     {
         PolledPartition polled = new() { Topic = plan.Topic, Partition = partition, From = offset, Records = [] };
         process.Invoke(Operation.Poll, new PollValue { Partitions = [polled] });
-        RestAnswer answer = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{plan.Topic}/partitions/{partition}/messages?offset={offset}&limit={PageMessages}", null, Patience, CancellationToken.None);
-        if (!answer.IsOk)
+        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{plan.Topic}/partitions/{partition}/messages?offset={offset}&limit={PageMessages}", null, WaitTimeout, CancellationToken.None);
+        if (!response.IsOk)
         {
-            process.Refused(Road.Read, Operation.Poll, new PollValue { Partitions = [polled] }, answer);
+            process.Refused(RequestChannel.Read, Operation.Poll, new PollValue { Partitions = [polled] }, response);
             return (offset, false);
         }
 
-        polled = RestPage.Read(answer.Body, polled);
+        polled = RestPage.Read(response.Body, polled);
         process.Ok(Operation.Poll, new PollValue { Partitions = [polled] }, node.Id);
         return (polled.Next!.Value, polled.Records.Count >= PageMessages);
     }

@@ -9,14 +9,14 @@ internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
     public bool HasEnded { get; private set; }
 
     /// <summary>Waits for the first item, then takes those that are there already. Nothing when none comes in time, or at the end.</summary>
-    /// <param name="patience">The timeout for the first item.</param>
+    /// <param name="timeout">The timeout for the first item.</param>
     /// <param name="take">Called for each item before the source advances. Returns the item's size.</param>
     /// <param name="most">The limit on the total size returned by <paramref name="take"/>. The last item may exceed it.</param>
     /// <returns>How much was taken.</returns>
-    public async Task<int> TakeAsync(TimeSpan patience, Func<T, int> take, int most)
+    public async Task<int> TakeAsync(TimeSpan timeout, Func<T, int> take, int most)
     {
         next ??= source.MoveNextAsync().AsTask();
-        await Task.WhenAny(next, Task.Delay(patience, CancellationToken.None));
+        await Task.WhenAny(next, Task.Delay(timeout, CancellationToken.None));
         int taken = 0;
         while (next is { IsCompleted: true } && taken < most)
         {

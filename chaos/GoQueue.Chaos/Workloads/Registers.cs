@@ -14,9 +14,9 @@ namespace GoQueue.Chaos.Workloads;
 internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, int client, int topics, double perSecond, Random random)
 {
     public const string Key = "retentionMs";
-    private const int LeastValue = 1_000_000;
-    private const int MostClients = 64;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private const int MinValue = 1_000_000;
+    private const int MaxClients = 64;
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(8);
 
     private int values = 1;
 
@@ -43,14 +43,14 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         long first = NextValue();
         TopicValue value = new() { Topic = topic, Settings = new Dictionary<string, string> { [Key] = first.ToString(CultureInfo.InvariantCulture) } };
         process.Invoke(Operation.Create, value);
-        RestAnswer answer = await SendAsync(node, HttpMethod.Post, "/v1/topics", new { name = topic, partitions = 1, settings = new { retentionMs = first } });
-        if (answer.IsOk)
+        NodeRestResponse response = await SendAsync(node, HttpMethod.Post, "/v1/topics", new { name = topic, partitions = 1, settings = new { retentionMs = first } });
+        if (response.IsOk)
         {
-            process.Ok(Operation.Create, value with { Id = answer.Text("id") }, node.Id);
+            process.Ok(Operation.Create, value with { Id = response.Text("id") }, node.Id);
         }
         else
         {
-            process.Refused(Road.RestAdmin, Operation.Create, value, answer);
+            process.Refused(RequestChannel.RestAdmin, Operation.Create, value, response);
         }
     }
 
@@ -58,21 +58,21 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
     {
         TopicValue value = new() { Topic = topic };
         process.Invoke(Operation.Delete, value);
-        RestAnswer answer = await SendAsync(node, HttpMethod.Delete, $"/v1/topics/{topic}", null);
-        if (answer.IsOk)
+        NodeRestResponse response = await SendAsync(node, HttpMethod.Delete, $"/v1/topics/{topic}", null);
+        if (response.IsOk)
         {
             process.Ok(Operation.Delete, value, node.Id);
         }
         else
         {
-            process.Refused(Road.RestAdmin, Operation.Delete, value, answer);
+            process.Refused(RequestChannel.RestAdmin, Operation.Delete, value, response);
         }
     }
 
     private async Task ChangeAsync(ClientProcess process, Node node, string topic)
     {
         // This read may be stale; the version check then rejects the change.
-        RestAnswer now = await SendAsync(node, HttpMethod.Get, $"/v1/topics/{topic}", null);
+        NodeRestResponse now = await SendAsync(node, HttpMethod.Get, $"/v1/topics/{topic}", null);
         if (!now.IsOk || !now.Body.TryGetProperty("version", out JsonElement version))
         {
             return;
@@ -82,21 +82,21 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         long next = NextValue();
         ConfigValue value = new() { Topic = topic, Key = Key, Expected = expected, Value = next.ToString(CultureInfo.InvariantCulture) };
         process.Invoke(Operation.CasConfig, value);
-        RestAnswer answer = await SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { settings = new { retentionMs = next }, expectedVersion = version.GetInt64() });
-        if (answer.IsOk)
+        NodeRestResponse response = await SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { settings = new { retentionMs = next }, expectedVersion = version.GetInt64() });
+        if (response.IsOk)
         {
             process.Ok(Operation.CasConfig, value, node.Id);
         }
         else
         {
-            process.Refused(Road.RestAdmin, Operation.CasConfig, value, answer);
+            process.Refused(RequestChannel.RestAdmin, Operation.CasConfig, value, response);
         }
     }
 
     /// <summary>Returns a value that is unique even across re-created topics, so that it identifies its write.</summary>
-    private long NextValue() => LeastValue + (values++ * MostClients) + client;
+    private long NextValue() => MinValue + (values++ * MaxClients) + client;
 
     private string NameOf(int number) => $"{plan.Topic}-register-{number.ToString(CultureInfo.InvariantCulture)}";
 
-    private Task<RestAnswer> SendAsync(Node node, HttpMethod method, string path, object? body) => cluster.Rest.SendAsync(node, method, path, body, Patience, CancellationToken.None);
+    private Task<NodeRestResponse> SendAsync(Node node, HttpMethod method, string path, object? body) => cluster.Rest.SendAsync(node, method, path, body, WaitTimeout, CancellationToken.None);
 }

@@ -15,7 +15,7 @@ namespace GoQueue.Chaos.Workloads;
 /// </summary>
 internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
-    private const int MostAttempts = 12;
+    private const int MaxAttempts = 12;
     private const int LongestPauseMillis = 3_000;
 
     private static readonly string[] Priorities = ["critical", "high", "normal", "low", "background"];
@@ -37,17 +37,17 @@ internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistory
         };
         process.Invoke(Operation.Send, value);
         long? stored = null;
-        RestAnswer answer = default!;
+        NodeRestResponse response = default!;
         EventType worst = EventType.Fail; // the combined outcome of the failed attempts
-        for (int attempt = 0, answers = 0; attempt < MostAttempts && answers < 2; attempt++)
+        for (int attempt = 0, responses = 0; attempt < MaxAttempts && responses < 2; attempt++)
         {
-            answer = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);
-            if (answer.IsOk && answer.Body.TryGetProperty("offset", out JsonElement offset))
+            response = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);
+            if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
             {
                 stored ??= offset.GetInt64();
-                answers++;
+                responses++;
             }
-            else if (Outcomes.Of(Road.RestPublish, answer) == EventType.Info)
+            else if (Outcomes.Of(RequestChannel.RestPublish, response) == EventType.Info)
             {
                 worst = EventType.Info;
             }
@@ -61,11 +61,11 @@ internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistory
         }
         else if (worst == EventType.Fail)
         {
-            process.Refused(Road.RestPublish, Operation.Send, value, answer);
+            process.Refused(RequestChannel.RestPublish, Operation.Send, value, response);
         }
         else
         {
-            process.Unknown(Operation.Send, value, answer.Code);
+            process.Unknown(Operation.Send, value, response.Code);
         }
     }
 }

@@ -61,7 +61,7 @@ internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, Work
         }
         catch (Exception failure) when (failure is GoQueueException or ObjectDisposedException or OperationCanceledException)
         {
-            process.Failed(Road.Producer, Operation.Send, value, failure);
+            process.Failed(RequestChannel.Producer, Operation.Send, value, failure);
         }
     }
 }
@@ -69,7 +69,7 @@ internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, Work
 /// <summary>Publishes over REST with one attempt per message at a random node. It has no producer identity, so it never retries.</summary>
 internal sealed class RestSender(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(8);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -84,14 +84,14 @@ internal sealed class RestSender(Cluster cluster, WorkloadPlan plan, IHistoryRec
         SendValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Records = [new HistoryRecord(null, message)] };
         object body = new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = value.Partition };
         process.Invoke(Operation.Send, value);
-        RestAnswer answer = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish", body, Patience, CancellationToken.None);
-        if (answer.IsOk && answer.Body.TryGetProperty("offset", out JsonElement offset))
+        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish", body, WaitTimeout, CancellationToken.None);
+        if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
         {
-            process.Ok(Operation.Send, value with { Partition = answer.Body.GetProperty("partition").GetInt32(), Records = [new HistoryRecord(offset.GetInt64(), message)] }, node.Id);
+            process.Ok(Operation.Send, value with { Partition = response.Body.GetProperty("partition").GetInt32(), Records = [new HistoryRecord(offset.GetInt64(), message)] }, node.Id);
         }
         else
         {
-            process.Refused(Road.RestPublish, Operation.Send, value, answer);
+            process.Refused(RequestChannel.RestPublish, Operation.Send, value, response);
         }
     }
 }

@@ -14,9 +14,9 @@ internal static class Failover
     /// <summary>Returns the exit code.</summary>
     public static async Task<int> RunAsync(TestOptions options, string folder, CancellationToken cancellationToken)
     {
-        FailoverFigures killed = await MeasureAsync(options, Path.Combine(folder, "killed"), options.Runs, isKilled: true, cancellationToken);
+        FailoverStats killed = await MeasureAsync(options, Path.Combine(folder, "killed"), options.Runs, isKilled: true, cancellationToken);
         Console.WriteLine($"SIGKILL of the leader, {options.Runs} runs: {killed}");
-        FailoverFigures stopped = await MeasureAsync(options, Path.Combine(folder, "stopped"), Math.Max(3, options.Runs / 4), isKilled: false, cancellationToken);
+        FailoverStats stopped = await MeasureAsync(options, Path.Combine(folder, "stopped"), Math.Max(3, options.Runs / 4), isKilled: false, cancellationToken);
         Console.WriteLine($"SIGTERM of the leader, {Math.Max(3, options.Runs / 4)} runs: {stopped}");
         return killed.FailedOperations + stopped.FailedOperations == 0 ? 0 : 1;
     }
@@ -24,7 +24,7 @@ internal static class Failover
     /// <summary>
     /// Repeatedly stops and restarts a partition's leader under steady load, and records the longest acknowledgement gap each time.
     /// </summary>
-    public static async Task<FailoverFigures> MeasureAsync(TestOptions options, string folder, int runs, bool isKilled, CancellationToken cancellationToken)
+    public static async Task<FailoverStats> MeasureAsync(TestOptions options, string folder, int runs, bool isKilled, CancellationToken cancellationToken)
     {
         await using Stage stage = new(options, folder, cancellationToken);
         // One message every 2 ms, so that gaps reflect the partition and not the load.
@@ -36,7 +36,7 @@ internal static class Failover
             bool isController = await trial.ControllerAsync() == leader;
             long from = Stopwatch.GetTimestamp();
             await (isKilled ? leader.KillAsync() : leader.StopAsync());
-            await trial.FlowsAsync(100);
+            await trial.WaitForAcksAsync(100);
             await stage.PauseAsync(AfterwardsSeconds);
             Stall stall = trial.Journal.LongestStall(from, Stopwatch.GetTimestamp());
             measured.Add(new FailoverRun(stall.Length, isController));
@@ -46,12 +46,12 @@ internal static class Failover
             }
 
             await leader.StartAsync(cancellationToken);
-            await trial.WholeAsync();
+            await trial.WaitForFullIsrAsync();
         }
 
         await trial.FinishAsync();
         return stage.Failures.Count == 0
-            ? new FailoverFigures(measured, trial.Journal.Failures.Values.Sum())
+            ? new FailoverStats(measured, trial.Journal.Failures.Values.Sum())
             : throw new HarnessException("failover: " + string.Join("; ", stage.Failures));
     }
 }
@@ -60,7 +60,7 @@ internal static class Failover
 internal sealed record FailoverRun(TimeSpan Unavailable, bool WasController);
 
 /// <summary>The results of all failovers.</summary>
-internal sealed record FailoverFigures(IReadOnlyList<FailoverRun> Runs, int FailedOperations)
+internal sealed record FailoverStats(IReadOnlyList<FailoverRun> Runs, int FailedOperations)
 {
     public double Median => Sorted[Runs.Count / 2];
 

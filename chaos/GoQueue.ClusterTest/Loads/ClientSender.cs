@@ -41,9 +41,9 @@ internal sealed class ClientSender(Cluster cluster, LoadPlan plan, Journal journ
         {
             await sender.EnqueueAsync(plan.Topic, message, sequence, abandon);
         }
-        catch (GoQueueException refusal)
+        catch (GoQueueException rejection)
         {
-            journal.GiveUp(producer, sequence, refusal.Code.ToString(), refusal.Message);
+            journal.RecordUnknown(producer, sequence, rejection.Code.ToString(), rejection.Message);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class ClientSender(Cluster cluster, LoadPlan plan, Journal journ
             int sequence = (int)delivery.Tags[i];
             if (delivery.Error is { } error)
             {
-                journal.GiveUp(producer, sequence, error.Code.ToString(), error.Message);
+                journal.RecordUnknown(producer, sequence, error.Code.ToString(), error.Message);
             }
             else
             {

@@ -125,7 +125,7 @@ internal sealed class Journal(int producers)
         Interlocked.Increment(ref acknowledged);
     }
 
-    public void GiveUp(int producer, int sequence, string code, string detail)
+    public void RecordUnknown(int producer, int sequence, string code, string detail)
     {
         long now = Stopwatch.GetTimestamp();
         lock (gate)

@@ -37,7 +37,7 @@ internal sealed class Load : IAsyncDisposable
         CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         CancellationTokenSource abandon = new();
         Task[] producers = [.. Enumerable.Range(0, plan.Producers).Select(producer => Task.Run(
-            () => plan.Road == Road.Client
+            () => plan.Api == PublishApi.Client
                 ? new ClientSender(cluster, plan, journal, producer).RunAsync(stop.Token, abandon.Token)
                 : new RestSender(cluster, plan, journal, producer).RunAsync(stop.Token),
             CancellationToken.None))];
@@ -45,10 +45,10 @@ internal sealed class Load : IAsyncDisposable
     }
 
     /// <summary>Waits until the given number of additional messages has been acknowledged.</summary>
-    public Task<TimeSpan> FlowsAsync(int more, TimeSpan patience, CancellationToken cancellationToken)
+    public Task<TimeSpan> WaitForAcksAsync(int more, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long from = Journal.Acknowledged;
-        return Wait.UntilAsync($"{more} more messages are acknowledged (after {from}; {Sum(Journal)})", patience, () => Task.FromResult(Failed() || Journal.Acknowledged >= from + more), cancellationToken);
+        return Wait.UntilAsync($"{more} more messages are acknowledged (after {from}; {Sum(Journal)})", timeout, () => Task.FromResult(Failed() || Journal.Acknowledged >= from + more), cancellationToken);
     }
 
     /// <summary>Stops sending and waits until every message is settled.</summary>

@@ -1,7 +1,7 @@
 namespace GoQueue.ClusterTest.Loads;
 
 /// <summary>The API used to publish.</summary>
-internal enum Road
+internal enum PublishApi
 {
     /// <summary>The client library: idempotent, acks all.</summary>
     Client,
@@ -17,7 +17,7 @@ internal sealed record LoadPlan
 
     public required int Partitions { get; init; }
 
-    public Road Road { get; init; } = Road.Client;
+    public PublishApi Api { get; init; } = PublishApi.Client;
 
     public int Producers { get; init; } = 3;
 

@@ -42,15 +42,15 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
         while (true)
         {
             Node node = cluster.Nodes[(producer + turn++) % cluster.Nodes.Count];
-            RestAnswer answer = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish?acks=all", body, TimeSpan.FromSeconds(5), CancellationToken.None);
-            if (answer.IsOk)
+            NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish?acks=all", body, TimeSpan.FromSeconds(5), CancellationToken.None);
+            if (response.IsOk)
             {
-                JsonElement durability = answer.Body.GetProperty("durability");
+                JsonElement durability = response.Body.GetProperty("durability");
                 journal.Acknowledge(
                     producer,
                     sequence,
-                    answer.Body.GetProperty("partition").GetInt32(),
-                    answer.Body.GetProperty("offset").GetInt64(),
+                    response.Body.GetProperty("partition").GetInt32(),
+                    response.Body.GetProperty("offset").GetInt64(),
                     durability.GetProperty("replicas").GetInt32(),
                     durability.GetProperty("flushed").GetBoolean(),
                     plan.MinInSync);
@@ -59,7 +59,7 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
 
             if (Environment.TickCount64 > giveUpAt || stop.IsCancellationRequested)
             {
-                journal.GiveUp(producer, sequence, answer.Code, answer.ToString());
+                journal.RecordUnknown(producer, sequence, response.Code, response.ToString());
                 return;
             }
 

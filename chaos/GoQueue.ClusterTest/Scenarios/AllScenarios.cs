@@ -80,9 +80,9 @@ internal static class AllScenarios
             stage.Show();
         }
 
-        string verdict = !holds ? "FAIL" : stage.LeftOut is null ? "ok  " : "out ";
-        string figures = stage.LeftOut is { } why ? $"LEFT OUT: {why}" : string.Join("; ", stage.Figures);
-        Console.WriteLine($"{verdict}  {"cluster " + scenario.Title,-44} {Stopwatch.GetElapsedTime(began).TotalSeconds,4:0}s  {figures}");
+        string verdict = !holds ? "FAIL" : stage.SkipReason is null ? "ok  " : "out ";
+        string stats = stage.SkipReason is { } reason ? $"LEFT OUT: {reason}" : string.Join("; ", stage.Measurements);
+        Console.WriteLine($"{verdict}  {"cluster " + scenario.Title,-44} {Stopwatch.GetElapsedTime(began).TotalSeconds,4:0}s  {stats}");
         await stage.DisposeAsync();
         if (!options.Keep && holds && Directory.Exists(folder))
         {

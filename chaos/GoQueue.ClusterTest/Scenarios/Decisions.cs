@@ -8,8 +8,8 @@ namespace GoQueue.ClusterTest.Scenarios;
 internal static class Decisions
 {
     private const int Callers = 12;
-    private const int LeastInRun = 60;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private const int MinInRun = 60;
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     /// <summary>
     /// Repeatedly kills all nodes simultaneously. Each caller writes increasing values, so a topic's value must lie between the last
@@ -24,17 +24,17 @@ internal static class Decisions
         Random random = new(stage.Options.Runs);
         for (int run = 0; run < stage.Options.Runs; run++)
         {
-            int target = callers.Sum(static caller => caller.Answers) + LeastInRun;
+            int target = callers.Sum(static caller => caller.Responses) + MinInRun;
             using CancellationTokenSource isOver = CancellationTokenSource.CreateLinkedTokenSource(stage.Cancelled);
             Task[] working = [.. callers.Select((caller, i) => caller.WorkAsync(cluster, cluster.Nodes[(i + run) % cluster.Nodes.Count], isOver.Token))];
-            await Wait.UntilAsync("topics are altered", Patience, () => Task.FromResult(callers.Sum(static caller => caller.Answers) >= target), stage.Cancelled);
+            await Wait.UntilAsync("topics are altered", WaitTimeout, () => Task.FromResult(callers.Sum(static caller => caller.Responses) >= target), stage.Cancelled);
             await Task.Delay(random.Next(100), stage.Cancelled); // at any point of a round
             foreach (Node node in cluster.Nodes)
             {
                 node.KillNow();
             }
 
-            await Task.WhenAll(cluster.Nodes.Select(static node => node.GoneAsync()));
+            await Task.WhenAll(cluster.Nodes.Select(static node => node.WaitForExitAsync()));
             await isOver.CancelAsync();
             await Task.WhenAll(working);
             foreach (Node node in cluster.Nodes)
@@ -49,16 +49,16 @@ internal static class Decisions
 
             // After acknowledging a change, a node reflects all earlier changes.
             Node asked = cluster.Nodes[run % cluster.Nodes.Count];
-            await Wait.UntilAsync("the metadata can be changed again", Patience, () => fence.AlterAsync(cluster, asked, stage.Cancelled), stage.Cancelled);
+            await Wait.UntilAsync("the metadata can be changed again", WaitTimeout, () => fence.AlterAsync(cluster, asked, stage.Cancelled), stage.Cancelled);
             foreach (Caller caller in callers)
             {
-                RestAnswer topic = await cluster.Rest.GetAsync(asked, $"/v1/topics/{caller.Topic}", stage.Cancelled);
+                NodeRestResponse topic = await cluster.Rest.GetAsync(asked, $"/v1/topics/{caller.Topic}", stage.Cancelled);
                 long seen = topic.IsOk ? topic.Body.GetProperty("settings").GetProperty("segmentMs").GetInt64() : -1;
-                stage.FailIf(seen < caller.Answered || (seen > caller.Asked && caller.Answered > 0), $"after run {run + 1} {caller.Topic} says {seen}; {caller.Answered} was answered and {caller.Asked} asked for ({topic.Status})");
+                stage.FailIf(seen < caller.Responded || (seen > caller.Asked && caller.Responded > 0), $"after run {run + 1} {caller.Topic} says {seen}; {caller.Responded} was answered and {caller.Asked} asked for ({topic.Status})");
             }
         }
 
-        stage.Note($"{stage.Options.Runs} kills of all nodes, {callers.Sum(static caller => caller.Answers):N0} answered decisions, {stage.Failures.Count} lost");
+        stage.Note($"{stage.Options.Runs} kills of all nodes, {callers.Sum(static caller => caller.Responses):N0} answered decisions, {stage.Failures.Count} lost");
     }
 
     /// <summary>Measures the time from killing the controller until another node acknowledges a new metadata change.</summary>
@@ -72,7 +72,7 @@ internal static class Decisions
         {
             Node controller = await cluster.ControllerAsync(stage.Cancelled);
             Node other = cluster.Nodes.First(node => node != controller);
-            await Wait.UntilAsync("the metadata can be changed", Patience, () => caller.AlterAsync(cluster, other, stage.Cancelled), stage.Cancelled);
+            await Wait.UntilAsync("the metadata can be changed", WaitTimeout, () => caller.AlterAsync(cluster, other, stage.Cancelled), stage.Cancelled);
             long began = Stopwatch.GetTimestamp();
             controller.KillNow();
             while (!await caller.AlterAsync(cluster, other, stage.Cancelled))
@@ -81,9 +81,9 @@ internal static class Decisions
             }
 
             millis.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
-            await controller.GoneAsync();
+            await controller.WaitForExitAsync();
             await controller.StartAsync(stage.Cancelled);
-            await cluster.WholeAsync(caller.Topic, Patience, stage.Cancelled);
+            await cluster.WaitForFullIsrAsync(caller.Topic, WaitTimeout, stage.Cancelled);
         }
 
         double[] sorted = [.. millis.Order()];
@@ -93,15 +93,15 @@ internal static class Decisions
     /// <summary>Writes increasing values to one topic setting.</summary>
     private sealed class Caller(string topic)
     {
-        private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(20);
+        private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(20);
 
         public string Topic => topic;
 
         public long Asked { get; private set; } = 3_600_000;
 
-        public long Answered { get; private set; }
+        public long Responded { get; private set; }
 
-        public int Answers { get; private set; }
+        public int Responses { get; private set; }
 
         public async Task WorkAsync(Cluster cluster, Node node, CancellationToken isOver)
         {
@@ -122,14 +122,14 @@ internal static class Decisions
         public async Task<bool> AlterAsync(Cluster cluster, Node node, CancellationToken cancellationToken)
         {
             Asked++;
-            RestAnswer answer = await cluster.Rest.SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { segmentMs = Asked }, AnswerPatience, cancellationToken);
-            if (answer.IsOk)
+            NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { segmentMs = Asked }, ResponseTimeout, cancellationToken);
+            if (response.IsOk)
             {
-                Answered = Asked;
-                Answers++;
+                Responded = Asked;
+                Responses++;
             }
 
-            return answer.IsOk;
+            return response.IsOk;
         }
     }
 }

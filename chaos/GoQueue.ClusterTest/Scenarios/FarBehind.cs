@@ -26,7 +26,7 @@ internal static class FarBehind
         await Goqueue.RunAsync(stage.Options.Bin, cluster, stage.Cancelled, "bench", "produce", "--topic", topic, "--messages", $"{mebibytes * 1024L}", "--warm-up", "0s");
         long began = Stopwatch.GetTimestamp();
         TimeSpan started = await follower.StartAsync(stage.Cancelled);
-        await cluster.WholeAsync(topic, TimeSpan.FromSeconds(30 + (mebibytes / 10)), stage.Cancelled);
+        await cluster.WaitForFullIsrAsync(topic, TimeSpan.FromSeconds(30 + (mebibytes / 10)), stage.Cancelled);
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         TopicView view = await cluster.TopicAsync(topic, stage.Cancelled);
         return new CatchUp(mebibytes, took, started, new DirectoryInfo(Path.Combine(follower.Data, "partitions", $"{view.Id}-0")).EnumerateFiles("*.log").Sum(file => file.Length));

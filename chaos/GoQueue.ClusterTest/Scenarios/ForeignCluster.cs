@@ -25,7 +25,7 @@ internal static class ForeignCluster
         await stranger.DisposeAsync();
 
         await place.StartAsync(stage.Cancelled);
-        await trial.WholeAsync();
+        await trial.WaitForFullIsrAsync();
         await trial.FinishAsync();
     }
 }

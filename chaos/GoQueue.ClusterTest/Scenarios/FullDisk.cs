@@ -25,7 +25,7 @@ internal static class FullDisk
             {
                 if (await SmallDisk.TryMountAsync(Path.Combine(stage.Folder, $"disk-{id}"), Mebibytes) is not { } disk)
                 {
-                    stage.LeaveOut("nothing can be mounted here; needs root");
+                    stage.Skip("nothing can be mounted here; needs root");
                     return;
                 }
 
@@ -55,13 +55,13 @@ internal static class FullDisk
         disks[victim.Id].Fill();
         if (!isLeader)
         {
-            TimeSpan left = await Wait.UntilAsync($"{victim.Id} falls out of the ISR", Trial.RecoveryPatience, async () =>
+            TimeSpan left = await Wait.UntilAsync($"{victim.Id} falls out of the ISR", Trial.RecoveryTimeout, async () =>
             {
                 TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
                 return !topic.Partitions[0].InSync.Contains(victim.Id);
             }, stage.Cancelled);
             stage.Note($"{victim.Id} out of the ISR after {left.TotalSeconds:0.0} s");
-            await trial.FlowsAsync(100);
+            await trial.WaitForAcksAsync(100);
         }
 
         await stage.PauseAsync(FullSeconds);
@@ -73,8 +73,8 @@ internal static class FullDisk
             await victim.StartAsync(stage.Cancelled);
         }
 
-        TimeSpan whole = await trial.WholeAsync();
-        await trial.FlowsAsync(100);
+        TimeSpan whole = await trial.WaitForFullIsrAsync();
+        await trial.WaitForAcksAsync(100);
         stage.Note($"{whileFull:N0} acknowledged before there was room again; in sync {whole.TotalSeconds:0.0} s after");
         await trial.FinishAsync();
     }

@@ -13,7 +13,7 @@ internal static class KillAll
             node.KillNow();
         }
 
-        await Task.WhenAll(trial.Cluster.Nodes.Select(node => node.GoneAsync()));
+        await Task.WhenAll(trial.Cluster.Nodes.Select(node => node.WaitForExitAsync()));
         foreach (Node node in trial.Cluster.Nodes)
         {
             node.Launch();
@@ -24,7 +24,7 @@ internal static class KillAll
             await node.ReadyAsync(stage.Cancelled);
         }
 
-        await trial.FlowsAsync();
+        await trial.WaitForAcksAsync();
         await trial.FinishAsync();
     }
 }

@@ -34,10 +34,10 @@ internal static class KillOne
     private static async Task KillAsync(Stage stage, Trial trial, Node victim)
     {
         await victim.KillAsync();
-        TimeSpan flowed = await trial.FlowsAsync();
+        TimeSpan flowed = await trial.WaitForAcksAsync();
         await stage.PauseAsync(DownSeconds);
         TimeSpan started = await victim.StartAsync(stage.Cancelled);
-        TimeSpan whole = await trial.WholeAsync();
+        TimeSpan whole = await trial.WaitForFullIsrAsync();
         await trial.FinishAsync();
         stage.Note($"flowed again after {flowed.TotalSeconds:0.0} s, {victim.Id} back after {started.TotalSeconds:0.0} s, in sync after {whole.TotalSeconds:0.0} s");
     }

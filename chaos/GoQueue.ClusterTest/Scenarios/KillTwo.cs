@@ -22,8 +22,8 @@ internal static class KillTwo
         Node[] victims = [.. cluster.Nodes.Where(node => node != survivor).OrderBy(node => node == strictLeader)];
 
         await victims[0].KillAsync();
-        await trial.FlowsAsync();
-        await Wait.UntilAsync("the ISR of strict shrinks", Trial.RecoveryPatience, async () => (await cluster.TopicAsync("strict", stage.Cancelled)).Partitions[0].InSync.Count == 2, stage.Cancelled);
+        await trial.WaitForAcksAsync();
+        await Wait.UntilAsync("the ISR of strict shrinks", Trial.RecoveryTimeout, async () => (await cluster.TopicAsync("strict", stage.Cancelled)).Partitions[0].InSync.Count == 2, stage.Cancelled);
         SortedDictionary<string, int> strict = await Probe.CodesAsync(stage, cluster, survivor, "strict", 1);
         stage.FailIf(strict.Keys.Any(code => code != "NOT_ENOUGH_REPLICAS"), $"two in sync, three wanted: {Probe.Sum(strict)}");
 
@@ -36,9 +36,9 @@ internal static class KillTwo
         stage.FailIf(trial.Journal.Acknowledged != before, $"{trial.Journal.Acknowledged - before} messages were acknowledged with one node of three");
 
         await Task.WhenAll(victims.Select(node => node.StartAsync(stage.Cancelled)));
-        TimeSpan whole = await trial.WholeAsync();
-        await cluster.WholeAsync("strict", Trial.RecoveryPatience, stage.Cancelled);
-        RestAnswer again = await Probe.PublishAsync(stage, cluster, survivor, "strict", 10);
+        TimeSpan whole = await trial.WaitForFullIsrAsync();
+        await cluster.WaitForFullIsrAsync("strict", Trial.RecoveryTimeout, stage.Cancelled);
+        NodeRestResponse again = await Probe.PublishAsync(stage, cluster, survivor, "strict", 10);
         stage.FailIf(!again.IsOk, $"all three are back: {again}");
         await trial.FinishAsync();
         stage.Note($"with one node: {Probe.Sum(alone)}; in sync {whole.TotalSeconds:0.0} s after the restart");

@@ -15,18 +15,18 @@ internal sealed class NameServer : IDisposable
     private readonly Lock gate = new();
     private readonly Dictionary<string, List<byte[]>> records = new(StringComparer.OrdinalIgnoreCase);
     private readonly Task answering;
-    private int questions;
+    private int queries;
 
     public NameServer()
     {
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        answering = AnswerAsync();
+        answering = RespondAsync();
     }
 
     public string Address => socket.LocalEndPoint!.ToString()!;
 
     /// <summary>The number of queries received.</summary>
-    public int Questions => Volatile.Read(ref questions);
+    public int Queries => Volatile.Read(ref queries);
 
     public void AddAddress(string name, string address) => Add(name, TypeAddress, IPAddress.Parse(address).GetAddressBytes());
 
@@ -57,16 +57,16 @@ internal sealed class NameServer : IDisposable
         }
     }
 
-    private async Task AnswerAsync()
+    private async Task RespondAsync()
     {
-        byte[] question = new byte[4096];
+        byte[] query = new byte[4096];
         while (true)
         {
             try
             {
-                SocketReceiveFromResult asked = await socket.ReceiveFromAsync(question, new IPEndPoint(IPAddress.Any, 0));
-                Interlocked.Increment(ref questions);
-                await socket.SendToAsync(AnswerTo(question.AsSpan(0, asked.ReceivedBytes)), asked.RemoteEndPoint);
+                SocketReceiveFromResult asked = await socket.ReceiveFromAsync(query, new IPEndPoint(IPAddress.Any, 0));
+                Interlocked.Increment(ref queries);
+                await socket.SendToAsync(BuildResponse(query.AsSpan(0, asked.ReceivedBytes)), asked.RemoteEndPoint);
             }
             catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
             {
@@ -80,24 +80,24 @@ internal sealed class NameServer : IDisposable
     }
 
     /// <summary>Builds the response to a query, which may have no records.</summary>
-    private byte[] AnswerTo(ReadOnlySpan<byte> question)
+    private byte[] BuildResponse(ReadOnlySpan<byte> query)
     {
         int at = 12;
         List<string> labels = [];
-        while (question[at] != 0)
+        while (query[at] != 0)
         {
-            labels.Add(Encoding.ASCII.GetString(question.Slice(at + 1, question[at])));
-            at += 1 + question[at];
+            labels.Add(Encoding.ASCII.GetString(query.Slice(at + 1, query[at])));
+            at += 1 + query[at];
         }
 
-        ushort type = BinaryPrimitives.ReadUInt16BigEndian(question[(at + 1)..]);
+        ushort type = BinaryPrimitives.ReadUInt16BigEndian(query[(at + 1)..]);
         byte[][] found;
         lock (gate)
         {
             found = records.TryGetValue(Key(string.Join('.', labels), type), out List<byte[]>? known) ? [.. known] : [];
         }
 
-        return [question[0], question[1], 0x85, 0x80, 0, 1, 0, (byte)found.Length, 0, 0, 0, 0, .. question[12..(at + 5)], .. found.SelectMany(record => record)];
+        return [query[0], query[1], 0x85, 0x80, 0, 1, 0, (byte)found.Length, 0, 0, 0, 0, .. query[12..(at + 5)], .. found.SelectMany(record => record)];
     }
 
     private static string Key(string name, ushort type) => $"{type} {name}";

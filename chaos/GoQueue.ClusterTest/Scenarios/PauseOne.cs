@@ -32,8 +32,8 @@ internal static class PauseOne
             victim.Pause();
             await stage.PauseAsync(seconds);
             victim.Resume();
-            TimeSpan whole = await trial.WholeAsync();
-            await trial.FlowsAsync();
+            TimeSpan whole = await trial.WaitForFullIsrAsync();
+            await trial.WaitForAcksAsync();
             stage.Note(string.Create(CultureInfo.InvariantCulture, $"{seconds} s: in sync after {whole.TotalSeconds:0.0} s"));
         }
 

@@ -11,7 +11,7 @@ internal static class Probe
         cluster.CreateTopicAsync(name, 1, 3, minInSync, stage.Cancelled);
 
     /// <summary>Publishes with acks=all and returns the response, waiting up to the timeout.</summary>
-    public static Task<RestAnswer> PublishAsync(Stage stage, Cluster cluster, Node node, string topic, double patienceSeconds) => cluster.Rest.SendAsync(
+    public static Task<NodeRestResponse> PublishAsync(Stage stage, Cluster cluster, Node node, string topic, double patienceSeconds) => cluster.Rest.SendAsync(
         node, HttpMethod.Post, $"/v1/topics/{topic}/publish?acks=all", new { value = "probe", partition = 0 }, TimeSpan.FromSeconds(patienceSeconds), stage.Cancelled);
 
     /// <summary>Publishes repeatedly for a while and returns the count of each response code. <c>OK</c> means acknowledged.</summary>
@@ -21,8 +21,8 @@ internal static class Probe
         long until = Environment.TickCount64 + (long)(seconds * 1000);
         while (Environment.TickCount64 < until)
         {
-            RestAnswer answer = await PublishAsync(stage, cluster, node, topic, 45);
-            string code = answer.IsOk ? "OK" : answer.Code;
+            NodeRestResponse response = await PublishAsync(stage, cluster, node, topic, 45);
+            string code = response.IsOk ? "OK" : response.Code;
             codes[code] = codes.GetValueOrDefault(code) + 1;
             await stage.PauseAsync(0.05); // paces the requests, because rejections return immediately
         }

@@ -7,14 +7,14 @@ namespace GoQueue.ClusterTest.Scenarios;
 internal static class RawConnection
 {
     /// <summary>
-    /// Sends bytes and reads until the peer closes or <paramref name="patience"/> expires. Returns the response and whether the peer
+    /// Sends bytes and reads until the peer closes or <paramref name="timeout"/> expires. Returns the response and whether the peer
     /// closed.
     /// </summary>
-    public static async Task<(byte[] Answer, bool IsClosed)> SendAsync(int port, byte[] bytes, TimeSpan patience, CancellationToken cancellationToken)
+    public static async Task<(byte[] Answer, bool IsClosed)> SendAsync(int port, byte[] bytes, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience);
-        using MemoryStream answer = new();
+        limit.CancelAfter(timeout);
+        using MemoryStream response = new();
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -26,19 +26,19 @@ internal static class RawConnection
                 int read = await socket.ReceiveAsync(buffer, limit.Token);
                 if (read == 0)
                 {
-                    return (answer.ToArray(), true);
+                    return (response.ToArray(), true);
                 }
 
-                answer.Write(buffer, 0, read);
+                response.Write(buffer, 0, read);
             }
         }
         catch (SocketException)
         {
-            return (answer.ToArray(), true); // reset
+            return (response.ToArray(), true); // reset
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (answer.ToArray(), false);
+            return (response.ToArray(), false);
         }
     }
 }

@@ -12,9 +12,9 @@ internal static class RollingRestart
         {
             int code = await node.StopAsync();
             stage.FailIf(code != 0, $"{node.Id} stopped with exit code {code}");
-            await trial.FlowsAsync(200);
+            await trial.WaitForAcksAsync(200);
             await node.StartAsync(stage.Cancelled);
-            await trial.WholeAsync();
+            await trial.WaitForFullIsrAsync();
         }
 
         await trial.FinishAsync();

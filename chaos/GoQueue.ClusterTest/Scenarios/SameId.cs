@@ -16,9 +16,9 @@ internal static class SameId
         bool isReady = await second.BecomesReadyAsync(TimeSpan.FromSeconds(6), stage.Cancelled);
         stage.FailIf(isReady, "the second node of this id became ready");
         stage.FailIf(!first.IsRunning, "the first node of this id ended");
-        await trial.FlowsAsync();
+        await trial.WaitForAcksAsync();
         TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
-        stage.FailIf(!topic.IsWhole, $"the second node disturbed the first: {topic}");
+        stage.FailIf(!topic.IsFullyInSync, $"the second node disturbed the first: {topic}");
         stage.Note(second.IsRunning ? "the second waits and is not let in" : "the second ended");
         await second.DisposeAsync();
         await trial.FinishAsync();

@@ -51,8 +51,8 @@ internal static class SeedDns
             node.Launch();
         }
 
-        int asked = names.Questions;
-        await Wait.UntilAsync("nodes ask for the name again and again", TimeSpan.FromSeconds(30), () => Task.FromResult(names.Questions >= asked + 20 && late.Questions >= 10), stage.Cancelled);
+        int asked = names.Queries;
+        await Wait.UntilAsync("nodes ask for the name again and again", TimeSpan.FromSeconds(30), () => Task.FromResult(names.Queries >= asked + 20 && late.Queries >= 10), stage.Cancelled);
         stage.FailIf(first.Any(node => node.Serves), $"{kind}: a node became ready although only two of three are known");
 
         // Now the name has all three; the third node still cannot resolve it, and is found by the others.
@@ -73,7 +73,7 @@ internal static class SeedDns
         TimeSpan joined = await nodes[3].StartAsync(stage.Cancelled);
         await Wait.UntilAsync("the fourth is a member; three or five vote, so it listens", TimeSpan.FromSeconds(30), async () =>
         {
-            RestAnswer quorum = await cluster.Rest.GetAsync(await cluster.ControllerAsync(stage.Cancelled), "/v1/admin/quorum", stage.Cancelled);
+            NodeRestResponse quorum = await cluster.Rest.GetAsync(await cluster.ControllerAsync(stage.Cancelled), "/v1/admin/quorum", stage.Cancelled);
             return quorum.IsOk && quorum.Body.GetProperty("members").GetArrayLength() == 4;
         }, stage.Cancelled);
 

@@ -7,7 +7,7 @@ namespace GoQueue.ClusterTest.Scenarios;
 internal sealed class Stage(TestOptions options, string folder, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly List<Cluster> clusters = [];
-    private readonly List<string> figures = [];
+    private readonly List<string> measurements = [];
     private readonly List<string> failures = [];
     private bool isDisposed;
 
@@ -18,9 +18,9 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
     public CancellationToken Cancelled => cancellationToken;
 
     /// <summary>Why the scenario was skipped, or null.</summary>
-    public string? LeftOut { get; private set; }
+    public string? SkipReason { get; private set; }
 
-    public IReadOnlyList<string> Figures => figures;
+    public IReadOnlyList<string> Measurements => measurements;
 
     public IReadOnlyList<string> Failures => failures;
 
@@ -42,12 +42,12 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
     public async Task<Trial> TrialAsync(int partitions = 3, Cluster? cluster = null, Func<LoadPlan, LoadPlan>? plan = null)
     {
         cluster ??= await ClusterAsync();
-        LoadPlan usual = new() { Topic = "load", Partitions = partitions, Road = options.Road };
+        LoadPlan usual = new() { Topic = "load", Partitions = partitions, Api = options.Api };
         return await Trial.StartAsync(this, cluster, plan?.Invoke(usual) ?? usual);
     }
 
     /// <summary>Adds a measurement to the scenario's result line.</summary>
-    public void Note(string figure) => figures.Add(figure);
+    public void Note(string figure) => measurements.Add(figure);
 
     public void Fail(string what) => failures.Add(what);
 
@@ -59,7 +59,7 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
         }
     }
 
-    public void LeaveOut(string why) => LeftOut = why;
+    public void Skip(string reason) => SkipReason = reason;
 
     public Task PauseAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), cancellationToken);
 

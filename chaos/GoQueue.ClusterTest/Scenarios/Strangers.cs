@@ -8,7 +8,7 @@ namespace GoQueue.ClusterTest.Scenarios;
 internal static class Strangers
 {
     private const int IdleConnections = 100;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     public static async Task RunAsync(Stage stage)
     {
@@ -25,12 +25,12 @@ internal static class Strangers
             ("a hello of this version with nonsense in it", PeerHello.Speaking(1, 1, 40)),
         })
         {
-            (byte[] answer, bool isClosed) = await RawConnection.SendAsync(port, bytes, Patience, stage.Cancelled);
-            stage.FailIf(!isClosed, $"{what}: the connection stays open, {answer.Length} bytes came");
+            (byte[] response, bool isClosed) = await RawConnection.SendAsync(port, bytes, WaitTimeout, stage.Cancelled);
+            stage.FailIf(!isClosed, $"{what}: the connection stays open, {response.Length} bytes came");
         }
 
-        (byte[] refusal, _) = await RawConnection.SendAsync(port, PeerHello.Speaking(40, 42, 100), Patience, stage.Cancelled);
-        stage.FailIf(PeerHello.Refusal(refusal) != PeerHello.NoCommonVersion, $"a future version is refused with {PeerHello.Refusal(refusal)?.ToString() ?? "nothing"}, not with 'version not supported'");
+        (byte[] rejection, _) = await RawConnection.SendAsync(port, PeerHello.Speaking(40, 42, 100), WaitTimeout, stage.Cancelled);
+        stage.FailIf(PeerHello.RejectionCode(rejection) != PeerHello.NoCommonVersion, $"a future version is refused with {PeerHello.RejectionCode(rejection)?.ToString() ?? "nothing"}, not with 'version not supported'");
 
         List<Socket> idle = [];
         try
@@ -42,9 +42,9 @@ internal static class Strangers
                 await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), stage.Cancelled);
             }
 
-            await trial.FlowsAsync();
+            await trial.WaitForAcksAsync();
             TopicView topic = await trial.Cluster.TopicAsync(trial.Topic, stage.Cancelled);
-            stage.FailIf(!topic.IsWhole, $"strangers pushed somebody out: {topic}");
+            stage.FailIf(!topic.IsFullyInSync, $"strangers pushed somebody out: {topic}");
         }
         finally
         {

@@ -10,7 +10,7 @@ namespace GoQueue.ClusterTest.Scenarios;
 internal sealed class Trial : IAsyncDisposable
 {
     /// <summary>After a fault all replicas are in sync again within this.</summary>
-    public static readonly TimeSpan RecoveryPatience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Stage stage;
     private readonly Load load;
@@ -35,7 +35,7 @@ internal sealed class Trial : IAsyncDisposable
         Trial trial = new(stage, cluster, Load.Start(cluster, plan, stage.Cancelled));
         try
         {
-            await trial.FlowsAsync(plan.Rate);
+            await trial.WaitForAcksAsync(plan.Rate);
         }
         catch
         {
@@ -48,10 +48,10 @@ internal sealed class Trial : IAsyncDisposable
     }
 
     /// <summary>Waits until the given number of additional messages has been acknowledged.</summary>
-    public Task<TimeSpan> FlowsAsync(int more = 500) => load.FlowsAsync(more, RecoveryPatience, stage.Cancelled);
+    public Task<TimeSpan> WaitForAcksAsync(int more = 500) => load.WaitForAcksAsync(more, RecoveryTimeout, stage.Cancelled);
 
     /// <summary>Waits until every replica is in sync again.</summary>
-    public Task<TimeSpan> WholeAsync() => Cluster.WholeAsync(Topic, RecoveryPatience, stage.Cancelled);
+    public Task<TimeSpan> WaitForFullIsrAsync() => Cluster.WaitForFullIsrAsync(Topic, RecoveryTimeout, stage.Cancelled);
 
     public Task<Node> LeaderAsync(int partition = 0) => Cluster.LeaderAsync(Topic, partition, stage.Cancelled);
 
@@ -63,8 +63,8 @@ internal sealed class Trial : IAsyncDisposable
     /// </summary>
     public async Task FinishAsync()
     {
-        await WholeAsync();
-        await FlowsAsync();
+        await WaitForFullIsrAsync();
+        await WaitForAcksAsync();
         Stall stall = Journal.LongestStall(faultsFrom, Stopwatch.GetTimestamp());
         await load.StopAsync();
         stage.Note($"{Journal.Acknowledged:N0} acknowledged, {Load.Sum(Journal)}, longest stall {stall}");
@@ -76,19 +76,19 @@ internal sealed class Trial : IAsyncDisposable
         // The client retries for longer than any fault lasts.
         stage.FailIf(Journal.Failures.Count > 0, $"operations failed: {string.Join("; ", Journal.FailureExamples)}");
 
-        bool areRepeatsAllowed = load.Plan.Road == Road.Rest;
-        List<Stored> stored = load.Plan.Road == Road.Rest
+        bool areRepeatsAllowed = load.Plan.Api == PublishApi.Rest;
+        List<Stored> stored = load.Plan.Api == PublishApi.Rest
             ? await Readers.ByRestAsync(Cluster, Cluster.Serving(), Topic, load.Plan.Partitions, stage.Cancelled)
             : await Readers.ByClientAsync(Cluster, Topic, stage.Cancelled);
-        Judge(load.Plan.Road == Road.Rest ? "anybody" : "the client", stored, areRepeatsAllowed);
-        if (Verdict.Repeats(stored) is > 0 and int repeats)
+        Verify(load.Plan.Api == PublishApi.Rest ? "anybody" : "the client", stored, areRepeatsAllowed);
+        if (Verdict.CountDuplicates(stored) is > 0 and int repeats)
         {
             stage.Note($"{repeats} stored twice");
         }
 
         foreach (Node node in Cluster.Nodes.Where(node => node.Serves))
         {
-            Judge(node.Id, await Readers.ByRestAsync(Cluster, node, Topic, load.Plan.Partitions, stage.Cancelled), areRepeatsAllowed);
+            Verify(node.Id, await Readers.ByRestAsync(Cluster, node, Topic, load.Plan.Partitions, stage.Cancelled), areRepeatsAllowed);
         }
 
         long[] highWatermarks = [.. Enumerable.Range(0, load.Plan.Partitions).Select(partition => stored.Where(one => one.Partition == partition).Select(one => one.Offset + 1).DefaultIfEmpty(0).Max())];
@@ -102,7 +102,7 @@ internal sealed class Trial : IAsyncDisposable
 
     public ValueTask DisposeAsync() => load.DisposeAsync();
 
-    private void Judge(string reader, List<Stored> stored, bool areRepeatsAllowed)
+    private void Verify(string reader, List<Stored> stored, bool areRepeatsAllowed)
     {
         foreach (string difference in Verdict.Differences(Journal, stored, areRepeatsAllowed))
         {

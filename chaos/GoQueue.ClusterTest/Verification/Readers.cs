@@ -10,7 +10,7 @@ namespace GoQueue.ClusterTest.Verification;
 /// <summary>Reads whole topics back through each API.</summary>
 internal static class Readers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Every partition from its start to its present end, with the client's consumer.</summary>
     public static async Task<List<Stored>> ByClientAsync(Cluster cluster, string topic, CancellationToken cancellationToken)
@@ -38,7 +38,7 @@ internal static class Readers
             long offset = 0;
             while (true)
             {
-                RestAnswer page = await PageAsync(cluster, node, $"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=5000&maxBytes=4194304", cancellationToken);
+                NodeRestResponse page = await PageAsync(cluster, node, $"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=5000&maxBytes=4194304", cancellationToken);
                 if (!page.IsOk)
                 {
                     throw new HarnessException($"reading {topic}/{partition} at {offset} from {node.Id}: {page}");
@@ -62,12 +62,12 @@ internal static class Readers
     }
 
     /// <summary>Fetches a page, retrying transient errors.</summary>
-    private static async Task<RestAnswer> PageAsync(Cluster cluster, Node node, string path, CancellationToken cancellationToken)
+    private static async Task<NodeRestResponse> PageAsync(Cluster cluster, Node node, string path, CancellationToken cancellationToken)
     {
-        RestAnswer? page = null;
+        NodeRestResponse? page = null;
         await Wait.UntilAsync(
             $"{node.Id} answers {path}",
-            Patience,
+            WaitTimeout,
             async () =>
             {
                 page = await cluster.Rest.GetAsync(node, path, cancellationToken);

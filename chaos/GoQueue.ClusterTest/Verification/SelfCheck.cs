@@ -8,7 +8,7 @@ internal static class SelfCheck
     private const int Messages = 12;
 
     /// <summary>Returns the cases that the verifier got wrong.</summary>
-    public static List<string> Mistakes()
+    public static List<string> FindErrors()
     {
         Journal journal = new(2);
         List<Stored> sound = [];
@@ -20,7 +20,7 @@ internal static class SelfCheck
                 long offset = (i * 2) + producer;
                 if (i == Messages - 2)
                 {
-                    journal.GiveUp(producer, sequence, "Timeout", "no answer");
+                    journal.RecordUnknown(producer, sequence, "Timeout", "no answer");
                 }
                 else
                 {
@@ -42,22 +42,22 @@ internal static class SelfCheck
             ["two messages changed places"] = [.. Replace(victim, sound[8] with { Offset = victim.Offset }).Select((one, index) => index == 8 ? victim with { Offset = sound[8].Offset } : one)],
             ["a message in another partition"] = Replace(victim, victim with { Partition = 1 }),
         };
-        List<string> mistakes = [.. damaged.Where(kind => Verdict.Differences(journal, kind.Value, areRepeatsAllowed: false).Count == 0).Select(kind => $"not seen: {kind.Key}")];
-        mistakes.AddRange(Verdict.Differences(journal, sound, areRepeatsAllowed: false).Select(difference => $"found in a sound history: {difference}"));
-        mistakes.AddRange(Verdict.Differences(journal, [.. sound.Where(one => one != sound[^4])], areRepeatsAllowed: false).Select(difference => $"a given up message may be missing: {difference}"));
+        List<string> errors = [.. damaged.Where(kind => Verdict.Differences(journal, kind.Value, areRepeatsAllowed: false).Count == 0).Select(kind => $"not seen: {kind.Key}")];
+        errors.AddRange(Verdict.Differences(journal, sound, areRepeatsAllowed: false).Select(difference => $"found in a sound history: {difference}"));
+        errors.AddRange(Verdict.Differences(journal, [.. sound.Where(one => one != sound[^4])], areRepeatsAllowed: false).Select(difference => $"a given up message may be missing: {difference}"));
         byte[] body = TestMessage.Encode(1, 23, 100);
         if (TestMessage.Decode(body) != new TestMessage(1, 23))
         {
-            mistakes.Add("a message is not read back as it was made");
+            errors.Add("a message is not read back as it was made");
         }
 
         body[60] ^= 1;
         if (TestMessage.Decode(body) is not null)
         {
-            mistakes.Add("not seen: one bit of a message");
+            errors.Add("not seen: one bit of a message");
         }
 
-        return mistakes;
+        return errors;
 
         List<Stored> Replace(Stored one, Stored other) => [.. sound.Select(message => message == one ? other : message)];
     }

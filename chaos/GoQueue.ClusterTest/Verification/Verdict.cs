@@ -56,7 +56,7 @@ internal static class Verdict
     }
 
     /// <summary>Messages that are stored more than once.</summary>
-    public static int Repeats(IReadOnlyList<Stored> stored) =>
+    public static int CountDuplicates(IReadOnlyList<Stored> stored) =>
         stored.Where(one => one.Message is not null).GroupBy(one => one.Message!.Value).Count(group => group.Count() > 1);
 
     private static string Name(TestMessage message) => $"message {message.Producer}.{message.Sequence}";

@@ -5,7 +5,7 @@ namespace GoQueue.Harness.Clusters;
 /// <summary>Nodes that form one cluster on loopback.</summary>
 internal sealed class Cluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
 
     private readonly string bin;
     private readonly string folder;
@@ -112,19 +112,19 @@ internal sealed class Cluster : IAsyncDisposable
     {
         object body = new { name, partitions, settings = new Dictionary<string, object>(more) { ["replicationFactor"] = replicas, ["minInSyncReplicas"] = minInSync } };
         bool mayBeThere = false;
-        await Wait.UntilAsync($"topic {name} is created", Patience, async () =>
+        await Wait.UntilAsync($"topic {name} is created", WaitTimeout, async () =>
         {
-            RestAnswer answer = await Rest.PostAsync(Serving(), "/v1/topics", body, cancellationToken);
-            if (answer.IsOk || (mayBeThere && answer.Code == "TOPIC_ALREADY_EXISTS"))
+            NodeRestResponse response = await Rest.PostAsync(Serving(), "/v1/topics", body, cancellationToken);
+            if (response.IsOk || (mayBeThere && response.Code == "TOPIC_ALREADY_EXISTS"))
             {
                 return true;
             }
 
-            bool isUnknown = answer.Code is "NO_ANSWER" or "OUTCOME_UNKNOWN" or "TIMEOUT";
+            bool isUnknown = response.Code is "NO_ANSWER" or "OUTCOME_UNKNOWN" or "TIMEOUT";
             mayBeThere |= isUnknown;
-            return isUnknown || answer.Code is "METADATA_UNAVAILABLE" or "OVERLOADED" ? false : throw new HarnessException($"creating topic {name}: {answer}");
+            return isUnknown || response.Code is "METADATA_UNAVAILABLE" or "OVERLOADED" ? false : throw new HarnessException($"creating topic {name}: {response}");
         }, cancellationToken);
-        await WholeAsync(name, Patience, cancellationToken);
+        await WaitForFullIsrAsync(name, WaitTimeout, cancellationToken);
         return await TopicAsync(name, cancellationToken);
     }
 
@@ -132,7 +132,7 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<TopicView> TopicAsync(string name, CancellationToken cancellationToken)
     {
         TopicView? topic = null;
-        await Wait.UntilAsync($"a node describes topic {name}", Patience, async () =>
+        await Wait.UntilAsync($"a node describes topic {name}", WaitTimeout, async () =>
         {
             foreach (Node node in nodes.Where(node => node.Serves))
             {
@@ -151,23 +151,23 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Describes a topic through one node. Returns null if the request fails.</summary>
     public async Task<TopicView?> TryTopicAsync(Node node, string name, CancellationToken cancellationToken)
     {
-        RestAnswer answer = await Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, TimeSpan.FromSeconds(2), cancellationToken);
-        return answer.IsOk ? TopicView.Parse(answer.Body) : null;
+        NodeRestResponse response = await Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, TimeSpan.FromSeconds(2), cancellationToken);
+        return response.IsOk ? TopicView.Parse(response.Body) : null;
     }
 
     /// <summary>Waits until every serving node reports a leader and a full ISR for every partition. Returns the elapsed time.</summary>
-    public async Task<TimeSpan> WholeAsync(string topic, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<TimeSpan> WaitForFullIsrAsync(string topic, TimeSpan timeout, CancellationToken cancellationToken)
     {
         TopicView? last = null;
         try
         {
-            return await Wait.UntilAsync("whole", patience, async () =>
+            return await Wait.UntilAsync("whole", timeout, async () =>
             {
                 foreach (Node node in nodes.Where(node => node.Serves))
                 {
                     TopicView? seen = await TryTopicAsync(node, topic, cancellationToken);
                     last = seen ?? last;
-                    if (seen?.IsWhole != true)
+                    if (seen?.IsFullyInSync != true)
                     {
                         return false;
                     }
@@ -178,7 +178,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
         catch (HarnessException)
         {
-            throw new HarnessException($"not all replicas came in sync within {patience.TotalSeconds:0} s: {last?.ToString() ?? $"no node describes {topic}"}");
+            throw new HarnessException($"not all replicas came in sync within {timeout.TotalSeconds:0} s: {last?.ToString() ?? $"no node describes {topic}"}");
         }
     }
 
@@ -186,7 +186,7 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<Node> LeaderAsync(string topic, int partition, CancellationToken cancellationToken)
     {
         string? leader = null;
-        await Wait.UntilAsync($"partition {topic}/{partition} has a leader", Patience, async () =>
+        await Wait.UntilAsync($"partition {topic}/{partition} has a leader", WaitTimeout, async () =>
         {
             leader = (await TopicAsync(topic, cancellationToken)).Partitions[partition].Leader;
             return leader is not null;
@@ -198,7 +198,7 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<Node> ControllerAsync(CancellationToken cancellationToken)
     {
         string? controller = null;
-        await Wait.UntilAsync("there is a controller", Patience, async () =>
+        await Wait.UntilAsync("there is a controller", WaitTimeout, async () =>
         {
             HashSet<string?> seen = [];
             foreach (Node node in nodes.Where(node => node.Serves))
@@ -215,10 +215,10 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Waits until the quorum has exactly this many voters. Returns the elapsed time.</summary>
     public async Task<TimeSpan> VotesAsync(int voters, CancellationToken cancellationToken)
     {
-        RestAnswer last = new(0, default);
+        NodeRestResponse last = new(0, default);
         try
         {
-            return await Wait.UntilAsync("votes", Patience, async () =>
+            return await Wait.UntilAsync("votes", WaitTimeout, async () =>
             {
                 last = await Rest.GetAsync(await ControllerAsync(cancellationToken), "/v1/admin/quorum", cancellationToken);
                 return last.IsOk && last.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() is "VOTER" or "voter" or "QUORUM_ROLE_VOTER") == voters;

@@ -11,8 +11,8 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
 
     private const string ProcessLine = "---- process ";
     // Three nodes, a preloaded clock library and other trials may share two cores.
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(90);
 
     private readonly Lock gate = new();
     private Process? process;
@@ -121,27 +121,27 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     }
 
     /// <summary>Waits until the process is ready and returns its startup time.</summary>
-    public Task<TimeSpan> ReadyAsync(CancellationToken cancellationToken) => ReadyAsync(ReadyPatience, cancellationToken);
+    public Task<TimeSpan> ReadyAsync(CancellationToken cancellationToken) => ReadyAsync(ReadyTimeout, cancellationToken);
 
     /// <summary>Waits for readiness with the given timeout.</summary>
-    public async Task<TimeSpan> ReadyAsync(TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<TimeSpan> ReadyAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            return await ready.Task.WaitAsync(patience, cancellationToken);
+            return await ready.Task.WaitAsync(timeout, cancellationToken);
         }
         catch (TimeoutException)
         {
-            throw new HarnessException($"{id} did not become ready in {patience.TotalSeconds:0} s");
+            throw new HarnessException($"{id} did not become ready in {timeout.TotalSeconds:0} s");
         }
     }
 
-    /// <summary>Returns whether the process becomes ready within <paramref name="patience"/>; false if it exits.</summary>
-    public async Task<bool> BecomesReadyAsync(TimeSpan patience, CancellationToken cancellationToken)
+    /// <summary>Returns whether the process becomes ready within <paramref name="timeout"/>; false if it exits.</summary>
+    public async Task<bool> BecomesReadyAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
-            await ready.Task.WaitAsync(patience, cancellationToken);
+            await ready.Task.WaitAsync(timeout, cancellationToken);
             return true;
         }
         catch (Exception failure) when (failure is TimeoutException or HarnessException)
@@ -154,7 +154,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     public async Task KillAsync()
     {
         KillNow();
-        await GoneAsync();
+        await WaitForExitAsync();
     }
 
     /// <summary>SIGKILL without waiting, for several at the same moment.</summary>
@@ -178,16 +178,16 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     public async Task<int> StopAsync()
     {
         Signal(Signals.Terminate);
-        await GoneAsync();
+        await WaitForExitAsync();
         return process!.ExitCode;
     }
 
     /// <summary>Waits for the process to exit.</summary>
-    public async Task GoneAsync()
+    public async Task WaitForExitAsync()
     {
         try
         {
-            await process!.WaitForExitAsync().WaitAsync(EndPatience);
+            await process!.WaitForExitAsync().WaitAsync(EndTimeout);
         }
         catch (TimeoutException)
         {
@@ -219,7 +219,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     }
 
     /// <summary>Whether its newest process has written a line that holds <paramref name="text"/>.</summary>
-    public bool LoggedInThisLife(string text)
+    public bool LoggedSinceLastStart(string text)
     {
         bool isLogged = false;
         lock (gate)

@@ -6,7 +6,7 @@ namespace GoQueue.Harness.Clusters;
 /// <summary>A node's REST response.</summary>
 /// <param name="Status">The HTTP status; 0 if there was no response.</param>
 /// <param name="Body">Undefined when there was none or it was not JSON.</param>
-internal sealed record RestAnswer(int Status, JsonElement Body)
+internal sealed record NodeRestResponse(int Status, JsonElement Body)
 {
     /// <summary>Whether no connection was established, so that the node certainly received nothing. Set only for single attempts.</summary>
     public bool IsUnsent { get; init; }
@@ -26,10 +26,10 @@ internal sealed record RestAnswer(int Status, JsonElement Body)
 /// <summary>
 /// A plain HTTP client for nodes. Connection failures are returned as results and not thrown, because nodes are often down deliberately.
 /// </summary>
-/// <param name="reusesConnections">False: every request is a <see cref="SingleAttempt"/>, and <see cref="RestAnswer.IsUnsent"/> can be known.</param>
+/// <param name="reusesConnections">False: every request is a <see cref="SingleAttempt"/>, and <see cref="NodeRestResponse.IsUnsent"/> can be known.</param>
 internal sealed class Rest(bool reusesConnections) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
@@ -40,17 +40,17 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
     })
     { Timeout = Timeout.InfiniteTimeSpan };
 
-    public Task<RestAnswer> GetAsync(Node node, string path, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Get, path, null, Patience, cancellationToken);
+    public Task<NodeRestResponse> GetAsync(Node node, string path, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Get, path, null, WaitTimeout, cancellationToken);
 
-    public Task<RestAnswer> PostAsync(Node node, string path, object body, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Post, path, body, Patience, cancellationToken);
+    public Task<NodeRestResponse> PostAsync(Node node, string path, object body, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Post, path, body, WaitTimeout, cancellationToken);
 
-    public Task<RestAnswer> SendAsync(Node node, HttpMethod method, string path, object? body, TimeSpan patience, CancellationToken cancellationToken) =>
-        SendAsync(node.Ports.HttpAddress, method, path, body, patience, cancellationToken);
+    public Task<NodeRestResponse> SendAsync(Node node, HttpMethod method, string path, object? body, TimeSpan timeout, CancellationToken cancellationToken) =>
+        SendAsync(node.Ports.HttpAddress, method, path, body, timeout, cancellationToken);
 
-    public async Task<RestAnswer> SendAsync(Uri address, HttpMethod method, string path, object? body, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<NodeRestResponse> SendAsync(Uri address, HttpMethod method, string path, object? body, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         using SingleAttempt? attempt = reusesConnections ? null : new SingleAttempt(ConnectTimeout);
         try
         {
@@ -58,11 +58,11 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
             request.Content = body is null ? null : JsonContent.Create(body, options: JsonSerializerOptions.Web);
             using HttpResponseMessage response = await (attempt is null ? http.SendAsync(request, limit.Token) : attempt.SendAsync(request, limit.Token));
             byte[] bytes = await response.Content.ReadAsByteArrayAsync(limit.Token);
-            return new RestAnswer((int)response.StatusCode, Parse(bytes));
+            return new NodeRestResponse((int)response.StatusCode, Parse(bytes));
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return new RestAnswer(0, default) { IsUnsent = attempt?.HasConnected == false };
+            return new NodeRestResponse(0, default) { IsUnsent = attempt?.HasConnected == false };
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
     public async Task<double?> MetricAsync(Node node, string name, CancellationToken cancellationToken)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(WaitTimeout);
         try
         {
             string text = await http.GetStringAsync(new Uri(node.Ports.MetricsAddress, "/metrics"), limit.Token);

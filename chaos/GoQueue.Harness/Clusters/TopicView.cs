@@ -6,13 +6,13 @@ namespace GoQueue.Harness.Clusters;
 /// <param name="Leader">The leader, or null if there is none.</param>
 internal sealed record PartitionView(int Partition, string? Leader, int LeaderEpoch, IReadOnlyList<string> Replicas, IReadOnlyList<string> InSync)
 {
-    public bool IsWhole => Leader is not null && Replicas.Count == InSync.Count;
+    public bool IsFullyInSync => Leader is not null && Replicas.Count == InSync.Count;
 }
 
 /// <summary>A topic as a node describes it.</summary>
 internal sealed record TopicView(string Name, string Id, IReadOnlyList<PartitionView> Partitions)
 {
-    public bool IsWhole => Partitions.All(partition => partition.IsWhole);
+    public bool IsFullyInSync => Partitions.All(partition => partition.IsFullyInSync);
 
     public static TopicView Parse(JsonElement topic) => new(
         topic.GetProperty("name").GetString()!,

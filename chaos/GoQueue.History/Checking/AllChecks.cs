@@ -36,6 +36,6 @@ internal static class AllChecks
         new RegisterCheck(context),
         new LeaderCheck(context),
         new RaftCheck(context),
-        new TopicLifeCheck(context),
+        new TopicLifecycleCheck(context),
     ];
 }

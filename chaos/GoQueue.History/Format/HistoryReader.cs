@@ -133,16 +133,16 @@ public sealed class HistoryReader : IDisposable
 
     private RunDescription? ReadHeader()
     {
-        string? why = null;
+        string? reason = null;
         try
         {
             if (!lines.MoveNext())
             {
-                why = "the file is empty";
+                reason = "the file is empty";
             }
             else if (lines.IsTooLong)
             {
-                why = "the first line is too long";
+                reason = "the first line is too long";
             }
             else
             {
@@ -152,15 +152,15 @@ public sealed class HistoryReader : IDisposable
                     return header.Run;
                 }
 
-                why = header?.Format == HistoryFormat.Name ? $"version {header.Version} is not known, only {HistoryFormat.Version}" : "the first line is of another format";
+                reason = header?.Format == HistoryFormat.Name ? $"version {header.Version} is not known, only {HistoryFormat.Version}" : "the first line is of another format";
             }
         }
         catch (JsonException exception)
         {
-            why = exception.Message;
+            reason = exception.Message;
         }
 
-        Add(ProblemKind.NoHistory, $"not a history of format {HistoryFormat.Name} {HistoryFormat.Version}: {why}");
+        Add(ProblemKind.NoHistory, $"not a history of format {HistoryFormat.Name} {HistoryFormat.Version}: {reason}");
         return null;
     }
 

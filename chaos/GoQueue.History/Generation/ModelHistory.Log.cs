@@ -139,8 +139,8 @@ public sealed partial class ModelHistory
             return;
         }
 
-        GroupOffsetsValue question = value with { Offsets = [value.Offsets[0] with { Offset = null }] };
-        Begin(client, Operation.Committed, question, () =>
+        GroupOffsetsValue query = value with { Offsets = [value.Offsets[0] with { Offset = null }] };
+        Begin(client, Operation.Committed, query, () =>
             (EventType.Ok, value with { Offsets = [value.Offsets[0] with { Offset = committedOffsets.GetValueOrDefault(partition) }] }, null));
     }
 

@@ -110,8 +110,8 @@ public sealed partial class ModelHistory
                 Begin(client, Operation.Exists, value, () => (EventType.Ok, value with { IsThere = topics.GetValueOrDefault(topic) }, null));
                 break;
             case 3:
-                ConfigValue question = new() { Topic = LogTopic, Key = key };
-                Begin(client, Operation.ReadConfig, question, () => (EventType.Ok, question with { Value = settings[key] }, null));
+                ConfigValue query = new() { Topic = LogTopic, Key = key };
+                Begin(client, Operation.ReadConfig, query, () => (EventType.Ok, query with { Value = settings[key] }, null));
                 break;
             default:
                 ConfigValue change = new() { Topic = LogTopic, Key = key, Expected = settings[key], Value = $"{++changes}" };
@@ -129,11 +129,11 @@ public sealed partial class ModelHistory
         }
     }
 
-    private (EventType, OperationValue, string?) Change(TopicValue value, string topic, bool from, string refusal)
+    private (EventType, OperationValue, string?) Change(TopicValue value, string topic, bool from, string rejection)
     {
         if (topics.GetValueOrDefault(topic) != from)
         {
-            return (EventType.Fail, value, refusal);
+            return (EventType.Fail, value, rejection);
         }
 
         topics[topic] = !from;

@@ -65,7 +65,7 @@ public sealed partial class ModelHistory
     {
         recorder.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Workload });
         Prepare();
-        while (asked < options.Operations || pending.Exists(static operation => !operation.IsAnswered))
+        while (asked < options.Operations || pending.Exists(static operation => !operation.HasResponse))
         {
             clock.Advance(random.Next(1_000, 200_000));
             DeliverDue();
@@ -82,7 +82,7 @@ public sealed partial class ModelHistory
         int choice = random.Next(3);
         if (choice == 0 || pending.Count == 0)
         {
-            if (asked < options.Operations && (idle.Count > 0 || pending.Count(static operation => !operation.IsAnswered) < options.Clients))
+            if (asked < options.Operations && (idle.Count > 0 || pending.Count(static operation => !operation.HasResponse) < options.Clients))
             {
                 Ask(TakeClient());
             }
@@ -92,16 +92,16 @@ public sealed partial class ModelHistory
 
         int at = random.Next(pending.Count);
         Pending operation = pending[at];
-        if (choice == 1 || operation.IsAnswered)
+        if (choice == 1 || operation.HasResponse)
         {
             TakeEffect(operation);
         }
         else
         {
-            Answer(operation);
+            Respond(operation);
         }
 
-        if (operation.IsAnswered && (operation.HasHappened || random.Next(20) == 0))
+        if (operation.HasResponse && (operation.HasHappened || random.Next(20) == 0))
         {
             pending.RemoveAt(at); // and of those that were unknown, some never happen
         }
@@ -116,7 +116,7 @@ public sealed partial class ModelHistory
         }
     }
 
-    private void Answer(Pending operation)
+    private void Respond(Pending operation)
     {
         if (random.Next(100) < options.UnknownPercent)
         {
@@ -141,7 +141,7 @@ public sealed partial class ModelHistory
             return; // no response yet
         }
 
-        operation.IsAnswered = true;
+        operation.HasResponse = true;
     }
 
     private Client TakeClient()
@@ -180,7 +180,7 @@ public sealed partial class ModelHistory
 
         public bool HasHappened { get; set; }
 
-        public bool IsAnswered { get; set; }
+        public bool HasResponse { get; set; }
     }
 
     private sealed class Client(int process)

@@ -57,14 +57,14 @@ internal static class BrokerGauges
 
     private static void ObserveReplication(BrokerMetrics metrics, PartitionTable partitions)
     {
-        metrics.Observe("goqueue.replication.leaders", null, "Partitions that this node leads.", () => partitions.Loops.Count(loop => loop.Cell.Figures().Leads));
+        metrics.Observe("goqueue.replication.leaders", null, "Partitions that this node leads.", () => partitions.Loops.Count(loop => loop.Synchronized.Stats().Leads));
         metrics.Observe("goqueue.replication.under.replicated.partitions", null,
-            "Partitions led by this node that have a replica out of sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsUnderReplicated));
+            "Partitions led by this node that have a replica out of sync.", () => partitions.Loops.Count(loop => loop.Synchronized.Stats().IsUnderReplicated));
         metrics.Observe("goqueue.replication.under.min.in.sync.partitions", null,
-            "Partitions led by this node whose high watermark cannot advance because too few replicas are in sync.", () => partitions.Loops.Count(loop => loop.Cell.Figures().IsBlocked));
+            "Partitions led by this node whose high watermark cannot advance because too few replicas are in sync.", () => partitions.Loops.Count(loop => loop.Synchronized.Stats().IsBlocked));
         metrics.Observe("goqueue.replication.in.sync.replicas", null,
-            "Total in-sync replicas of the partitions that this node leads.", () => partitions.Loops.Sum(loop => (long)loop.Cell.Figures().InSync));
+            "Total in-sync replicas of the partitions that this node leads.", () => partitions.Loops.Sum(loop => (long)loop.Synchronized.Stats().InSync));
         metrics.Observe("goqueue.replication.lag.records", null,
-            "Lag in records of the slowest follower, over all partitions that this node leads.", () => partitions.Loops.Select(loop => loop.Cell.Figures().LargestLag).DefaultIfEmpty().Max());
+            "Lag in records of the slowest follower, over all partitions that this node leads.", () => partitions.Loops.Select(loop => loop.Synchronized.Stats().LargestLag).DefaultIfEmpty().Max());
     }
 }

@@ -72,7 +72,7 @@ internal sealed class BrokerServices
 
     public GroupMembership Membership { get; }
 
-    public RedriveRounds Redrives { get; }
+    public RedriveLoop Redrives { get; }
 
     public ClusterQuotas Quotas { get; }
 
@@ -87,11 +87,11 @@ internal sealed class BrokerServices
         }
 
         background.Start("following the metadata log", partitions.FollowAsync);
-        background.Start("maintenance", new MaintenanceRounds(options, environment, partitions).RunAsync);
-        background.Start("scrubbing", new ScrubRounds(options, environment, partitions).RunAsync);
-        background.Start("expiring leases", new DeliveryRounds(environment, partitions, Leader.Deliveries, Leader.Transactions).RunAsync);
+        background.Start("maintenance", new MaintenanceLoop(options, environment, partitions).RunAsync);
+        background.Start("scrubbing", new ScrubLoop(options, environment, partitions).RunAsync);
+        background.Start("expiring leases", new DeliveryLoop(environment, partitions, Leader.Deliveries, Leader.Transactions).RunAsync);
         background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
-        background.Start("removing deleted topics", new DeletedTopicRounds(options.Node, environment, partitions, metadata).RunAsync);
+        background.Start("removing deleted topics", new DeletedTopicLoop(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
         background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.Routes).RunAsync);
     }
@@ -101,28 +101,28 @@ internal sealed class BrokerServices
         GroupMembership membership = GroupMembership.Start(
             options.Node, options.Groups, environment with { Time = SessionTime }, metadata, options.Replication.Replica);
         GroupRequests groups = new(membership, Leader.Routes, metadata, environment.Time, environment.Traces, RankOf);
-        membership.OnIdleGroup(groups.WouldRepeatAsync, groups.ForgetAsync);
+        membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
 
         int RankOf(TopicPartition partition, GroupId group) =>
             partitions.TryGet(partition, out PartitionLoop? loop, out _) ? Leader.Deliveries.RankOf(loop, group) : LaneTable.UsualRank;
     }
 
-    private (RedriveRounds Loop, RedriveRequests Requests) CreateRedrives(TopicRequests topics, GroupRequests groups)
+    private (RedriveLoop Loop, RedriveRequests Requests) CreateRedrives(TopicRequests topics, GroupRequests groups)
     {
-        RedriveRequests requests = new(environment, metadata, topics, new LetterScan(Leader.Routes, groups, environment.Time));
-        return (new RedriveRounds(environment, metadata, requests, topics, Leader.Routes, groups, Leader.Coordinator), requests);
+        RedriveRequests requests = new(environment, metadata, topics, new DeadLetterScan(Leader.Routes, groups, environment.Time));
+        return (new RedriveLoop(environment, metadata, requests, topics, Leader.Routes, groups, Leader.Coordinator), requests);
     }
 
     private ClusterQuotas CreateQuotas() =>
         new(options.Node, metadata, environment.Peers, SessionTime, partitions, Leader.OverQuota, environment.Metrics.Quotas);
 
-    private PlannedActs? CreatePlanner(DeadLetterTopicQuotas topicQuotas) => environment.Quorum is { } quorum
-        ? new PlannedActs(metadata, quorum, environment.CatchUpAsync, (log, members) => new ActPorts(
+    private AdminPlanner? CreatePlanner(DeadLetterTopicQuotas topicQuotas) => environment.Quorum is { } quorum
+        ? new AdminPlanner(metadata, quorum, environment.CatchUpAsync, (log, members) => new AdminServices(
             log.Image,
             new ClusterRequests(options.Node, log, members),
             new SchemaRequests(environment, log, Leader.Documents),
-            new TopicRequests(options, environment, log, log is TrialLog ? null : partitions, topicQuotas)))
+            new TopicRequests(options, environment, log, log is DryRunMetadataLog ? null : partitions, topicQuotas)))
         : null;
 
     private HeldPartition[] ListReplicas() =>

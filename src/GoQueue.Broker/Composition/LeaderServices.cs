@@ -30,7 +30,7 @@ internal sealed class LeaderServices
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);
         BrokerEnvironment corrected = environment with { Time = Clock };
-        Due = new DueRounds(corrected, Clock, partitions, replica);
+        Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica);
         SchemaGate schemas = new(environment, metadata, Documents);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota);
         schedules.AddOperations(Operations);
@@ -50,7 +50,7 @@ internal sealed class LeaderServices
 
     public SchemaDocuments Documents { get; } = new();
 
-    public FullTopics OverQuota { get; } = new();
+    public OverQuotaTopics OverQuota { get; } = new();
 
     public TransactionCoordinator Coordinator { get; }
 
@@ -60,7 +60,7 @@ internal sealed class LeaderServices
 
     public CorrectedTime Clock { get; }
 
-    public DueRounds Due { get; }
+    public DelayedDeliveryLoop Due { get; }
 
     public TransactionTable Transactions { get; }
 

@@ -18,7 +18,7 @@ namespace GoQueue.Broker.Controller;
 /// <remarks>The log, the quorum and the transport belong to the host and outlive it.</remarks>
 public sealed class ClusterMember
 {
-    private static readonly TimeSpan restartPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan restartBackoff = TimeSpan.FromSeconds(1);
 
     private readonly NodeId self;
     private readonly RegistrationOptions options;
@@ -105,8 +105,8 @@ public sealed class ClusterMember
             member is { Role: QuorumRole.Voter, IsCaughtUp: true } && member.Member.Node != self && !new ClusterView(metadata.Image).IsGone(member.Member.Node));
         if (status.IsLeader && successor is not null)
         {
-            Error? refusal = await quorum.TransferLeadershipAsync(successor.Member.Node, stopping.Token);
-            Log.ControllerHandedOver(environment.Logger, self, successor.Member.Node, refusal);
+            Error? rejection = await quorum.TransferLeadershipAsync(successor.Member.Node, stopping.Token);
+            Log.ControllerHandedOver(environment.Logger, self, successor.Member.Node, rejection);
         }
 
         return isHandedOver;
@@ -165,7 +165,7 @@ public sealed class ClusterMember
 
             try
             {
-                await Task.Delay(restartPause, environment.Time, stopping.Token);
+                await Task.Delay(restartBackoff, environment.Time, stopping.Token);
             }
             catch (OperationCanceledException)
             {

@@ -59,7 +59,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return wrong;
         }
 
-        return (await metadata.DecideAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error refused) ? ((MetadataOutcome.AccessAltered)outcome).Access : refused;
+        return (await metadata.DecideAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error) ? ((MetadataOutcome.AccessAltered)outcome).Access : error;
     }
 
     public async ValueTask<Error?> AlterTenantAsync(AlterTenantCommand command, CancellationToken cancellationToken) =>
@@ -138,9 +138,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return new Error(ErrorCode.PreconditionFailed, $"node {node} {(broker.IsFenced ? "still has replicas: drain it first" : "is running: drain it and stop it first")}");
         }
 
-        if (member is not null && await quorum.RemoveAsync(node, member.Member.Incarnation, cancellationToken) is { } refused)
+        if (member is not null && await quorum.RemoveAsync(node, member.Member.Incarnation, cancellationToken) is { } error)
         {
-            return refused;
+            return error;
         }
 
         return isBroker ? ErrorOf(await metadata.DecideAsync(new UnregisterBrokerCommand(node, broker!.Epoch), cancellationToken)) : null;
@@ -163,9 +163,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         Error? last = null;
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (!decide(new ClusterView(metadata.Image)).TryGet(out List<PartitionChange>? changes, out Error refused))
+            if (!decide(new ClusterView(metadata.Image)).TryGet(out List<PartitionChange>? changes, out Error error))
             {
-                return refused;
+                return error;
             }
 
             changes.Sort(static (left, right) => left.Partition.CompareTo(right.Partition));
@@ -189,9 +189,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                 return error;
             }
 
-            if (outcome is MetadataOutcome.PartitionsAltered { Refusals: [PartitionRefusal refusal, ..] })
+            if (outcome is MetadataOutcome.PartitionsAltered { Rejections: [PartitionRejection rejection, ..] })
             {
-                first ??= refusal.Reason;
+                first ??= rejection.Reason;
             }
         }
 
@@ -208,9 +208,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                 return unknown;
             }
 
-            if (!ReassignmentPolicy.Start(found.Topic, found.Partition, move.Replicas, view).TryGet(out PartitionChange? change, out Error refused) && refused.Code != ErrorCode.None)
+            if (!ReassignmentPolicy.Start(found.Topic, found.Partition, move.Replicas, view).TryGet(out PartitionChange? change, out Error error) && error.Code != ErrorCode.None)
             {
-                return refused;
+                return error;
             }
 
             if (change is not null && !changes.TryAdd(change.Partition, change))
@@ -267,9 +267,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return new List<PartitionChange>();
         }
 
-        return PartitionPolicy.Transfer(found.Topic, found.Partition, target, isForced, view).TryGet(out PartitionChange? change, out Error refused)
+        return PartitionPolicy.Transfer(found.Topic, found.Partition, target, isForced, view).TryGet(out PartitionChange? change, out Error error)
             ? new List<PartitionChange> { change }
-            : refused;
+            : error;
     }
 
     private static Error? ErrorOf(Result<MetadataOutcome> result) => result.IsOk ? null : result.Error;

@@ -31,14 +31,14 @@ internal sealed partial class ControllerLoop
     {
         try
         {
-            Error? refusal = step switch
+            Error? rejection = step switch
             {
                 QuorumStep.Promote promote => await quorum.PromoteAsync(promote.Member.Node, promote.Member.Incarnation, cancellationToken),
                 QuorumStep.Replace replace => await quorum.RemoveAsync(replace.Old.Node, replace.Old.Incarnation, cancellationToken)
                     ?? await quorum.AddLearnerAsync(replace.New, cancellationToken),
                 _ => throw new InvariantViolationException($"quorum step {step.GetType().Name} has no action"),
             };
-            Log.QuorumStepped(environment.Logger, step, refusal);
+            Log.QuorumStepped(environment.Logger, step, rejection);
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {

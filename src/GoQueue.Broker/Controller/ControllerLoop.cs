@@ -87,7 +87,7 @@ internal sealed partial class ControllerLoop
             woken.Reset();
             TimeSpan pause = await RoundAsync(cancellationToken);
             TimeSpan before = Now;
-            await woken.WaitAsync(pause, environment.Rounds, cancellationToken);
+            await woken.WaitAsync(pause, environment.LoopTimers, cancellationToken);
             if (Now - before > pause + options.PauseNoticed)
             {
                 Log.ControllerPaused(environment.Logger, (long)(Now - before).TotalMilliseconds);
@@ -97,7 +97,7 @@ internal sealed partial class ControllerLoop
     }
 
     /// <summary>Handles a local or remote heartbeat. Errors: NotController, StaleBrokerEpoch.</summary>
-    public Result<HeartbeatAnswer> Receive(NodeId from, Heartbeat beat)
+    public Result<ControllerHeartbeatReply> Receive(NodeId from, Heartbeat beat)
     {
         QuorumStatus status = quorum.Status;
         if (!status.IsLeader)
@@ -113,11 +113,11 @@ internal sealed partial class ControllerLoop
                 $"broker {from} is registered with epoch {broker?.Epoch}, but its heartbeat has epoch {beat.Epoch}");
         }
 
-        ClockAnswer clock;
+        ClockResponse clock;
         lock (livenessGate)
         {
-            liveness.Heard(from, beat.Epoch, beat.Applied, beat.WantsToStop, Now);
-            clock = beat.Clock.IsNone ? ClockAnswer.None : clocks.Hear(from, beat.Clock, status, Now);
+            liveness.RecordHeartbeat(from, beat.Epoch, beat.Applied, beat.WantsToStop, Now);
+            clock = beat.Clock.IsNone ? ClockResponse.None : clocks.Report(from, beat.Clock, status, Now);
         }
 
         bool isWaitingForUs = broker is not null && (broker.IsFenced || (beat.WantsToStop && !broker.IsStopping));
@@ -126,17 +126,17 @@ internal sealed partial class ControllerLoop
             woken.Set();
         }
 
-        return new HeartbeatAnswer(beat.WantsToStop && broker is not null && ControllerPolicy.MayStop(broker, View(image)), clock);
+        return new ControllerHeartbeatReply(beat.WantsToStop && broker is not null && ControllerPolicy.MayStop(broker, View(image)), clock);
     }
 
     private ValueTask<Result<PeerReply>> ReceiveAsync(PeerMessage message, CancellationToken cancellationToken)
     {
-        if (!Heartbeat.Decode(message.Payload.Span).TryGet(out Heartbeat beat, out Error error) || !Receive(message.From, beat).TryGet(out HeartbeatAnswer answer, out error))
+        if (!Heartbeat.Decode(message.Payload.Span).TryGet(out Heartbeat beat, out Error error) || !Receive(message.From, beat).TryGet(out ControllerHeartbeatReply ack, out error))
         {
             return new(error);
         }
 
-        return new(new PeerReply(answer.Encode()));
+        return new(new PeerReply(ack.Encode()));
     }
 
     private void LinkChanged(PeerLinkChange change)
@@ -167,7 +167,7 @@ internal sealed partial class ControllerLoop
 
         ClusterView view = View(image);
         FindDirty(image, view);
-        List<MetadataCommand> commands = [.. DueOfBrokers(image), .. DueOfLevel(image)];
+        List<MetadataCommand> commands = [.. PlanBrokerChanges(image), .. PlanLevelUpgrade(image)];
         List<PartitionChange> changes = ControllerPolicy.Partitions(dirty, view);
         dirty.Clear();
         if (changes.Count == 0 && IsPreferredDue())
@@ -216,7 +216,7 @@ internal sealed partial class ControllerLoop
         }
     }
 
-    private List<AlterBrokerCommand> DueOfBrokers(MetadataImage image)
+    private List<AlterBrokerCommand> PlanBrokerChanges(MetadataImage image)
     {
         lock (livenessGate)
         {
@@ -225,7 +225,7 @@ internal sealed partial class ControllerLoop
     }
 
     /// <summary>Returns a command that raises the format level once every registered broker has been upgraded.</summary>
-    private IEnumerable<RaiseLevelCommand> DueOfLevel(MetadataImage image)
+    private IEnumerable<RaiseLevelCommand> PlanLevelUpgrade(MetadataImage image)
     {
         byte common = image.Level == FormatLevel.Newest ? image.Level : image.Brokers.Select(broker => peers.LevelOf(broker.Node) ?? FormatLevel.First).DefaultIfEmpty().Min();
         return common > image.Level ? [new RaiseLevelCommand(common)] : [];

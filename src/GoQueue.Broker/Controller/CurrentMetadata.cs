@@ -40,8 +40,8 @@ internal static class CurrentMetadata
             return true;
         }
 
-        using CancellationTokenSource patience = new(atMost, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using CancellationTokenSource timeout = new(atMost, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             while (image.Version < version)

@@ -10,6 +10,6 @@ internal static class Proposing
     public static async ValueTask<Result<MetadataOutcome>> DecideAsync(this IMetadataLog metadata, MetadataCommand command, CancellationToken cancellationToken)
     {
         Result<MetadataOutcome> result = await metadata.ProposeAsync(command, cancellationToken);
-        return result.IsOk && result.Value.Error is { } refusal ? refusal : result;
+        return result.IsOk && result.Value.Error is { } rejection ? rejection : result;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class VoterClocks
     /// <param name="clock">The time that the broker reported.</param>
     /// <param name="quorum">A new term discards earlier reports, which may predate a suspend of this machine.</param>
     /// <param name="elapsed">The current monotonic time.</param>
-    public ClockAnswer Hear(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed)
+    public ClockResponse Report(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed)
     {
         if (quorum.Term != term)
         {
@@ -30,8 +30,8 @@ internal sealed class VoterClocks
         NodeId[] voters = [.. quorum.Members.Where(static member => member.Role == QuorumRole.Voter).Select(static member => member.Member.Node)];
         long[] known = [.. voters.Where(ahead.ContainsKey).Select(voter => ahead[voter]).OrderDescending()];
         int most = (voters.Length / 2) + 1;
-        return voters.Length == 1 ? ClockAnswer.Own
-            : known.Length < most ? ClockAnswer.None
-            : ClockAnswer.Of(new UnixMillis(Math.Max(1, known[most - 1] + now)));
+        return voters.Length == 1 ? ClockResponse.Own
+            : known.Length < most ? ClockResponse.None
+            : ClockResponse.Of(new UnixMillis(Math.Max(1, known[most - 1] + now)));
     }
 }

@@ -19,8 +19,8 @@ internal sealed class CorrectedTime : TimeProvider
     {
         this.own = own;
         this.agreed = agreed;
-        agreed.Own = Look;
-        Look(); // sets the baseline for jump detection
+        agreed.Own = ReadClock;
+        ReadClock(); // sets the baseline for jump detection
     }
 
     public override long TimestampFrequency => own.TimestampFrequency;
@@ -31,16 +31,16 @@ internal sealed class CorrectedTime : TimeProvider
     public UnixMillis Wall => UnixMillis.From(own);
 
     /// <summary>The applied correction: how far the system clock is ahead.</summary>
-    public TimeSpan Off
+    public TimeSpan Skew
     {
         get
         {
-            UnixMillis now = Look();
+            UnixMillis now = ReadClock();
             return TimeSpan.FromMilliseconds(now.Value - agreed.Correct(now, own.GetElapsedTime(0)).Value);
         }
     }
 
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(agreed.Correct(Look(), own.GetElapsedTime(0)).Value);
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(agreed.Correct(ReadClock(), own.GetElapsedTime(0)).Value);
 
     public override long GetTimestamp() => own.GetTimestamp();
 
@@ -57,11 +57,11 @@ internal sealed class CorrectedTime : TimeProvider
         }
     }
 
-    private UnixMillis Look()
+    private UnixMillis ReadClock()
     {
         lock (gate)
         {
-            UnixMillis now = clock.Look(Wall, own.GetElapsedTime(0));
+            UnixMillis now = clock.Read(Wall, own.GetElapsedTime(0));
             jump = clock.Jump > jump ? clock.Jump : jump;
             return now;
         }

@@ -19,7 +19,7 @@ internal sealed class DelayedMetrics : IDisposable
         delivered = meter.CreateCounter<long>("goqueue.delayed.delivered.messages", null, "Delayed messages that were delivered.");
         cancelled = meter.CreateCounter<long>("goqueue.delayed.cancelled.messages", null,
             "Delayed messages cancelled before their delivery time.");
-        BrokerMetrics.ShowFromZero(scheduled, delivered, cancelled);
+        BrokerMetrics.InitializeToZero(scheduled, delivered, cancelled);
         lateness = meter.CreateHistogram("goqueue.delayed.lateness", "s",
             "Time from a delayed message's due time until it was appended for consumers.", advice: new InstrumentAdvice<double>
             {

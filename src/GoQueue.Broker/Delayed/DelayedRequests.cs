@@ -26,23 +26,23 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
     public async ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
     {
         using PooledBytes body = new(0);
-        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOrder.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
+        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOperation.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
         return reply.Error.Code != ErrorCode.None ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
-            : ScheduleOrder.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal,
+            : ScheduleOperation.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal,
                 $"the leader of {partition} returned an unexpected response to a publish");
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken)
     {
-        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => AskAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuestion(Offset.None, maxMessages), cancellationToken))];
+        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, maxMessages), cancellationToken))];
         await TaskWaiting.AllAsync(asked);
         List<WaitingMessage> messages = [];
         long count = 0;
-        foreach (Task<Result<WaitingMessages>> answer in asked)
+        foreach (Task<Result<WaitingMessages>> response in asked)
         {
-            if (!(await answer).TryGet(out WaitingMessages? waiting, out Error refused))
+            if (!(await response).TryGet(out WaitingMessages? waiting, out Error error))
             {
-                return refused;
+                return error;
             }
 
             messages.AddRange(waiting.Messages);
@@ -53,36 +53,36 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken) =>
-        await AskAsync(partition, new ScheduleQuestion(Offset.None, maxMessages) { After = after.Value > 0 ? ScheduleKeys.ByTime(after, last) : ScheduleKeys.BeforeFirst }, cancellationToken);
+        await QueryAsync(partition, new ScheduleQuery(Offset.None, maxMessages) { After = after.Value > 0 ? ScheduleKeys.ByTime(after, last) : ScheduleKeys.BeforeFirst }, cancellationToken);
 
-    public async ValueTask<Result<DelayFigures>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken)
+    public async ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken)
     {
-        Task<OperationReply>[] asked = [.. topic.Partitions.Select(partition => routes.OperateAsync(new TopicPartition(topic.Id, partition.Index), DelayDescription.Question, cancellationToken).AsTask())];
+        Task<OperationReply>[] asked = [.. topic.Partitions.Select(partition => routes.OperateAsync(new TopicPartition(topic.Id, partition.Index), DelayDescription.Query, cancellationToken).AsTask())];
         await TaskWaiting.AllAsync(asked);
-        LatenessCounts lateness = new();
+        LatenessHistogram lateness = new();
         (long pending, long delivered) = (0, 0);
-        Error refused = default;
-        foreach (Task<OperationReply> answer in asked)
+        Error error = default;
+        foreach (Task<OperationReply> response in asked)
         {
-            using OperationReply reply = await answer;
+            using OperationReply reply = await response;
             if (DelayDescription.Read(reply.Body.Span, lateness) is (long waiting, long left))
             {
                 pending += waiting;
                 delivered += left;
             }
-            else if (refused.Code == ErrorCode.None)
+            else if (error.Code == ErrorCode.None)
             {
-                refused = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
+                error = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
                     $"a partition leader of topic {topic.Name} returned an unexpected response to a request for statistics");
             }
         }
 
-        return refused.Code != ErrorCode.None ? refused : new DelayFigures(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max);
+        return error.Code != ErrorCode.None ? error : new DelayStats(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max);
     }
 
     public async ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
     {
-        Result<WaitingMessages> found = await AskAsync(partition, new ScheduleQuestion(offset, 1), cancellationToken);
+        Result<WaitingMessages> found = await QueryAsync(partition, new ScheduleQuery(offset, 1), cancellationToken);
         return found.IsOk ? found.Value.Messages[0] : found.Error;
     }
 
@@ -100,21 +100,21 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             return new Error(ErrorCode.InvalidArgument, wrong);
         }
 
-        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => AskAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuestion(Offset.None, 1, key), cancellationToken))];
+        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, 1, key), cancellationToken))];
         await TaskWaiting.AllAsync(asked);
-        Error why = default;
-        foreach (Task<Result<WaitingMessages>> answer in asked)
+        Error reason = default;
+        foreach (Task<Result<WaitingMessages>> response in asked)
         {
-            if ((await answer).TryGet(out WaitingMessages? found, out Error refused))
+            if ((await response).TryGet(out WaitingMessages? found, out Error error))
             {
                 return found.Messages[0];
             }
 
             // an unresponsive partition may hold the message
-            why = why.Code is ErrorCode.None or ErrorCode.AlreadyDelivered ? refused : why;
+            reason = reason.Code is ErrorCode.None or ErrorCode.AlreadyDelivered ? error : reason;
         }
 
-        return why;
+        return reason;
     }
 
     public async ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken)
@@ -122,9 +122,9 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         Error changed = default;
         for (int tries = 0; tries < MaxLookups; tries++)
         {
-            if (!(await FindAsync(topic, scheduleKey, cancellationToken)).TryGet(out WaitingMessage message, out Error refused))
+            if (!(await FindAsync(topic, scheduleKey, cancellationToken)).TryGet(out WaitingMessage message, out Error error))
             {
-                return refused;
+                return error;
             }
 
             changed = await change(new TopicPartition(topic.Id, message.Partition), message.Offset);
@@ -137,20 +137,20 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         return changed;
     }
 
-    private async Task<Result<WaitingMessages>> AskAsync(TopicPartition partition, ScheduleQuestion question, CancellationToken cancellationToken)
+    private async Task<Result<WaitingMessages>> QueryAsync(TopicPartition partition, ScheduleQuery query, CancellationToken cancellationToken)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, question.ToOperation(), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, query.ToOperation(), cancellationToken);
         if (reply.Error.Code != ErrorCode.None)
         {
             return reply.Error;
         }
 
-        return ScheduleQuestion.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count) && ((question.Id.IsNone && question.Key.Length == 0) || messages.Count == 1)
-            ? new WaitingMessages([.. messages.Select(message => Shown(partition.Partition, message))], count)
+        return ScheduleQuery.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count) && ((query.Id.IsNone && query.Key.Length == 0) || messages.Count == 1)
+            ? new WaitingMessages([.. messages.Select(message => ToWaitingMessage(partition.Partition, message))], count)
             : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for delayed messages");
     }
 
-    private static WaitingMessage Shown(PartitionIndex partition, in ScheduledMessage message)
+    private static WaitingMessage ToWaitingMessage(PartitionIndex partition, in ScheduledMessage message)
     {
         (ReadOnlyMemory<byte> batch, string? producer) = ProducerHeader.Split(message.Batch);
         return new WaitingMessage(partition, message.Id, message.DueAt, batch) { Producer = producer };

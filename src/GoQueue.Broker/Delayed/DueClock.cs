@@ -17,7 +17,7 @@ internal sealed class DueClock
     public static readonly TimeSpan Confirmation = TimeSpan.FromSeconds(60);
 
     private long lastMillis;
-    private TimeSpan lastLook;
+    private TimeSpan lastReadAt;
     private TimeSpan? jumpedAt;
     private TimeSpan wentBack; // size of a backward jump that may be undone
 
@@ -26,10 +26,10 @@ internal sealed class DueClock
 
     /// <param name="wall">The wall-clock time.</param>
     /// <param name="elapsed">The monotonic time.</param>
-    public UnixMillis Look(UnixMillis wall, TimeSpan elapsed)
+    public UnixMillis Read(UnixMillis wall, TimeSpan elapsed)
     {
         Jump = default;
-        long expected = lastMillis + (long)(elapsed - lastLook).TotalMilliseconds;
+        long expected = lastMillis + (long)(elapsed - lastReadAt).TotalMilliseconds;
         TimeSpan ahead = TimeSpan.FromMilliseconds(lastMillis > 0 ? wall.Value - expected : 0);
         bool isNew = ahead > wentBack + MaxStep;
         if (!isNew)
@@ -50,7 +50,7 @@ internal sealed class DueClock
 
         jumpedAt = isBelieved ? null : jumpedAt;
         lastMillis = isBelieved ? wall.Value : expected;
-        lastLook = elapsed;
+        lastReadAt = elapsed;
         return new UnixMillis(lastMillis);
     }
 }

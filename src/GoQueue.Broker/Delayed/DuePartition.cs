@@ -24,7 +24,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     /// <summary>How far ahead of their due time messages are prefetched, to avoid opening files for each chunk.</summary>
     private const long AheadMillis = 1000;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
     private UnixMillis next = ScheduleView.Never; // next check; guarded by gate
@@ -40,7 +40,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     public PartitionLoop Partition => partition;
 
     /// <summary>Lateness of the messages that this node delivered in this partition.</summary>
-    public LatenessCounts Lateness { get; } = new();
+    public LatenessHistogram Lateness { get; } = new();
 
     public bool HasEnded => partition.HasEnded && working.IsCompleted;
 
@@ -81,7 +81,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     /// Starts delivery if messages may be due, and returns the time of the next check. Returns Never while the worker runs, because the
     /// worker wakes the scheduler loop when it finishes.
     /// </summary>
-    public UnixMillis Look(UnixMillis time)
+    public UnixMillis Poll(UnixMillis time)
     {
         Volatile.Write(ref now, time.Value);
         if (isWorking || partition.LeadingEpoch == LeaderEpoch.None)
@@ -143,7 +143,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         {
             do
             {
-                Error back = await BringRunsBackAsync(epoch);
+                Error back = await CorrectNextRunsAsync(epoch);
                 done = back.Code == ErrorCode.None ? await DeliverAsync(epoch) : back;
             }
             while (!isStopping && (done.IsOk ? done.Value.Value <= Volatile.Read(ref now) : done.Error.Code == ErrorCode.PreconditionFailed));
@@ -163,7 +163,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             Log.DeliveryPostponed(environment.Logger, partition.Partition, done.Error);
         }
 
-        UnixMillis again = done.IsOk ? done.Value : new UnixMillis(Volatile.Read(ref now) + (long)Pause.TotalMilliseconds);
+        UnixMillis again = done.IsOk ? done.Value : new UnixMillis(Volatile.Read(ref now) + (long)Backoff.TotalMilliseconds);
         lock (gate)
         {
             Expect(mayBeAheadSince is null ? again : new UnixMillis(Math.Min(again.Value, Volatile.Read(ref now) + (long)DueClock.Confirmation.TotalMilliseconds)));
@@ -171,7 +171,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     }
 
     /// <summary>Corrects schedules whose stored next run is later than their recurrence rule specifies.</summary>
-    private async ValueTask<Error> BringRunsBackAsync(LeaderEpoch epoch)
+    private async ValueTask<Error> CorrectNextRunsAsync(LeaderEpoch epoch)
     {
         lock (gate)
         {
@@ -190,7 +190,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);
             if (isZoneKnown && recurrence.Next(soon) is { } next && next < schedule.DueAt)
             {
-                PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.CameBack(schedule, next, UnixMillis.From(environment.Time)), epoch);
+                PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.RunRewound(schedule, next, UnixMillis.From(environment.Time)), epoch);
                 if (!receipt.IsOk)
                 {
                     ClockWentBack();
@@ -211,8 +211,8 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             return view.IsOk ? view.Value.Next : view.Error;
         }
 
-        DuePortion portion = DuePortion.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule => Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name));
-        IReadOnlyList<ScheduledMessage> messages = portion.Messages;
+        DueChunk chunk = DueChunk.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule => Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name));
+        IReadOnlyList<ScheduledMessage> messages = chunk.Messages;
         UnixMillis began = UnixMillis.From(environment.Time);
         UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
         IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written);
@@ -221,11 +221,11 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             visible = [.. VisibleBatches.Of(messages, written, isMarked: false), .. visible];
         }
 
-        Result<Offset> end = await partition.DeliverAsync(portion.Runs.Count == 0 ? visible : [ScheduleRecords.WentOn(portion.Runs, written), .. visible], ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id), epoch);
-        if (!end.TryGet(out Offset behind, out Error refused))
+        Result<Offset> end = await partition.DeliverAsync(chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible], ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id), epoch);
+        if (!end.TryGet(out Offset behind, out Error error))
         {
             readAhead = null;
-            return refused;
+            return error;
         }
 
         readAhead = readAhead! with { Messages = [.. readAhead.Messages.Skip(messages.Count)] };
@@ -234,13 +234,13 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         environment.Metrics.Delayed.Delivered(due, written);
         Array.ForEach(due, since => Lateness.Add(written.Value - since.Value));
 
-        await partition.WaitForCommitAsync(new Offset(behind.Value - 1), Pause, CancellationToken.None);
+        await partition.WaitForCommitAsync(new Offset(behind.Value - 1), Backoff, CancellationToken.None);
         if (partition.HighWatermark >= behind)
         {
             environment.Traces?.Delivered(partition, messages, behind, began);
         }
 
-        return portion.Next;
+        return chunk.Next;
     }
 
     /// <summary>

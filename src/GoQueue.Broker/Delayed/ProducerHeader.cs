@@ -12,12 +12,12 @@ namespace GoQueue.Broker.Delayed;
 internal static class ProducerHeader
 {
     /// <summary>Maximum name length in characters. Longer names, which tokens can contain, are truncated.</summary>
-    public const int MaxLetters = 200;
+    public const int MaxChars = 200;
 
-    public const int MaxBytes = MaxLetters * 4;
+    public const int MaxBytes = MaxChars * 4;
 
     /// <summary>Encodes the name as UTF-8; null yields an empty array.</summary>
-    public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(name is { Length: > MaxLetters } ? name[..MaxLetters] : name ?? string.Empty);
+    public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(name is { Length: > MaxChars } ? name[..MaxChars] : name ?? string.Empty);
 
     /// <summary>Replaces each batch by one with the header.</summary>
     /// <param name="producer">If empty, the batches are unchanged.</param>

@@ -13,7 +13,7 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>Handles delayed-message operations for the partitions that this node leads.</summary>
-internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rounds, SchemaGate schemas, FullTopics full)
+internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDeliveryLoop loop, SchemaGate schemas, OverQuotaTopics full)
 {
     private const int MaxListed = 10_000;
     private const int MaxListedBytes = 8 << 20;
@@ -21,10 +21,10 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(5);
 
     // Serialize operations per message and per schedule key. Lock order: key first, then message.
-    private readonly StripedGates messageGates = new();
-    private readonly StripedGates keyGates = new();
+    private readonly StripedLocks messageGates = new();
+    private readonly StripedLocks keyGates = new();
 
-    private readonly RecurringTable recurring = new(environment, rounds, schemas);
+    private readonly RecurringTable recurring = new(environment, loop, schemas);
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
@@ -32,19 +32,19 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     {
         operations.Add(OperationKind.ScheduleMessages, call =>
             ScheduleAsync(call.Partition, call.Operation, call.Transaction));
-        operations.Add(OperationKind.ListScheduled, call => ScheduleQuestion.Read(call.Body) is { } question
-            ? ListAsync(call.Partition, question)
+        operations.Add(OperationKind.ListScheduled, call => ScheduleQuery.Read(call.Body) is { } query
+            ? ListAsync(call.Partition, query)
             : call.RejectAsync());
         operations.Add(OperationKind.ChangeScheduled, call => ScheduleChange.Read(call.Body) is { } change
             ? ChangeAsync(call.Partition, change, call.Transaction)
             : call.RejectAsync());
-        operations.Add(OperationKind.CreateSchedule, call => RecurringOrder.Read(call.Body) is { } order
-            ? recurring.CreateAsync(call.Partition, order)
+        operations.Add(OperationKind.CreateSchedule, call => RecurringOperation.Read(call.Body) is { } operation
+            ? recurring.CreateAsync(call.Partition, operation)
             : call.RejectAsync());
-        operations.Add(OperationKind.ListSchedules, call => RecurringQuestion.Read(call.Body) is { } question
-            ? recurring.ListAsync(call.Partition, question.Name)
+        operations.Add(OperationKind.ListSchedules, call => RecurringQuery.Read(call.Body) is { } recurringQuery
+            ? recurring.ListAsync(call.Partition, recurringQuery.Name)
             : call.RejectAsync());
-        operations.Add(OperationKind.DeleteSchedule, call => RecurringQuestion.Read(call.Body) is { } question
+        operations.Add(OperationKind.DeleteSchedule, call => RecurringQuery.Read(call.Body) is { } question
             ? recurring.DeleteAsync(call.Partition, question.Name)
             : call.RejectAsync());
         operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty
@@ -57,7 +57,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     {
         if (partition.ScheduledCount > 0)
         {
-            rounds.Expect(partition, UnixMillis.None);
+            loop.Expect(partition, UnixMillis.None);
         }
     }
 
@@ -71,19 +71,19 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction)
     {
         using SharedBuffer body = SharedBuffer.CopyOf(operation.Body.Span);
-        if (ScheduleOrder.Read(body.Memory, out int knownPartitions, out byte[] producer) is not { } messages)
+        if (ScheduleOperation.Read(body.Memory, out int knownPartitions, out byte[] producer) is not { } messages)
         {
             return Malformed(operation);
         }
 
-        if (full.RefuseDelayed(partition.Partition.Topic) is { } exceeded)
+        if (full.CheckDelayed(partition.Partition.Topic) is { } exceeded)
         {
             return OperationReply.Refused(exceeded);
         }
 
         for (int i = 0; i < messages.Length; i++)
         {
-            if (!(await PassAsync(partition, schemas, messages[i].Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error error))
+            if (!(await ValidateAsync(partition, schemas, messages[i].Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error error))
             {
                 return OperationReply.Refused(error);
             }
@@ -97,7 +97,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
         {
-            return OperationReply.Refused(partition.Status.WhyNotLeading);
+            return OperationReply.Refused(partition.Status.NotLeaderError);
         }
 
         byte[][] keys = [.. messages.Select(static message => DelayHeaders.ScheduleKeyOf(message.Batch.Span)).Where(static key => key.Length > 0)];
@@ -129,8 +129,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         using (await messageGates.EnterAsync(waiting.Select(static message => message.Id.Value)))
         {
             return waiting.Count == 0 ? await StoreAsync(partition, messages, knownPartitions, [], leadership, transaction)
-                : (await FindAsync(partition, keys)).TryGet(out List<ScheduledMessage>? replaced, out Error refused) ? await StoreAsync(partition, messages, knownPartitions, replaced, leadership, transaction)
-                : OperationReply.Refused(refused);
+                : (await FindAsync(partition, keys)).TryGet(out List<ScheduledMessage>? replaced, out Error error) ? await StoreAsync(partition, messages, knownPartitions, replaced, leadership, transaction)
+                : OperationReply.Refused(error);
         }
     }
 
@@ -140,13 +140,13 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         List<ScheduledMessage> waiting = [];
         foreach (byte[] key in keys)
         {
-            if ((await ScheduleView.FindAsync(partition, environment.Readers, key)).TryGet(out ScheduledMessage message, out Error refused))
+            if ((await ScheduleView.FindAsync(partition, environment.Readers, key)).TryGet(out ScheduledMessage message, out Error error))
             {
                 waiting.Add(message);
             }
-            else if (refused.Code != ErrorCode.AlreadyDelivered)
+            else if (error.Code != ErrorCode.AlreadyDelivered)
             {
-                return refused;
+                return error;
             }
         }
 
@@ -162,17 +162,17 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         SharedBuffer records = ScheduleRecords.Scheduled(scheduled, now, replaced, ids is null ? null : [.. messages.Select(static message => message.Id)]);
         PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, records), leadership, ids, knownPartitions);
         // even if the outcome is unknown, the records may be stored
-        rounds.Expect(partition, scheduled.Min(static message => message.DueAt));
+        loop.Expect(partition, scheduled.Min(static message => message.DueAt));
         bool isMisplaced = knownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
         if (!receipt.IsOk && !isMisplaced)
         {
             return OperationReply.Refused(receipt.Error);
         }
 
-        RepeatedMessage[]? repeats = receipt.Repeats is { } known ? [.. known.Where(repeat => repeat.Index >= replaced.Count).Select(repeat => repeat with { Index = repeat.Index - replaced.Count })] : null;
+        DeduplicatedMessage[]? repeats = receipt.Duplicates is { } known ? [.. known.Where(repeat => repeat.Index >= replaced.Count).Select(repeat => repeat with { Index = repeat.Index - replaced.Count })] : null;
         if (isMisplaced)
         {
-            return ScheduleOrder.Reply(receipt with { Repeats = repeats });
+            return ScheduleOperation.Reply(receipt with { Duplicates = repeats });
         }
 
         environment.Metrics.Delayed.Scheduled(messages.Count - (repeats?.Length ?? 0));
@@ -183,7 +183,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             environment.Traces?.Scheduled(partition, first, scheduled, repeats);
         }
 
-        return ScheduleOrder.Reply(receipt with { BaseOffset = first, Repeats = repeats });
+        return ScheduleOperation.Reply(receipt with { BaseOffset = first, Duplicates = repeats });
     }
 
     /// <summary>Builds the message ids for the records that schedule these messages.</summary>
@@ -203,14 +203,14 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     /// <summary>
     /// Checks that the batch is a single message valid for this partition, and adds the schema marker if the topic requires one.
     /// </summary>
-    internal static async ValueTask<Result<ReadOnlyMemory<byte>>> PassAsync(PartitionLoop partition, SchemaGate schemas, ReadOnlyMemory<byte> batch)
+    internal static async ValueTask<Result<ReadOnlyMemory<byte>>> ValidateAsync(PartitionLoop partition, SchemaGate schemas, ReadOnlyMemory<byte> batch)
     {
-        Error? invalid = WhyNotOne(partition, batch.Span);
+        Error? invalid = CheckSingleMessage(partition, batch.Span);
         if (invalid == TtlHeader.NeedsConversion)
         {
             using SharedBuffer? converted = TtlHeader.ConvertToMillis(batch.Span, partition.Topic.MaxMessageBytes);
             batch = converted is null ? batch : converted.Span.ToArray();
-            invalid = WhyNotOne(partition, batch.Span);
+            invalid = CheckSingleMessage(partition, batch.Span);
         }
 
         if (invalid is { } bad)
@@ -223,11 +223,11 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
             return batch;
         }
 
-        Result<SharedBuffer> validated = await schemas.PassAsync(
+        Result<SharedBuffer> validated = await schemas.ValidateAsync(
             partition.Partition.Topic, partition.Topic, SharedBuffer.CopyOf(batch.Span));
-        if (!validated.TryGet(out SharedBuffer? passed, out Error refused))
+        if (!validated.TryGet(out SharedBuffer? passed, out Error error))
         {
-            return refused;
+            return error;
         }
 
         using (passed)
@@ -236,35 +236,35 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         }
     }
 
-    private static Error? WhyNotOne(PartitionLoop partition, ReadOnlySpan<byte> batch) =>
+    private static Error? CheckSingleMessage(PartitionLoop partition, ReadOnlySpan<byte> batch) =>
         RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes) ?? RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default)
             ?? (new RecordBatchHeader(batch) is { RecordCount: 1, ProducerId.IsNone: true } ? null
                 : new Error(ErrorCode.InvalidArgument, "each delayed message must be a separate batch without a producer id"));
 
     private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition) =>
-        partition.LeadingEpoch == LeaderEpoch.None ? OperationReply.Refused(partition.Status.WhyNotLeading)
-        : (await partition.InspectAsync(static state => (state.Schedule.Count, state.Schedule.DeliveredCount))).TryGet(out (long Pending, long Delivered) counts, out Error refused)
-            ? DelayDescription.Reply(counts.Pending, counts.Delivered, rounds.LatenessOf(partition) ?? new LatenessCounts())
-        : OperationReply.Refused(refused);
+        partition.LeadingEpoch == LeaderEpoch.None ? OperationReply.Refused(partition.Status.NotLeaderError)
+        : (await partition.InspectAsync(static state => (state.Schedule.Count, state.Schedule.DeliveredCount))).TryGet(out (long Pending, long Delivered) counts, out Error error)
+            ? DelayDescription.Reply(counts.Pending, counts.Delivered, loop.LatenessOf(partition) ?? new LatenessHistogram())
+        : OperationReply.Refused(error);
 
-    private async ValueTask<OperationReply> ListAsync(PartitionLoop partition, ScheduleQuestion question)
+    private async ValueTask<OperationReply> ListAsync(PartitionLoop partition, ScheduleQuery query)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         OperationReply reply;
-        if (question.Key.Length == 0 && question.Id.IsNone)
+        if (query.Key.Length == 0 && query.Id.IsNone)
         {
-            Result<ScheduleView> view = await ScheduleView.ReadAsync(partition, environment.Readers, question.After, ScheduleView.Never, Math.Min(question.MaxMessages, MaxListed), MaxListedBytes);
-            reply = view.IsOk ? ScheduleQuestion.Reply(view.Value.Messages, view.Value.Count) : OperationReply.Refused(view.Error);
+            Result<ScheduleView> view = await ScheduleView.ReadAsync(partition, environment.Readers, query.After, ScheduleView.Never, Math.Min(query.MaxMessages, MaxListed), MaxListedBytes);
+            reply = view.IsOk ? ScheduleQuery.Reply(view.Value.Messages, view.Value.Count) : OperationReply.Refused(view.Error);
         }
         else
         {
-            Result<ScheduledMessage> found = question.Key.Length > 0
-                ? await ScheduleView.FindAsync(partition, environment.Readers, question.Key)
-                : await ScheduleView.FindAsync(partition, environment.Readers, question.Id);
-            reply = found.IsOk ? ScheduleQuestion.Reply([found.Value], 1) : OperationReply.Refused(found.Error);
+            Result<ScheduledMessage> found = query.Key.Length > 0
+                ? await ScheduleView.FindAsync(partition, environment.Readers, query.Key)
+                : await ScheduleView.FindAsync(partition, environment.Readers, query.Id);
+            reply = found.IsOk ? ScheduleQuery.Reply([found.Value], 1) : OperationReply.Refused(found.Error);
         }
 
-        return await ProvedAsync(partition, leadership, reply);
+        return await ReplyIfLeaderAsync(partition, leadership, reply);
     }
 
     private async ValueTask<OperationReply> ChangeAsync(PartitionLoop partition, ScheduleChange change, ProducerIdentity? transaction)
@@ -272,8 +272,8 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         using (await messageGates.EnterAsync([change.Id.Value]))
         {
             LeaderEpoch leadership = partition.LeadingEpoch;
-            Error outcome = await ChangeInTurnAsync(partition, change, leadership, transaction);
-            return outcome.Code == ErrorCode.None ? OperationReply.Of(default) : await ProvedAsync(partition, leadership, OperationReply.Refused(outcome));
+            Error outcome = await ChangeLockedAsync(partition, change, leadership, transaction);
+            return outcome.Code == ErrorCode.None ? OperationReply.Of(default) : await ReplyIfLeaderAsync(partition, leadership, OperationReply.Refused(outcome));
         }
     }
 
@@ -281,14 +281,14 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     /// Appends the change. The message may be delivered between the lookup and the append, so the outcome is read from the partition state
     /// afterwards.
     /// </summary>
-    private async ValueTask<Error> ChangeInTurnAsync(PartitionLoop partition, ScheduleChange change, LeaderEpoch leadership, ProducerIdentity? transaction)
+    private async ValueTask<Error> ChangeLockedAsync(PartitionLoop partition, ScheduleChange change, LeaderEpoch leadership, ProducerIdentity? transaction)
     {
         bool isCancelled = change.DeliverAt.IsNone;
         Result<ScheduledMessage> found = await ScheduleView.FindAsync(partition, environment.Readers, change.Id);
-        if (!found.TryGet(out ScheduledMessage message, out Error refused))
+        if (!found.TryGet(out ScheduledMessage message, out Error error))
         {
             Result<bool> before = await partition.InspectAsync(state => state.Schedule.WasCancelled(change.Id));
-            return isCancelled && before is { IsOk: true, Value: true } ? await WhyNotCommittedAsync(partition, leadership) : refused;
+            return isCancelled && before is { IsOk: true, Value: true } ? await CheckCommittedAsync(partition, leadership) : error;
         }
 
         if (await partition.InspectAsync(state => state.Schedule.Recurring.GetValueOrDefault(change.Id.Value)?.Name) is { IsOk: true, Value: { } schedule })
@@ -299,7 +299,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         UnixMillis now = Now;
         SharedBuffer record = isCancelled ? ScheduleRecords.Cancelled(message, now) : ScheduleRecords.Moved(message, change.DeliverAt, now);
         PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, record), leadership);
-        rounds.Expect(partition, isCancelled ? message.DueAt : change.DeliverAt); // regardless of the append's outcome
+        loop.Expect(partition, isCancelled ? message.DueAt : change.DeliverAt); // regardless of the append's outcome
         if (!receipt.IsOk)
         {
             return receipt.Error;
@@ -308,9 +308,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
         PendingKey known = ScheduleKeys.ByTime(message.DueAt, message.Id);
         Result<bool> effect = await partition.InspectAsync(state => transaction is null ? state.Schedule.HadEffect(receipt.BaseOffset)
             : known > state.Schedule.Delivered); // delivery is now blocked until the transaction ends
-        if (!effect.TryGet(out bool hadEffect, out refused))
+        if (!effect.TryGet(out bool hadEffect, out error))
         {
-            return new Error(ErrorCode.OutcomeUnknown, refused.Detail);
+            return new Error(ErrorCode.OutcomeUnknown, error.Detail);
         }
 
         if (!hadEffect)
@@ -337,7 +337,7 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     /// <summary>
     /// Waits until the current log end is committed, or returns an error. Until then, a leader change could lose another request's changes.
     /// </summary>
-    internal static async ValueTask<Error> WhyNotCommittedAsync(PartitionLoop partition, LeaderEpoch leadership)
+    internal static async ValueTask<Error> CheckCommittedAsync(PartitionLoop partition, LeaderEpoch leadership)
     {
         Offset end = partition.EndOffset;
         await partition.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
@@ -350,6 +350,6 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DueRounds rou
     /// <summary>
     /// Returns the response after confirming leadership. A stale leader could report messages that its successor has delivered.
     /// </summary>
-    internal static async ValueTask<OperationReply> ProvedAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply) =>
+    internal static async ValueTask<OperationReply> ReplyIfLeaderAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply) =>
         leadership != LeaderEpoch.None && await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
 }

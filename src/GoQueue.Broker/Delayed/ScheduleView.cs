@@ -48,13 +48,13 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
             return new InMemory(from, last, schedule.Entries.Between(from, last), schedule.Entries.FirstAfter(last > from ? last : from), schedule.Count, schedule.Recurring)
             {
                 Limits = schedule.Entries.FreezeLimits(),
-                Returns = schedule.Entries.ReturnCount,
+                Returns = schedule.Entries.RewindCount,
                 NotBefore = last == end ? 0 : deliveredAt!.Value.Value + HeldMillis,
             };
         });
-        return inMemory.TryGet(out InMemory seen, out Error refused)
+        return inMemory.TryGet(out InMemory seen, out Error error)
             ? await readers.RunAsync(() => Join(partition, seen, maxMessages, maxBytes))
-            : refused;
+            : error;
     }
 
     /// <summary>Finds the pending message with this offset, or returns an error.</summary>
@@ -62,10 +62,10 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
     {
         PendingKey after = ScheduleKeys.ById(id, new UnixMillis(-1));
         PendingKey upTo = ScheduleKeys.ById(id, Never);
-        Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)> inMemory = await LookAsync(partition, after, upTo);
-        if (!inMemory.TryGet(out (PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits) seen, out Error refused))
+        Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)> inMemory = await ReadInMemoryAsync(partition, after, upTo);
+        if (!inMemory.TryGet(out (PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits) seen, out Error error))
         {
-            return refused;
+            return error;
         }
 
         UnixMillis dueAt = await readers.RunAsync(() => partition.ScheduleFiles.Read(after, upTo, inFiles =>
@@ -97,10 +97,10 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
         long hash = ScheduleKeys.HashOf(scheduleKey.Span);
         PendingKey after = ScheduleKeys.ByHash(hash, new UnixMillis(-1));
         PendingKey upTo = ScheduleKeys.ByHash(hash, Never);
-        Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)> inMemory = await LookAsync(partition, after, upTo);
-        if (!inMemory.TryGet(out (PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits) seen, out Error refused))
+        Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)> inMemory = await ReadInMemoryAsync(partition, after, upTo);
+        if (!inMemory.TryGet(out (PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits) seen, out Error error))
         {
-            return refused;
+            return error;
         }
 
         Offset id = await readers.RunAsync(() => partition.ScheduleFiles.Read(after, upTo, inFiles =>
@@ -122,7 +122,7 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
     public static Error NotWaiting(PartitionLoop partition, Offset id) =>
         new(ErrorCode.AlreadyDelivered, $"no delayed message is pending at offset {id} of partition {partition.Partition.Partition}");
 
-    private static Task<Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)>> LookAsync(PartitionLoop partition, PendingKey after, PendingKey upTo) =>
+    private static Task<Result<(PendingEntry[] Entries, PendingKey Delivered, PendingLimits Limits)>> ReadInMemoryAsync(PartitionLoop partition, PendingKey after, PendingKey upTo) =>
         partition.InspectAsync(state => (state.Schedule.Entries.Between(after, upTo), state.Schedule.Delivered, state.Schedule.Entries.FreezeLimits()));
 
     private static ScheduleView Join(PartitionLoop partition, InMemory seen, int maxMessages, int maxBytes) =>
@@ -142,7 +142,7 @@ internal sealed record ScheduleView(IReadOnlyList<ScheduledMessage> Messages, lo
                     return new ScheduleView(messages, seen.Count, new UnixMillis(entry.Key.First)) { Recurring = seen.Recurring };
                 }
 
-                messages.Add(new ScheduledMessage(new Offset(entry.Key.Second), new UnixMillis(entry.Key.First), batch) { KnownReturns = seen.Returns });
+                messages.Add(new ScheduledMessage(new Offset(entry.Key.Second), new UnixMillis(entry.Key.First), batch) { KnownRewinds = seen.Returns });
                 bytes += batch.Length;
             }
 

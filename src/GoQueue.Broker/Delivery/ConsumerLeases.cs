@@ -13,32 +13,32 @@ internal sealed class ConsumerLeases
 {
     private const int Gates = 64;
 
-    private readonly Shelf[] shelves = [.. Enumerable.Range(0, Gates).Select(static _ => new Shelf())];
+    private readonly LeaseStripe[] stripes = [.. Enumerable.Range(0, Gates).Select(static _ => new LeaseStripe())];
 
-    public Lock GateOf(GroupId group, string consumer) => ShelfOf(group, consumer).Gate;
+    public Lock GateOf(GroupId group, string consumer) => StripeOf(group, consumer).Gate;
 
     public int CountOf(GroupId group, string consumer)
     {
-        Shelf shelf = ShelfOf(group, consumer);
-        lock (shelf.Gate)
+        LeaseStripe stripe = StripeOf(group, consumer);
+        lock (stripe.Gate)
         {
-            return shelf.Counts.GetValueOrDefault((group, consumer));
+            return stripe.Counts.GetValueOrDefault((group, consumer));
         }
     }
 
     public void Add(GroupId group, string consumer, int change)
     {
-        Shelf shelf = ShelfOf(group, consumer);
-        lock (shelf.Gate)
+        LeaseStripe stripe = StripeOf(group, consumer);
+        lock (stripe.Gate)
         {
-            ref int count = ref CollectionsMarshal.GetValueRefOrAddDefault(shelf.Counts, (group, consumer), out _);
+            ref int count = ref CollectionsMarshal.GetValueRefOrAddDefault(stripe.Counts, (group, consumer), out _);
             count += change;
             if (count == 0)
             {
-                shelf.Counts.Remove((group, consumer));
+                stripe.Counts.Remove((group, consumer));
             }
 
-            if (change < 0 && shelf.Waiting.Count > 0 && shelf.Waiting.Remove((group, consumer), out List<TaskCompletionSource>? waiting))
+            if (change < 0 && stripe.Waiting.Count > 0 && stripe.Waiting.Remove((group, consumer), out List<TaskCompletionSource>? waiting))
             {
                 waiting.ForEach(static one => one.TrySetResult());
             }
@@ -51,15 +51,15 @@ internal sealed class ConsumerLeases
     /// </summary>
     public bool MustWait(GroupId group, string consumer, int most, TaskCompletionSource changed)
     {
-        Shelf shelf = ShelfOf(group, consumer);
-        lock (shelf.Gate)
+        LeaseStripe stripe = StripeOf(group, consumer);
+        lock (stripe.Gate)
         {
             if (CountOf(group, consumer) < most)
             {
                 return false;
             }
 
-            ref List<TaskCompletionSource>? waiting = ref CollectionsMarshal.GetValueRefOrAddDefault(shelf.Waiting, (group, consumer), out _);
+            ref List<TaskCompletionSource>? waiting = ref CollectionsMarshal.GetValueRefOrAddDefault(stripe.Waiting, (group, consumer), out _);
             (waiting ??= []).Add(changed);
             return true;
         }
@@ -67,19 +67,19 @@ internal sealed class ConsumerLeases
 
     public void Forget(GroupId group, string consumer, TaskCompletionSource changed)
     {
-        Shelf shelf = ShelfOf(group, consumer);
-        lock (shelf.Gate)
+        LeaseStripe stripe = StripeOf(group, consumer);
+        lock (stripe.Gate)
         {
-            if (shelf.Waiting.TryGetValue((group, consumer), out List<TaskCompletionSource>? waiting) && waiting.Remove(changed) && waiting.Count == 0)
+            if (stripe.Waiting.TryGetValue((group, consumer), out List<TaskCompletionSource>? waiting) && waiting.Remove(changed) && waiting.Count == 0)
             {
-                shelf.Waiting.Remove((group, consumer));
+                stripe.Waiting.Remove((group, consumer));
             }
         }
     }
 
-    private Shelf ShelfOf(GroupId group, string consumer) => shelves[(uint)HashCode.Combine(group, consumer) % Gates];
+    private LeaseStripe StripeOf(GroupId group, string consumer) => stripes[(uint)HashCode.Combine(group, consumer) % Gates];
 
-    private sealed class Shelf
+    private sealed class LeaseStripe
     {
         public Lock Gate { get; } = new();
 

@@ -13,19 +13,19 @@ namespace GoQueue.Broker.Delivery;
 
 /// <summary>
 /// Moves messages to their dead-letter topic, which is created on demand with the same partition count. Uses one
-/// <see cref="DeadLetterLane"/> per partition.
+/// <see cref="DeadLetterBatcher"/> per partition.
 /// </summary>
 internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, ITransactionRequests transactions, Func<IPartitionRequests> routes, TimeProvider time) : IDeadLetters
 {
     /// <summary>Extra bytes allowed for the headers added to a maximum-size message.</summary>
-    private const int HeaderRoom = 16 << 10;
+    private const int ExtraHeaderBytes = 16 << 10;
 
-    private readonly Dictionary<TopicId, Task<Result<TopicImage>>> making = [];
-    private readonly PrunedMap<TopicPartition, DeadLetterLane> lanes = new((id, lane) => !metadata.Image.TryGetPartition(id, out _));
+    private readonly Dictionary<TopicId, Task<Result<TopicImage>>> creating = [];
+    private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new((id, batcher) => !metadata.Image.TryGetPartition(id, out _));
 
-    internal int PartitionCount => lanes.Count;
+    internal int PartitionCount => batchers.Count;
 
-    public async ValueTask<Error> MoveAsync(ILeaderPartition source, GivenUp messages)
+    public async ValueTask<Error> MoveAsync(ILeaderPartition source, DeadLetterRun messages)
     {
         if (!metadata.Image.TryGetTopic(source.Partition.Topic, out TopicImage? topic))
         {
@@ -33,19 +33,19 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         }
 
         // Queued before anything is awaited, so that the dead-letter topic gets the messages in the order of the calls.
-        return await LaneOf(source.Partition).MoveAsync(source, topic, messages);
+        return await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
     }
 
     public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)
     {
         if (open.Count > 0)
         {
-            _ = LaneOf(source.Partition).TakeOverAsync(open);
+            _ = BatcherOf(source.Partition).TakeOverAsync(open);
         }
     }
 
     /// <summary>Stores copies in the transaction.</summary>
-    internal async ValueTask<Error> CopyAsync(ILeaderPartition source, TopicImage topic, TopicImage target, GivenUp messages, ProducerIdentity transaction)
+    internal async ValueTask<Error> CopyAsync(ILeaderPartition source, TopicImage topic, TopicImage target, DeadLetterRun messages, ProducerIdentity transaction)
     {
         TopicPartition to = PartitionFor(source.Partition, target);
         MessageRun run = messages.Run;
@@ -93,27 +93,27 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
 
     internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) => new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
 
-    private DeadLetterLane LaneOf(TopicPartition partition) =>
-        lanes.GetOrAdd(partition, static (id, parts) => new DeadLetterLane(id, parts.Letters, parts.Transactions, parts.Metadata), (Letters: this, Transactions: transactions, Metadata: metadata));
+    private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
+        batchers.GetOrAdd(partition, static (id, parts) => new DeadLetterBatcher(id, parts.Letters, parts.Transactions, parts.Metadata), (Letters: this, Transactions: transactions, Metadata: metadata));
 
     /// <summary>
     /// Gets or creates the dead-letter topic. Concurrent callers await the creation, because a topic is visible shortly before it accepts
     /// messages.
     /// </summary>
-    internal async ValueTask<Result<TopicImage>> DemandAsync(TopicImage source)
+    internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source)
     {
         string name = DeadLetterTopic.Of(source.Name);
         Task<Result<TopicImage>>? made;
-        lock (making)
+        lock (creating)
         {
-            if (!making.TryGetValue(source.Id, out made))
+            if (!creating.TryGetValue(source.Id, out made))
             {
                 if (topics.Describe(name) is { IsOk: true } known)
                 {
                     return known;
                 }
 
-                making.Add(source.Id, made = MakeAsync(source, name));
+                creating.Add(source.Id, made = CreateTopicAsync(source, name));
             }
         }
 
@@ -123,20 +123,20 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         }
         finally
         {
-            lock (making)
+            lock (creating)
             {
-                making.Remove(source.Id);
+                creating.Remove(source.Id);
             }
         }
     }
 
-    private async Task<Result<TopicImage>> MakeAsync(TopicImage source, string name)
+    private async Task<Result<TopicImage>> CreateTopicAsync(TopicImage source, string name)
     {
         TopicSettingsPatch settings = new()
         {
             ReplicationFactor = source.Settings.ReplicationFactor,
             MinInSyncReplicas = source.Settings.MinInSyncReplicas,
-            MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + HeaderRoom, TopicSettings.LargestMessageBytes),
+            MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes),
             Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
         };
         CreateTopic request = new(name, source.Partitions.Count, settings) { Creator = source.Creator, IsForDeadLettering = true };
@@ -193,8 +193,8 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
 
             Add(headers, "goqueue-dlq-reason", Reason);
             Add(headers, "goqueue-dlq-attempts", Attempts.ToString());
-            Add(headers, "goqueue-dlq-group", TenantName.Own(Group)); // consumers see names without the tenant prefix
-            Add(headers, "goqueue-dlq-source", $"{TenantName.Own(Topic)}/{Partition}/{record.Offset}");
+            Add(headers, "goqueue-dlq-group", TenantName.Unqualified(Group)); // consumers see names without the tenant prefix
+            Add(headers, "goqueue-dlq-source", $"{TenantName.Unqualified(Topic)}/{Partition}/{record.Offset}");
             Add(headers, "goqueue-dlq-published", record.Timestamp.ToString());
             return [.. headers];
         }

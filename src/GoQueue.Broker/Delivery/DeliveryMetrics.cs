@@ -16,7 +16,7 @@ internal sealed class DeliveryMetrics : IDisposable
     private readonly Counter<long> failed;
     private readonly Counter<long> expired;
     private readonly Counter<long> deadLetters;
-    private readonly Counter<long> lettersRefused;
+    private readonly Counter<long> deadLettersRejected;
     private readonly Counter<long> redriven;
 
     public DeliveryMetrics(IMeterFactory meters)
@@ -32,11 +32,11 @@ internal sealed class DeliveryMetrics : IDisposable
             "Failed deliveries: the message was nacked or rejected, or its lease expired.");
         expired = meter.CreateCounter<long>("goqueue.groups.expired.messages", null, "Deliveries whose lease expired.");
         deadLetters = meter.CreateCounter<long>("goqueue.groups.dead.letters", null, "Messages copied to dead-letter topics.");
-        lettersRefused = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null,
+        deadLettersRejected = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null,
             "Messages that a dead-letter topic rejected. The broker keeps these messages and retries.");
         redriven = meter.CreateCounter<long>("goqueue.groups.redriven.messages", null,
             "Dead-lettered messages that this node has redriven.");
-        BrokerMetrics.ShowFromZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, lettersRefused, redriven);
+        BrokerMetrics.InitializeToZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, deadLettersRejected, redriven);
         meter.CreateObservableGauge(
             "goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
     }
@@ -79,7 +79,7 @@ internal sealed class DeliveryMetrics : IDisposable
 
     public void DeadLetters(int messages) => deadLetters.Add(messages);
 
-    public void LettersRefused(int messages) => lettersRefused.Add(messages);
+    public void DeadLettersRejected(int messages) => deadLettersRejected.Add(messages);
 
     public void Redriven(int messages) => redriven.Add(messages);
 

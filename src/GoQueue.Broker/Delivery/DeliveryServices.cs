@@ -19,7 +19,7 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
 
     public ConsumerLeases Consumers { get; } = new();
 
-    public TraceNotes? Traces => environment.Traces;
+    public TraceBuffer? Traces => environment.Traces;
 
     public IDeadLetters DeadLetters => deadLetters;
 
@@ -32,23 +32,23 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
     /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
     /// </summary>
     public int MaxFailuresOf(ILeaderPartition partition) =>
-        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsOne(topic.Name) ? int.MaxValue : partition.Topic.MaxAttempts;
+        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name) ? int.MaxValue : partition.Topic.MaxAttempts;
 
     /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
     public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) => options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
 
-    public void TellRefusedLetters(TopicPartition partition, string group, Error why)
+    public void LogDeadLetterRejection(TopicPartition partition, string group, Error reason)
     {
-        if (why.Code != ErrorCode.ShuttingDown && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))
+        if (reason.Code != ErrorCode.ShuttingDown && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))
         {
-            Log.LettersRefused(environment.Logger, DeadLetterTopic.Of(topic.Name), group, topic.Name, partition.Partition, why);
+            Log.LettersRefused(environment.Logger, DeadLetterTopic.Of(topic.Name), group, topic.Name, partition.Partition, reason);
         }
     }
 
     /// <summary>Whether the group is named after this dead-letter topic, or is not known on this node yet.</summary>
     public bool MayBeRedrive(TopicId topic, GroupId group) =>
-        metadata.Image.TryGetTopic(topic, out TopicImage? letters) && DeadLetterTopic.IsOne(letters.Name)
-        && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == letters.Name);
+        metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters) && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
+        && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == deadLetters.Name);
 
     public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();
 }

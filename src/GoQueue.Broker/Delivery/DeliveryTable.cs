@@ -18,7 +18,7 @@ namespace GoQueue.Broker.Delivery;
 internal sealed class DeliveryTable(DeliveryServices services)
 {
     /// <summary>How often a poll rechecks whether the group has finished the parents of an added partition.</summary>
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly Offset NeverReached = new(long.MaxValue);
 
@@ -41,32 +41,32 @@ internal sealed class DeliveryTable(DeliveryServices services)
         operations.Add(OperationKind.LeaseMessages, call => LeaseRequest.Read(call.Body) is { } request
             ? LeaseAsync(call.Partition, request)
             : call.RejectAsync());
-        operations.Add(OperationKind.SettleMessages, call => SettleOrder.Read(call.Partition.Partition, call.Body) is { } order
-            ? SettleAsync(call.Partition, order, call.Transaction)
+        operations.Add(OperationKind.SettleMessages, call => SettleOperation.Read(call.Partition.Partition, call.Body) is { } operation
+            ? SettleAsync(call.Partition, operation, call.Transaction)
             : call.RejectAsync());
-        operations.Add(OperationKind.CommitPosition, call => PositionOrder.Read(call.Body) is { } order
-            ? CommitAsync(call.Partition, order, call.Transaction)
+        operations.Add(OperationKind.CommitPosition, call => PositionOperation.Read(call.Body) is { } positionOperation
+            ? CommitAsync(call.Partition, positionOperation, call.Transaction)
             : call.RejectAsync());
-        operations.Add(OperationKind.DescribePosition, call => GroupQuestion.Read(call.Body) is { } group
+        operations.Add(OperationKind.DescribePosition, call => GroupQuery.Read(call.Body) is { } group
             ? DescribeAsync(call.Partition, group, call.Cancellation)
             : call.RejectAsync());
         operations.Add(OperationKind.AwaitMessages, call => LeaseRequest.Read(call.Body) is { } request
             ? AwaitAsync(call.Partition, request, call.Operation.MaxWait, call.Cancellation)
             : call.RejectAsync());
-        operations.Add(OperationKind.ReturnLeases, call => GroupQuestion.Read(call.Body) is { } group
+        operations.Add(OperationKind.ReturnLeases, call => GroupQuery.Read(call.Body) is { } group
             ? ReturnAsync(call.Partition, group)
             : call.RejectAsync());
-        operations.Add(OperationKind.CountUnsettled, call => UnsettledQuestion.Read(call.Body) is { } question
-            ? CountAsync(call.Partition, question, call.Cancellation)
+        operations.Add(OperationKind.CountUnsettled, call => UnsettledQuery.Read(call.Body) is { } query
+            ? CountAsync(call.Partition, query, call.Cancellation)
             : call.RejectAsync());
-        operations.Add(OperationKind.DescribeMessages, call => MessagesQuestion.Read(call.Body) is { } question
-            ? GroupDelivery.DescribeAsync(call.Partition, question, deliveries.GetValueOrDefault((call.Partition.Partition, question.Group)))
+        operations.Add(OperationKind.DescribeMessages, call => GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
+            ? GroupDelivery.DescribeAsync(call.Partition, groupMessagesQuery, deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group)))
             : call.RejectAsync());
-        operations.Add(OperationKind.ForgetGroup, call => GroupQuestion.Read(call.Body) is { } group
+        operations.Add(OperationKind.ForgetGroup, call => GroupQuery.Read(call.Body) is { } group
             ? ForgetAsync(call.Partition, group)
             : call.RejectAsync());
-        operations.Add(OperationKind.CountLeased, call => LeasedQuestion.Read(call.Body) is { } question
-            ? new(LeasedQuestion.Reply(services.Consumers.CountOf(question.Group, question.Consumer)))
+        operations.Add(OperationKind.CountLeased, call => LeasedQuery.Read(call.Body) is { } leasedQuery
+            ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
             : call.RejectAsync());
         operations.Add(OperationKind.DescribeLanes, call =>
             LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group))));
@@ -117,9 +117,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     internal async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
     {
-        if (!(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error refused))
+        if (!(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
         if (delivery.Before.Count > 0)
@@ -144,13 +144,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// <summary>
     /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
     /// </summary>
-    private static async ValueTask<OperationReply> CountAsync(ILeaderPartition partition, UnsettledQuestion question, CancellationToken cancellationToken)
+    private static async ValueTask<OperationReply> CountAsync(ILeaderPartition partition, UnsettledQuery query, CancellationToken cancellationToken)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Offset start = partition.LogStart;
-        Result<long> counted = await partition.InspectAsync(state => state.Cursors.TryGet(question.Group, out GroupCursor? cursor)
-            ? state.Cursors.CountUnsettled(cursor, start, question.Before)
-            : state.Cursors.CountMessages(start, Offset.Max(start, question.Before)));
+        Result<long> counted = await partition.InspectAsync(state => state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
+            ? state.Cursors.CountUnsettled(cursor, start, query.Before)
+            : state.Cursors.CountMessages(start, Offset.Max(start, query.Before)));
         if (!counted.TryGet(out long messages, out Error failed))
         {
             return OperationReply.Refused(failed);
@@ -159,42 +159,42 @@ internal sealed class DeliveryTable(DeliveryServices services)
         Offset folded = partition.LogEnd;
         if (messages == 0 && partition.HighWatermark < folded)
         {
-            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), LookAgain, cancellationToken);
+            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), RecheckInterval, cancellationToken);
         }
 
         return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))
             ? OperationReply.Refused(ErrorCode.OffsetNotAvailable,
                 $"the latest group offsets in partition {partition.Partition} are not replicated yet")
-            : UnsettledQuestion.Reply(messages);
+            : UnsettledQuery.Reply(messages);
     }
 
-    private async ValueTask<OperationReply> SettleAsync(ILeaderPartition partition, SettleOrder order, ProducerIdentity? transaction)
+    private async ValueTask<OperationReply> SettleAsync(ILeaderPartition partition, SettleOperation operation, ProducerIdentity? transaction)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         IReadOnlyList<SettleOutcome> outcomes = [];
-        if ((await OpenAsync(partition, order.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error refused))
+        if ((await OpenAsync(partition, operation.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error error))
         {
-            outcomes = await delivery.SettleAsync(order, transaction);
+            outcomes = await delivery.SettleAsync(operation, transaction);
         }
 
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
-        bool knowsNone = refused.Code == ErrorCode.UnknownGroup || (delivery is not null && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired));
+        bool knowsNone = error.Code == ErrorCode.UnknownGroup || (delivery is not null && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired));
         return knowsNone && !await partition.ProveLeadershipAsync(leadership) ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
-            : delivery is null ? OperationReply.Refused(refused)
+            : delivery is null ? OperationReply.Refused(error)
             : SettleReply.Of(outcomes);
     }
 
-    internal async ValueTask<OperationReply> CommitAsync(ILeaderPartition partition, PositionOrder order, ProducerIdentity? transaction)
+    internal async ValueTask<OperationReply> CommitAsync(ILeaderPartition partition, PositionOperation operation, ProducerIdentity? transaction)
     {
-        if (!(await OpenAsync(partition, order.Group, GroupStart.Earliest, order.Epoch)).TryGet(out GroupDelivery? delivery, out Error refused))
+        if (!(await OpenAsync(partition, operation.Group, GroupStart.Earliest, operation.Epoch)).TryGet(out GroupDelivery? delivery, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
-        Error committed = await delivery.CommitAsync(order, transaction);
-        if (order.IsReset)
+        Error committed = await delivery.CommitAsync(operation, transaction);
+        if (operation.IsReset)
         {
-            DropUpTo((partition.Partition, order.Group), delivery.Leadership);
+            DropUpTo((partition.Partition, operation.Group), delivery.Leadership);
         }
 
         return committed.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(committed);
@@ -204,9 +204,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
-        OperationReply reply = opened.TryGet(out GroupDelivery? delivery, out Error refused) ? await delivery.DescribeAsync(cancellationToken)
-            : refused.Code == ErrorCode.UnknownGroup ? await DescribeUnreadAsync(partition, cancellationToken)
-            : OperationReply.Refused(refused);
+        OperationReply reply = opened.TryGet(out GroupDelivery? delivery, out Error error) ? await delivery.DescribeAsync(cancellationToken)
+            : error.Code == ErrorCode.UnknownGroup ? await DescribeUnreadAsync(partition, cancellationToken)
+            : OperationReply.Refused(error);
         return await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
     }
 
@@ -232,9 +232,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
         // A wait of zero only subscribes: it creates the group's offset in this partition (see GroupSubscriptions).
         GroupStart? start = maxWait == TimeSpan.Zero ? request.Start : null;
         Result<GroupDelivery> opened = await OpenAsync(partition, request.Group, start, request.Epoch, request.Order);
-        if (!opened.TryGet(out GroupDelivery? delivery, out Error refused))
+        if (!opened.TryGet(out GroupDelivery? delivery, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
         if (start is not null)
@@ -244,7 +244,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
         if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))
         {
-            await partition.WaitForMessagesAsync(NeverReached, maxWait < LookAgain ? maxWait : LookAgain, cancellationToken);
+            await partition.WaitForMessagesAsync(NeverReached, maxWait < RecheckInterval ? maxWait : RecheckInterval, cancellationToken);
             return OperationReply.Of(default);
         }
 
@@ -255,13 +255,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
     private async ValueTask<OperationReply> ReturnAsync(ILeaderPartition partition, GroupId group)
     {
         Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
-        if (opened.TryGet(out GroupDelivery? delivery, out Error refused))
+        if (opened.TryGet(out GroupDelivery? delivery, out Error error))
         {
             delivery.ReturnLeases();
         }
 
         // an unknown group has no leases
-        return opened.IsOk || refused.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(refused);
+        return opened.IsOk || error.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(error);
     }
 
     private async ValueTask<OperationReply> ForgetAsync(ILeaderPartition partition, GroupId group)
@@ -290,9 +290,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(partition, group, start, epoch, leadership, isOrdered);
-        if (!leases.TryGet(out (GroupLeases Leases, ProducerIdentity[] Before) found, out Error refused))
+        if (!leases.TryGet(out (GroupLeases Leases, ProducerIdentity[] Before) found, out Error error))
         {
-            return refused;
+            return error;
         }
 
         // Concurrent first requests load identical state; only one result is kept.

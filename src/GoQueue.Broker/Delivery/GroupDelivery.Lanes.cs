@@ -24,8 +24,8 @@ internal sealed partial class GroupDelivery
     private const int LookAheadBytes = 256 << 10;
 
     /// <summary>Maximum look-ahead reads per poll, and how many of them may search for more fairness keys.</summary>
-    private const int MaxLooks = 8;
-    private const int MaxLooksForOthers = 4;
+    private const int MaxLookAheads = 8;
+    private const int MaxFairnessLookAheads = 4;
 
     /// <summary>Minimum read size. Messages of a lane tend to cluster, so one read finds several.</summary>
     private const int SmallestRead = 32 << 10;
@@ -52,12 +52,12 @@ internal sealed partial class GroupDelivery
     }
 
     /// <param name="unsettled">The number of unsettled messages in the lane.</param>
-    public LaneFigures FiguresOf(PriorityLane lane, long unsettled)
+    public LaneStats StatsOf(PriorityLane lane, long unsettled)
     {
         lock (gate)
         {
             int inFlight = leases.InFlightIn(lane);
-            return new LaneFigures(lane, Math.Max(0, unsettled - inFlight), inFlight, rates.Of(lane, Now));
+            return new LaneStats(lane, Math.Max(0, unsettled - inFlight), inFlight, rates.Of(lane, Now));
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed partial class GroupDelivery
             List<FoundRun> chosen;
             lock (gate)
             {
-                int room = RoomFor(poll);
+                int room = CapacityFor(poll);
                 Offset end = reads < MaxReads - 1 ? partition.StableEnd : Offset.None;
                 chosen = room > 0 && lanes is not null ? lanes.Choose(room, poll.BytesLeft, LaneShares.Of(partition.Topic), end, Now) : [];
             }
@@ -161,13 +161,13 @@ internal sealed partial class GroupDelivery
     /// <summary>Reads ahead to refill empty lanes and to discover more fairness keys.</summary>
     private async ValueTask<Error> LookAheadAsync()
     {
-        for (int looks = 0; looks < MaxLooks; looks++)
+        for (int looks = 0; looks < MaxLookAheads; looks++)
         {
             Offset from;
             lock (gate)
             {
                 lanes?.PassTo(partition.LogStart); // skip unread messages deleted by retention
-                if (lanes is null || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxLooksForOthers, out from))
+                if (lanes is null || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxFairnessLookAheads, out from))
                 {
                     leases.PassTo(lanes?.Next ?? leases.Next);
                     return default;

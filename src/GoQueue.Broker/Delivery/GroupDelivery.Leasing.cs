@@ -17,7 +17,7 @@ internal sealed partial class GroupDelivery
             {
                 lock (services.Consumers.GateOf(group, poll.Request.Consumer))
                 {
-                    if (RoomFor(poll) is not (> 0 and int room) || (!leases.TryFollow(leased, Now, NeverReached, out run) && !leases.TryTakeWaiting(Now, room, out run)))
+                    if (CapacityFor(poll) is not (> 0 and int room) || (!leases.TryFollow(leased, Now, NeverReached, out run) && !leases.TryTakeWaiting(Now, room, out run)))
                     {
                         return default;
                     }
@@ -74,13 +74,13 @@ internal sealed partial class GroupDelivery
             lock (gate)
             {
                 leases.PassTo(partition.LogStart); // skip unread messages deleted by retention
-                if (RoomFor(poll) <= 0 || leases.Next == partition.StableEnd || !leases.MayLookFurther || !IsLogOrderGood(poll.Request))
+                if (CapacityFor(poll) <= 0 || leases.Next == partition.StableEnd || !leases.MayLookFurther || !IsLogOrderGood(poll.Request))
                 {
                     return default;
                 }
 
                 from = leases.Next;
-                bytes = Math.Max(atLeast, BytesFor(RoomFor(poll), poll));
+                bytes = Math.Max(atLeast, BytesFor(CapacityFor(poll), poll));
             }
 
             using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero), CancellationToken.None);
@@ -116,7 +116,7 @@ internal sealed partial class GroupDelivery
         {
             int before = poll.Leases.Count;
             Offset end = IgnoresPriorities(poll.Request) ? read.NextOffset : EndOfPlain(read.NextOffset);
-            while (leases.Next < end && RoomFor(poll) > 0 && leases.MayLookFurther)
+            while (leases.Next < end && CapacityFor(poll) > 0 && leases.MayLookFurther)
             {
                 OffsetRange? settled = leases.SettledFrom(leases.Next);
                 Offset upTo = settled is { } range && range.First < end ? range.First : end;
@@ -128,15 +128,15 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    private int Lease(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, History history)
+    private int Lease(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts attempts)
     {
         lock (gate)
         {
             int before = poll.Leases.Count;
-            Offset passed = LeaseUnderGate(poll, slices, from, upTo, history);
+            Offset passed = LeaseUnderGate(poll, slices, from, upTo, attempts);
             if (passed < upTo)
             {
-                leases.GiveBack(new MessageRun(passed, (int)(upTo - passed), history));
+                leases.GiveBack(new MessageRun(passed, (int)(upTo - passed), attempts));
             }
 
             return poll.Leases.Count - before;
@@ -145,7 +145,7 @@ internal sealed partial class GroupDelivery
 
     /// <summary>Leases as much of the range as fits and returns the offset reached.</summary>
     /// <param name="known">Null for messages scanned for the first time.</param>
-    private Offset LeaseUnderGate(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, History? known)
+    private Offset LeaseUnderGate(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
     {
         lock (services.Consumers.GateOf(group, poll.Request.Consumer)) // another partition may lease to the same consumer now
         {
@@ -153,7 +153,7 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    private Offset LeaseWhatFits(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, History? known)
+    private Offset LeaseWhatFits(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
     {
         List<OffsetRange> found = [];
         List<OffsetRange> empty = [];
@@ -166,7 +166,7 @@ internal sealed partial class GroupDelivery
 
         foreach (OffsetRange range in found)
         {
-            int room = RoomFor(poll);
+            int room = CapacityFor(poll);
             int count = (int)Math.Min(range.Count, room);
             if (count > 0)
             {
@@ -195,7 +195,7 @@ internal sealed partial class GroupDelivery
     /// </summary>
     private int BytesFor(int messages, Poll poll) => leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
 
-    private int RoomFor(Poll poll) => Math.Min(poll.Room, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
+    private int CapacityFor(Poll poll) => Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
 
     /// <summary>Releases leases that were never sent to the consumer.</summary>
     private void GiveBack(Poll poll)

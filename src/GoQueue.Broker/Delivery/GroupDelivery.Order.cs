@@ -14,7 +14,7 @@ internal sealed partial class GroupDelivery
     private Offset LeaseInOrder(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo)
     {
         MessageRun leased = default;
-        int room = RoomFor(poll);
+        int room = CapacityFor(poll);
         foreach (BufferSlice slice in slices)
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
@@ -40,16 +40,16 @@ internal sealed partial class GroupDelivery
                     }
 
                     uint? key = record.KeyIsNull ? null : Murmur3.Hash(record.Key);
-                    if (leases.TryBegin(key, record.Offset, poll.Delivery, Now, out History history))
+                    if (leases.TryBegin(key, record.Offset, poll.Delivery, Now, out DeliveryAttempts attempts))
                     {
                         room--;
-                        bool isNext = leased.Count > 0 && leased.End == record.Offset && leased.History == history;
+                        bool isNext = leased.Count > 0 && leased.End == record.Offset && leased.History == attempts;
                         if (!isNext)
                         {
                             Lease(poll, leased);
                         }
 
-                        leased = isNext ? leased with { Count = leased.Count + 1 } : new MessageRun(record.Offset, 1, history);
+                        leased = isNext ? leased with { Count = leased.Count + 1 } : new MessageRun(record.Offset, 1, attempts);
                     }
                 }
             }
@@ -75,7 +75,7 @@ internal sealed partial class GroupDelivery
         lock (gate)
         {
             next = default;
-            return RoomFor(poll) > 0 && leases.TryFollow(leased, Now, upTo, out next);
+            return CapacityFor(poll) > 0 && leases.TryFollow(leased, Now, upTo, out next);
         }
     }
 

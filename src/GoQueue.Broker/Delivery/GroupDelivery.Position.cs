@@ -17,20 +17,20 @@ internal sealed partial class GroupDelivery
     /// Commits or resets the offset; returns None on success. Discard this object after a reset and reload it from the partition state.
     /// </summary>
     /// <param name="transaction">Null applies the commit immediately.</param>
-    public async ValueTask<Error> CommitAsync(PositionOrder order, ProducerIdentity? transaction)
+    public async ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction)
     {
-        if (order.IsReset)
+        if (operation.IsReset)
         {
             // Fence the previous owner so that none of its commits follows the reset.
-            return await TakeEpochAsync(order.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved ? unproved : await StoreAsync(order, transaction);
+            return await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved ? unproved : await StoreAsync(operation, transaction);
         }
 
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
-            if (order.Epoch < leases.Epoch)
+            if (operation.Epoch < leases.Epoch)
             {
-                return Fenced(order.Epoch);
+                return Fenced(operation.Epoch);
             }
 
             commits.Add(done.Task);
@@ -38,7 +38,7 @@ internal sealed partial class GroupDelivery
 
         try
         {
-            return await StoreAsync(order, transaction);
+            return await StoreAsync(operation, transaction);
         }
         finally
         {
@@ -51,9 +51,9 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    private async ValueTask<Error> StoreAsync(PositionOrder order, ProducerIdentity? transaction)
+    private async ValueTask<Error> StoreAsync(PositionOperation operation, ProducerIdentity? transaction)
     {
-        if (order.Next > partition.HighWatermark)
+        if (operation.Next > partition.HighWatermark)
         {
             // A new leader's high watermark may be below what the consumer has read (R8), as may a stale leader's. Reject permanently only
             // against a confirmed end offset.
@@ -63,24 +63,24 @@ internal sealed partial class GroupDelivery
                 return unsure;
             }
 
-            if (order.Next > offsets.HighWatermark)
+            if (operation.Next > offsets.HighWatermark)
             {
-                return BeyondEnd(partition.Partition.Partition, offsets.HighWatermark, order.Next);
+                return BeyondEnd(partition.Partition.Partition, offsets.HighWatermark, operation.Next);
             }
         }
 
         if (transaction is { } known)
         {
-            return await EnlistAsync(known, [], CursorRecords.Committed(group, order.Next, order.Epoch, isReset: false, Wall), order);
+            return await EnlistAsync(known, [], CursorRecords.Committed(group, operation.Next, operation.Epoch, isReset: false, Wall), operation);
         }
 
-        PublishReceipt committed = await partition.AppendStateAsync(CursorRecords.Committed(group, order.Next, order.Epoch, order.IsReset, Wall), leadership);
-        if (committed.IsOk && !order.IsReset)
+        PublishReceipt committed = await partition.AppendStateAsync(CursorRecords.Committed(group, operation.Next, operation.Epoch, operation.IsReset, Wall), leadership);
+        if (committed.IsOk && !operation.IsReset)
         {
             lock (gate)
             {
-                TraceAcks(leases.SettleBelow(order.Next));
-                lanes?.PassTo(order.Next);
+                TraceAcks(leases.SettleBelow(operation.Next));
+                lanes?.PassTo(operation.Next);
             }
         }
 
@@ -97,7 +97,7 @@ internal sealed partial class GroupDelivery
         Offset notALetter;
         lock (gate)
         {
-            notALetter = refusedLetters.Message;
+            notALetter = deadLetterBackoff.Message;
         }
 
         Result<(GroupPosition Position, Offset End, bool IsDone, bool IsUndecided)> seen = await partition.InspectAsync(state => (
@@ -128,16 +128,16 @@ internal sealed partial class GroupDelivery
         UnixMillis oldest = position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;
         return new PositionReply(position.Start, start, Offset.Max(position.Start, found.End), position.Lag, oldest, InFlight)
         {
-            LettersRefused = found.IsDone ? string.Empty : WhyNoLetters(),
+            DeadLetterError = found.IsDone ? string.Empty : CheckDeadLetterBackoff(),
             IsUndecided = found.IsUndecided,
         }.ToReply();
     }
 
-    private string WhyNoLetters()
+    private string CheckDeadLetterBackoff()
     {
         lock (gate)
         {
-            return refusedLetters.Why.ToString();
+            return deadLetterBackoff.LastError.ToString();
         }
     }
 

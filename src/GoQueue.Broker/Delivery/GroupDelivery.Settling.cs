@@ -11,7 +11,7 @@ namespace GoQueue.Broker.Delivery;
 /// <summary>Settlement and expiry of leased messages.</summary>
 internal sealed partial class GroupDelivery
 {
-    private readonly RefusedLetters refusedLetters = new();
+    private readonly DeadLetterBackoff deadLetterBackoff = new();
     private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
@@ -29,32 +29,32 @@ internal sealed partial class GroupDelivery
     /// Settles messages and returns one outcome per receipt. If settlement fails, the message stays leased or is redelivered.
     /// </summary>
     /// <param name="transaction">Null settles immediately.</param>
-    public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOrder order, ProducerIdentity? transaction)
+    public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation, ProducerIdentity? transaction)
     {
-        SettleOutcome[] outcomes = new SettleOutcome[order.Receipts.Count];
-        List<Taken> taken = Taken.Joined(Take(order, outcomes));
-        if (taken.Count == 0 || order.Settlement == Settlement.Extend)
+        SettleOutcome[] outcomes = new SettleOutcome[operation.Receipts.Count];
+        List<SettlingMessages> taken = SettlingMessages.Joined(Take(operation, outcomes));
+        if (taken.Count == 0 || operation.Settlement == Settlement.Extend)
         {
             return outcomes;
         }
 
         if (transaction is { } known)
         {
-            await EnlistAsync(known, order, taken, outcomes);
+            await EnlistAsync(known, operation, taken, outcomes);
             return outcomes;
         }
 
         // Handle retriable and terminal messages separately, each with its own outcome.
         int maxFailures = services.MaxFailuresOf(partition);
-        List<Taken> over = order.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures) : order.Settlement is Settlement.Reject or Settlement.Expire ? taken : [];
-        List<Taken> again = order.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 < maxFailures) : [];
-        if (order.Settlement == Settlement.Acknowledge)
+        List<SettlingMessages> over = operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures) : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken : [];
+        List<SettlingMessages> again = operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 < maxFailures) : [];
+        if (operation.Settlement == Settlement.Acknowledge)
         {
-            outage.Worked();
-            Error refused = await SettleForGoodAsync(taken.ConvertAll(one => one.Run));
-            Note(outcomes, taken, refused);
-            services.Metrics.Acknowledged(refused.Code == ErrorCode.None ? taken.Sum(one => one.Run.Count) : 0);
-            if (refused.Code == ErrorCode.None)
+            circuitBreaker.Reset();
+            Error error = await CommitSettlementAsync(taken.ConvertAll(one => one.Run));
+            RecordResult(outcomes, taken, error);
+            services.Metrics.Acknowledged(error.Code == ErrorCode.None ? taken.Sum(one => one.Run.Count) : 0);
+            if (error.Code == ErrorCode.None)
             {
                 taken.ForEach(one => Trace(TraceStep.Acked, one.Run));
             }
@@ -62,12 +62,12 @@ internal sealed partial class GroupDelivery
 
         if (again.Count > 0)
         {
-            again.ForEach(one => TraceFailure(TraceStep.Nacked, one.Run, order.Reason, order.Delay));
-            Note(outcomes, again, await ReturnAsync(again.ConvertAll(one => one.Run with { History = one.Run.History.Failed() }), order.Delay));
+            again.ForEach(one => TraceFailure(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
+            RecordResult(outcomes, again, await ReturnAsync(again.ConvertAll(one => one.Run with { History = one.Run.History.Failed() }), operation.Delay));
         }
 
-        string reason = order.Reason ?? (order.Settlement == Settlement.Reject ? "rejected" : "returned too often");
-        if (order.Settlement == Settlement.Expire)
+        string reason = operation.Reason ?? (operation.Settlement == Settlement.Reject ? "rejected" : "returned too often");
+        if (operation.Settlement == Settlement.Expire)
         {
             reason = "expired";
         }
@@ -77,34 +77,34 @@ internal sealed partial class GroupDelivery
             over = over.ConvertAll(one => one with { Run = one.Run with { History = one.Run.History.Failed() } });
         }
 
-        TraceStep step = order.Settlement switch { Settlement.Return => TraceStep.Nacked, Settlement.Expire => TraceStep.Expired, _ => TraceStep.Rejected };
-        over.ForEach(one => TraceFailure(step, one.Run, order.Reason));
-        await TaskWaiting.AllAsync(over.Select(async one => Note(outcomes, [one], await EndAsync(one.Run, order.GroupName, reason, order.Settlement))));
+        TraceStep step = operation.Settlement switch { Settlement.Return => TraceStep.Nacked, Settlement.Expire => TraceStep.Expired, _ => TraceStep.Rejected };
+        over.ForEach(one => TraceFailure(step, one.Run, operation.Reason));
+        await TaskWaiting.AllAsync(over.Select(async one => RecordResult(outcomes, [one], await EndAsync(one.Run, operation.GroupName, reason, operation.Settlement))));
 
         return outcomes;
     }
 
     /// <summary>Takes the messages out of their leases, or renews them.</summary>
-    private List<Taken> Take(SettleOrder order, SettleOutcome[] outcomes)
+    private List<SettlingMessages> Take(SettleOperation operation, SettleOutcome[] outcomes)
     {
         Expire();
-        List<Taken> taken = new(order.Receipts.Count);
+        List<SettlingMessages> taken = new(operation.Receipts.Count);
         TimeSpan now = Now;
         lock (gate)
         {
-            for (int i = 0; i < order.Receipts.Count; i++)
+            for (int i = 0; i < operation.Receipts.Count; i++)
             {
-                Receipt receipt = order.Receipts[i];
+                Receipt receipt = operation.Receipts[i];
                 string consumer = leases.ConsumerOf(receipt.Delivery);
-                if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error refused))
+                if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
                 {
-                    outcomes[i] = new SettleOutcome(refused, UnixMillis.None);
+                    outcomes[i] = new SettleOutcome(error, UnixMillis.None);
                 }
-                else if (order.Settlement != Settlement.Extend)
+                else if (operation.Settlement != Settlement.Extend)
                 {
-                    taken.Add(new Taken(run, [i]));
+                    taken.Add(new SettlingMessages(run, [i]));
                 }
-                else if (order.Delay is not { Ticks: > 0 } visibility)
+                else if (operation.Delay is not { Ticks: > 0 } visibility)
                 {
                     leases.GiveBack(run); // returned unprocessed, so not a failure
                     Wake();
@@ -122,7 +122,7 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
-    private async ValueTask<Error> SettleForGoodAsync(List<MessageRun> runs)
+    private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs)
     {
         OffsetRange[] gone;
         lock (gate)
@@ -163,12 +163,12 @@ internal sealed partial class GroupDelivery
     private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, TimeSpan? delay)
     {
         TimeSpan rest = delay ?? RetryBackoff.After(partition.Topic, failed[0].History.Failures, failed[0].First);
-        PublishReceipt noted = await NoteFailedAsync(failed, rest);
+        PublishReceipt noted = await RecordFailuresAsync(failed, rest);
         GiveBack(failed, Now + rest);
         return noted.Error;
     }
 
-    private ValueTask<PublishReceipt> NoteFailedAsync(List<MessageRun> failed, TimeSpan rest)
+    private ValueTask<PublishReceipt> RecordFailuresAsync(List<MessageRun> failed, TimeSpan rest)
     {
         List<FailedMessages> runs = failed.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures, UnixMillis.None));
         return partition.AppendStateAsync(CursorRecords.Failed(group, runs, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), leadership);
@@ -182,7 +182,7 @@ internal sealed partial class GroupDelivery
     private async ValueTask<Error> EndAsync(MessageRun run, string groupName, string reason, Settlement end)
     {
         TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
-        if (end == Settlement.Return && !outage.MayEnd(run.Count))
+        if (end == Settlement.Return && !circuitBreaker.TryAcquire(run.Count))
         {
             GiveBack([run], Now + rest);
             return default;
@@ -191,18 +191,18 @@ internal sealed partial class GroupDelivery
         if (!partition.Topic.DeadLetter || (end == Settlement.Expire && !partition.Topic.DeadLetterExpired))
         {
             TraceFailure(TraceStep.Discarded, run, reason);
-            return await SettleForGoodAsync([run]);
+            return await CommitSettlementAsync([run]);
         }
 
-        if (WhyNoLetters(run, rest) is { Code: not ErrorCode.None } why)
+        if (CheckDeadLetterBackoff(run, rest) is { Code: not ErrorCode.None } cause)
         {
-            return why;
+            return cause;
         }
 
         bool isSettling = false;
         int isRecorded = 0;
         MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
-        Error moved = await services.DeadLetters.MoveAsync(partition, new GivenUp(told, groupName, reason, transaction =>
+        Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, transaction =>
         {
             isSettling = true;
             SharedBuffer settled = CursorRecords.Settled(group, [new OffsetRange(run.First, run.End)], Wall);
@@ -213,7 +213,7 @@ internal sealed partial class GroupDelivery
             RecordDeadLetters();
         }
 
-        NoteLetters(run, groupName, moved);
+        RecordDeadLetterResult(run, groupName, moved);
 
         if (isSettling)
         {
@@ -240,44 +240,44 @@ internal sealed partial class GroupDelivery
     /// <summary>
     /// Returns None if dead-lettering may proceed. During the backoff after a rejection, postpones the messages and returns that error.
     /// </summary>
-    private Error WhyNoLetters(in MessageRun run, TimeSpan rest)
+    private Error CheckDeadLetterBackoff(in MessageRun run, TimeSpan rest)
     {
-        Error why;
+        Error reason;
         lock (gate)
         {
-            TimeSpan pause = refusedLetters.RestAt(Now);
+            TimeSpan pause = deadLetterBackoff.RemainingAt(Now);
             if (pause == TimeSpan.Zero)
             {
                 return default;
             }
 
-            why = refusedLetters.Why;
+            reason = deadLetterBackoff.LastError;
             leases.Wait(run, Now + (pause > rest ? pause : rest));
             Wake();
         }
 
-        services.Metrics.LettersRefused(run.Count);
-        return why;
+        services.Metrics.DeadLettersRejected(run.Count);
+        return reason;
     }
 
-    private void NoteLetters(in MessageRun run, string groupName, Error moved)
+    private void RecordDeadLetterResult(in MessageRun run, string groupName, Error moved)
     {
         bool isNews;
         lock (gate)
         {
             if (moved.Code == ErrorCode.None)
             {
-                refusedLetters.Taken();
+                deadLetterBackoff.Reset();
                 return;
             }
 
-            isNews = refusedLetters.Note(run.First, moved, Now);
+            isNews = deadLetterBackoff.RecordFailure(run.First, moved, Now);
         }
 
-        services.Metrics.LettersRefused(run.Count);
+        services.Metrics.DeadLettersRejected(run.Count);
         if (isNews)
         {
-            services.TellRefusedLetters(partition.Partition, groupName, moved);
+            services.LogDeadLetterRejection(partition.Partition, groupName, moved);
         }
     }
 
@@ -311,7 +311,7 @@ internal sealed partial class GroupDelivery
         if (again.Count > 0)
         {
             GiveBack(again, Now); // no backoff: the visibility timeout has already elapsed
-            await NoteFailedAsync(again, TimeSpan.Zero);
+            await RecordFailuresAsync(again, TimeSpan.Zero);
         }
 
         foreach (MessageRun run in failed.FindAll(run => run.History.Failures >= maxFailures))
@@ -338,11 +338,11 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    private static void Note(SettleOutcome[] outcomes, List<Taken> settled, Error error)
+    private static void RecordResult(SettleOutcome[] outcomes, List<SettlingMessages> settled, Error error)
     {
-        foreach (Taken one in settled)
+        foreach (SettlingMessages one in settled)
         {
-            foreach (int place in one.Places)
+            foreach (int place in one.ReceiptIndexes)
             {
                 outcomes[place] = new SettleOutcome(error, UnixMillis.None);
             }

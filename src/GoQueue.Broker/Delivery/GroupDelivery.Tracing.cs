@@ -19,9 +19,9 @@ internal sealed partial class GroupDelivery
 
         foreach (LeasedRange lease in poll.Leases)
         {
-            if (TraceNotes.Wants(partition.Topic, lease.First, lease.Count, lease.Attempt - 1))
+            if (TraceBuffer.Wants(partition.Topic, lease.First, lease.Count, lease.Attempt - 1))
             {
-                traces.Add(new TraceNote(TraceStep.Leased, partition.Partition, lease.First, lease.Count, Wall)
+                traces.Add(new PendingTraceEvent(TraceStep.Leased, partition.Partition, lease.First, lease.Count, Wall)
                 {
                     IsForced = lease.Attempt > 1, Group = group, Consumer = poll.Request.Consumer, Attempt = lease.Attempt, Until = expiresAt,
                 });
@@ -38,16 +38,16 @@ internal sealed partial class GroupDelivery
     }
 
     private void TraceFailure(TraceStep step, in MessageRun run, string? reason = null, TimeSpan? rest = null) =>
-        services.Traces?.Add(new TraceNote(step, partition.Partition, run.First, run.Count, Wall)
+        services.Traces?.Add(new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
         {
             IsForced = true, Group = group, Attempt = run.History.Deliveries, Reason = reason, Until = rest is { } delay ? new UnixMillis(Wall.Value + (long)delay.TotalMilliseconds) : UnixMillis.None,
         });
 
     private void Trace(TraceStep step, in MessageRun run, UnixMillis? until = null, bool isInTransaction = false)
     {
-        if (services.Traces is { } traces && TraceNotes.Wants(partition.Topic, run.First, run.Count, run.History.Failures))
+        if (services.Traces is { } traces && TraceBuffer.Wants(partition.Topic, run.First, run.Count, run.History.Failures))
         {
-            traces.Add(new TraceNote(step, partition.Partition, run.First, run.Count, Wall)
+            traces.Add(new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
             {
                 IsForced = run.History.Failures > 0, Group = group, Attempt = run.History.Deliveries, Until = until ?? UnixMillis.None, IsInTransaction = isInTransaction,
             });

@@ -15,7 +15,7 @@ namespace GoQueue.Broker.Delivery;
 internal sealed partial class GroupDelivery
 {
     private readonly List<Undecided> undecided = []; // guarded by gate
-    private volatile bool mayGiveUp; // set on the first lease request, which makes this the only active delivery
+    private volatile bool mayDeadLetter; // set on the first lease request, which makes this the only active delivery
 
     /// <summary>
     /// The group's transactions that were open when this delivery was loaded. Nothing is leased until they end; the state is then reloaded.
@@ -33,12 +33,12 @@ internal sealed partial class GroupDelivery
     /// Dead-letters messages rejected in a committed transaction. They are never redelivered, even by the next leader, because the
     /// rejection was confirmed to the consumer. Never throws; failures are retried.
     /// </summary>
-    private void GiveUpRejected()
+    private void DeadLetterRejected()
     {
         List<MessageRun> due = [];
         lock (gate)
         {
-            while (mayGiveUp && leases.TryTakeRejected(Now, out MessageRun run))
+            while (mayDeadLetter && leases.TryTakeRejected(Now, out MessageRun run))
             {
                 due.Add(run);
             }
@@ -98,7 +98,7 @@ internal sealed partial class GroupDelivery
         ProducerIdentity transaction,
         List<MessageRun> runs,
         SharedBuffer records,
-        PositionOrder? position = null,
+        PositionOperation? position = null,
         string? reason = null,
         TimeSpan rest = default,
         Action? deadLettered = null)
@@ -125,19 +125,19 @@ internal sealed partial class GroupDelivery
         return stored.Error;
     }
 
-    private async ValueTask EnlistAsync(ProducerIdentity transaction, SettleOrder order, List<Taken> taken, SettleOutcome[] outcomes)
+    private async ValueTask EnlistAsync(ProducerIdentity transaction, SettleOperation operation, List<SettlingMessages> taken, SettleOutcome[] outcomes)
     {
         List<MessageRun> runs = taken.ConvertAll(static one => one.Run);
-        if (order.Settlement == Settlement.Acknowledge)
+        if (operation.Settlement == Settlement.Acknowledge)
         {
-            Note(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Settled(group, [.. runs.Select(static run => new OffsetRange(run.First, run.End))], Wall)));
+            RecordResult(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Settled(group, [.. runs.Select(static run => new OffsetRange(run.First, run.End))], Wall)));
             return;
         }
 
-        int more = order.Settlement == Settlement.Reject ? History.Rejection : 0;
-        TimeSpan rest = order.Settlement == Settlement.Reject ? TimeSpan.Zero : order.Delay ?? RetryBackoff.After(partition.Topic, runs[0].History.Failures + 1, runs[0].First);
+        int more = operation.Settlement == Settlement.Reject ? DeliveryAttempts.Rejection : 0;
+        TimeSpan rest = operation.Settlement == Settlement.Reject ? TimeSpan.Zero : operation.Delay ?? RetryBackoff.After(partition.Topic, runs[0].History.Failures + 1, runs[0].First);
         List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures + 1 + more, UnixMillis.None));
-        Note(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Failed(group, failed, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), reason: order.Reason));
+        RecordResult(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Failed(group, failed, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), reason: operation.Reason));
     }
 
     /// <summary>
@@ -180,7 +180,7 @@ internal sealed partial class GroupDelivery
             }
             else if (cursor.FailureOf(run.First) is { } failure && failure.Failures > run.History.Failures)
             {
-                bool isRejected = failure.Failures >= History.Rejection;
+                bool isRejected = failure.Failures >= DeliveryAttempts.Rejection;
                 MessageRun failed = run with { History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed() };
                 TraceFailure(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
                 if (isRejected || failed.History.Failures >= services.MaxFailuresOf(partition))
@@ -189,11 +189,11 @@ internal sealed partial class GroupDelivery
                     continue;
                 }
 
-                leases.Wait(failed, Now + TimeSpan.FromMilliseconds(Math.Clamp(failure.RetryAt.Value - Wall.Value, 0, failure.RestMillis)));
+                leases.Wait(failed, Now + TimeSpan.FromMilliseconds(Math.Clamp(failure.RetryAt.Value - Wall.Value, 0, failure.BackoffMillis)));
             }
-            else if (one.Rest > TimeSpan.Zero)
+            else if (one.Backoff > TimeSpan.Zero)
             {
-                leases.Wait(run, Now + one.Rest);
+                leases.Wait(run, Now + one.Backoff);
             }
             else
             {
@@ -206,17 +206,17 @@ internal sealed partial class GroupDelivery
     /// <param name="position">Set for an offset commit.</param>
     /// <param name="reason">The dead-letter reason, if this leader knows it.</param>
     /// <param name="rest">The redelivery delay if the transaction aborts.</param>
-    private sealed class Undecided(ProducerIdentity transaction, IReadOnlyList<MessageRun> runs, PositionOrder? position, string? reason, TimeSpan rest)
+    private sealed class Undecided(ProducerIdentity transaction, IReadOnlyList<MessageRun> runs, PositionOperation? position, string? reason, TimeSpan rest)
     {
         public ProducerIdentity Transaction => transaction;
 
         public IReadOnlyList<MessageRun> Runs => runs;
 
-        public PositionOrder? Position => position;
+        public PositionOperation? Position => position;
 
         public string? Reason => reason;
 
-        public TimeSpan Rest => rest;
+        public TimeSpan Backoff => rest;
 
         /// <summary>Set when the transaction dead-letters the messages instead of acknowledging them. Called after the commit.</summary>
         public Action? DeadLettered { get; init; }

@@ -24,7 +24,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
     private readonly List<TaskCompletionSource> listeners = []; // guarded by gate; one per waiter, so that cancelled waits do not leak
     // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
     private readonly List<OffsetRange> holes = [];
-    private readonly Outage outage = new();
+    private readonly DeadLetterCircuitBreaker circuitBreaker = new();
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private long newest; // id of the latest delivery to the owner; guarded by gate
     private double bytesPerMessage = 1024; // estimate from the last read; races are harmless
@@ -92,8 +92,8 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
 
         Expire();
-        mayGiveUp = true;
-        GiveUpRejected();
+        mayDeadLetter = true;
+        DeadLetterRejected();
         lock (gate)
         {
             if (MustAwaitDecision())
@@ -115,7 +115,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         if (poll.Leases.Count == 0)
         {
             poll.Dispose();
-            _ = SettleForGoodAsync([]).AsTask(); // settles only compaction gaps; not awaited
+            _ = CommitSettlementAsync([]).AsTask(); // settles only compaction gaps; not awaited
             return error.Code == ErrorCode.None ? new LeaseReply(UnixMillis.None, []).ToReply([]) : OperationReply.Refused(error);
         }
 
@@ -125,7 +125,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
             return OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
         }
 
-        Note(poll);
+        RecordResult(poll);
         TimeSpan now = Now;
         UnixMillis expiresAt = visibility == LeaseRequest.Forever ? UnixMillis.None : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
         TraceLeases(poll, expiresAt);
@@ -160,7 +160,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
     public void Tick()
     {
         Expire();
-        GiveUpRejected();
+        DeadLetterRejected();
         MeasureSettledAhead();
         _ = DecideAsync(); // in case a transaction's end was missed or written by the previous leader
     }
@@ -223,7 +223,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
         }
     }
 
-    private void Note(Poll poll)
+    private void RecordResult(Poll poll)
     {
         lock (gate)
         {

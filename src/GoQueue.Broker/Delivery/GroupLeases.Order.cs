@@ -12,9 +12,9 @@ internal sealed partial class GroupLeases
     /// <summary>Maximum messages blocked by earlier ones with the same key. The scan pauses at this limit.</summary>
     public const int MaxHeld = 100_000;
 
-    private readonly Dictionary<uint, KeyTurn> turns = []; // by key hash; a collision only causes needless waiting
+    private readonly Dictionary<uint, KeyOrderState> keyStates = []; // by key hash; a collision only causes needless waiting
     private readonly Dictionary<Offset, uint> keyOf = []; // key hashes of active messages
-    private readonly Dictionary<Offset, (History History, TimeSpan Until)> failedBefore = [];
+    private readonly Dictionary<Offset, (DeliveryAttempts History, TimeSpan Until)> failedBefore = [];
 
     /// <summary>Whether the group keeps the order of each key.</summary>
     public bool IsOrdered { get; init; }
@@ -25,7 +25,7 @@ internal sealed partial class GroupLeases
     public bool MayLookFurther => Held < MaxHeld;
 
     /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
-    public void Recall(in MessageRun run, TimeSpan until)
+    public void RestoreFailures(in MessageRun run, TimeSpan until)
     {
         for (int i = 0; i < run.Count; i++)
         {
@@ -37,24 +37,24 @@ internal sealed partial class GroupLeases
     /// Returns true if a scanned message can join the delivery now. Otherwise queues it until its key is free or its backoff ends.
     /// </summary>
     /// <param name="key">Hash of the key; null without one.</param>
-    public bool TryBegin(uint? key, Offset message, long delivery, TimeSpan now, out History history)
+    public bool TryBegin(uint? key, Offset message, long delivery, TimeSpan now, out DeliveryAttempts attempts)
     {
-        (history, TimeSpan until) = failedBefore.Remove(message, out (History, TimeSpan) known) ? known : default;
-        MessageRun run = new(message, 1, history);
+        (attempts, TimeSpan until) = failedBefore.Remove(message, out (DeliveryAttempts, TimeSpan) known) ? known : default;
+        MessageRun run = new(message, 1, attempts);
         if (key is { } hash)
         {
-            ref KeyTurn? turn = ref CollectionsMarshal.GetValueRefOrAddDefault(turns, hash, out _);
-            turn ??= new KeyTurn();
-            if (turn.AtWork > 0 && (turn.Delivery != delivery || turn.HasBehind || until > now))
+            ref KeyOrderState? state = ref CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _);
+            state ??= new KeyOrderState();
+            if (state.ActiveCount > 0 && (state.Delivery != delivery || state.HasBlocked || until > now))
             {
-                turn.Hold(run, until);
+                state.Hold(run, until);
                 Held++;
                 return false;
             }
 
-            turn.AtWork++;
+            state.ActiveCount++;
             keyOf.Add(message, hash);
-            turn.Delivery = until > now ? null : delivery;
+            state.Delivery = until > now ? null : delivery;
         }
 
         if (until > now)
@@ -70,12 +70,12 @@ internal sealed partial class GroupLeases
     public bool TryFollow(Offset leased, TimeSpan now, Offset upTo, out MessageRun next)
     {
         next = default;
-        if (!keyOf.TryGetValue(leased, out uint key) || !turns[key].TryPeek(out next, out TimeSpan until) || until > now || next.First >= upTo)
+        if (!keyOf.TryGetValue(leased, out uint key) || !keyStates[key].TryPeek(out next, out TimeSpan until) || until > now || next.First >= upTo)
         {
             return false;
         }
 
-        Advance(key, turns[key]);
+        Advance(key, keyStates[key]);
         return true;
     }
 
@@ -101,11 +101,11 @@ internal sealed partial class GroupLeases
     /// <summary>Discards all messages below the position, blocked or not.</summary>
     public void EndBelow(Offset position)
     {
-        foreach (KeyTurn turn in turns.Values)
+        foreach (KeyOrderState state in keyStates.Values)
         {
-            while (turn.TryPeek(out MessageRun message, out _) && message.First < position)
+            while (state.TryPeek(out MessageRun message, out _) && message.First < position)
             {
-                turn.Next();
+                state.Next();
                 Held--;
             }
         }
@@ -130,23 +130,23 @@ internal sealed partial class GroupLeases
             return;
         }
 
-        KeyTurn turn = turns[key];
-        turn.Hold(message, until);
+        KeyOrderState state = keyStates[key];
+        state.Hold(message, until);
         Held++;
-        foreach (MessageRun later in TakeBackBehind(turn, key, message.First))
+        foreach (MessageRun later in RevokeAfter(state, key, message.First))
         {
             keyOf.Remove(later.First);
-            turn.Hold(later, TimeSpan.Zero);
-            turn.AtWork--;
+            state.Hold(later, TimeSpan.Zero);
+            state.ActiveCount--;
             Held++;
         }
 
         Finish(key);
     }
 
-    private List<MessageRun> TakeBackBehind(KeyTurn turn, uint key, Offset message)
+    private List<MessageRun> RevokeAfter(KeyOrderState state, uint key, Offset message)
     {
-        if (turn.Delivery is not { } delivery || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
+        if (state.Delivery is not { } delivery || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
         {
             return [];
         }
@@ -168,29 +168,29 @@ internal sealed partial class GroupLeases
     /// <summary>Decrements the key's active count. At zero, its next message becomes available.</summary>
     private void Finish(uint key)
     {
-        KeyTurn turn = turns[key];
-        if (--turn.AtWork > 0)
+        KeyOrderState state = keyStates[key];
+        if (--state.ActiveCount > 0)
         {
             return;
         }
 
-        turn.Delivery = null;
-        if (turn.TryPeek(out MessageRun next, out TimeSpan until))
+        state.Delivery = null;
+        if (state.TryPeek(out MessageRun next, out TimeSpan until))
         {
-            Advance(key, turn);
+            Advance(key, state);
             Enqueue(next, until);
         }
         else
         {
-            turns.Remove(key);
+            keyStates.Remove(key);
         }
     }
 
-    private void Advance(uint key, KeyTurn turn)
+    private void Advance(uint key, KeyOrderState state)
     {
-        turn.TryPeek(out MessageRun next, out _);
-        turn.Next();
-        turn.AtWork++;
+        state.TryPeek(out MessageRun next, out _);
+        state.Next();
+        state.ActiveCount++;
         Held--;
         keyOf.Add(next.First, key);
     }

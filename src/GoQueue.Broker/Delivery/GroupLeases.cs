@@ -175,7 +175,7 @@ internal sealed partial class GroupLeases
         {
             if (keyOf.TryGetValue(run.First + i, out uint key))
             {
-                turns[key].Delivery = delivery;
+                keyStates[key].Delivery = delivery;
             }
         }
 

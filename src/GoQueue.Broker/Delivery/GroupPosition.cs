@@ -31,11 +31,11 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
         foreach (FailedMessages run in cursor.Failures)
         {
-            TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.RestMillis)); // clocks of leaders differ
+            TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis)); // clocks of leaders differ
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run));
             if (isOrdered && !again.History.IsRejected)
             {
-                leases.Recall(again, now + rest);
+                leases.RestoreFailures(again, now + rest);
             }
             else
             {
@@ -46,5 +46,5 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         return leases;
     }
 
-    private static History HistoryOf(in FailedMessages run) => new(run.Failures, run.Failures);
+    private static DeliveryAttempts HistoryOf(in FailedMessages run) => new(run.Failures, run.Failures);
 }

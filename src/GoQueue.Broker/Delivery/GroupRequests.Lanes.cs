@@ -25,12 +25,12 @@ internal sealed partial class GroupRequests
         }
 
         List<LaneStatistics> found = [];
-        IEnumerable<TopicImage> topics = only is not null ? [only] : metadata.Image.Topics.Where(static one => !DeadLetterTopic.IsOne(one.Name));
-        foreach (TopicPartition[] some in topics.SelectMany(Partitions).Chunk(AskedAtOnce))
+        IEnumerable<TopicImage> topics = only is not null ? [only] : metadata.Image.Topics.Where(static one => !DeadLetterTopic.IsDeadLetterTopic(one.Name));
+        foreach (TopicPartition[] some in topics.SelectMany(Partitions).Chunk(MaxConcurrentQueries))
         {
-            LaneStatistics[][] answers = new LaneStatistics[some.Length][];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => answers[i] = await DescribeLanesAsync(partition, cancellationToken)));
-            found.AddRange(answers.SelectMany(static answer => answer).Where(one => group is null || one.Group == group || one.Error.Code != ErrorCode.None));
+            LaneStatistics[][] responses = new LaneStatistics[some.Length][];
+            await TaskWaiting.AllAsync(some.Select(async (partition, i) => responses[i] = await DescribeLanesAsync(partition, cancellationToken)));
+            found.AddRange(responses.SelectMany(static response => response).Where(one => group is null || one.Group == group || one.Error.Code != ErrorCode.None));
         }
 
         return found;
@@ -39,7 +39,7 @@ internal sealed partial class GroupRequests
     private async Task<LaneStatistics[]> DescribeLanesAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
         string topic = NameOf(partition.Topic);
-        using OperationReply reply = await routes.OperateAsync(partition, LanesReply.Question, cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, LanesReply.Query, cancellationToken);
         return reply.Error.Code == ErrorCode.None && LanesReply.Read(reply.Body.Span) is { } lanes
             ? [.. lanes.Groups.Where(one => IsKnown(one.Group)).Select(one => new LaneStatistics(topic, partition.Partition, NameOf(one.Group), one.Lanes, default))]
             : [new LaneStatistics(topic, partition.Partition, null, [], reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,

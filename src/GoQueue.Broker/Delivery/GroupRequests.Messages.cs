@@ -28,30 +28,30 @@ internal sealed partial class GroupRequests
         GroupPartition[] stands = new GroupPartition[partitions.Length];
         await TaskWaiting.AllAsync(partitions.Select(async (partition, i) =>
         {
-            Result<GroupPartition> stand = await StandAsync(found.IsOk ? found.Value : null, topic, partition, cancellationToken);
-            stands[i] = stand.TryGet(out GroupPartition? known, out Error why) ? known : new GroupPartition(topic, partition, null, Offset.None, Offset.None, 0, 0, 0, why);
+            Result<GroupPartition> stand = await DescribePartitionAsync(found.IsOk ? found.Value : null, topic, partition, cancellationToken);
+            stands[i] = stand.TryGet(out GroupPartition? known, out Error reason) ? known : new GroupPartition(topic, partition, null, Offset.None, Offset.None, 0, 0, 0, reason);
         }));
         return stands;
     }
 
     public async ValueTask<Result<GroupMessages>> DescribeMessagesAsync(string group, TopicPartition partition, Offset from, Offset upTo, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error refused))
+        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error))
         {
-            return refused;
+            return error;
         }
 
-        using OperationReply reply = await routes.OperateAsync(partition, new MessagesQuestion(image.Id, from, upTo).ToOperation(), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, new GroupMessagesQuery(image.Id, from, upTo).ToOperation(), cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
-            : MessagesQuestion.ReadReply(reply.Body.Span) is { } messages ? messages
+            : GroupMessagesQuery.ReadReply(reply.Body.Span) is { } messages ? messages
             : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for messages");
     }
 
     public async ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken)
     {
         // the default group id has settled nothing
-        using OperationReply reply = await routes.OperateAsync(partition, new UnsettledQuestion(default, before).ToOperation(), cancellationToken);
-        return reply.Error.Code != ErrorCode.None ? reply.Error : UnsettledQuestion.ReadReply(reply.Body.Span);
+        using OperationReply reply = await routes.OperateAsync(partition, new UnsettledQuery(default, before).ToOperation(), cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error : UnsettledQuery.ReadReply(reply.Body.Span);
     }
 
     /// <summary>
@@ -65,9 +65,9 @@ internal sealed partial class GroupRequests
             return await change();
         }
 
-        if (await membership.PauseAsync(group.Name, isPaused: true, cancellationToken) is { Code: not ErrorCode.None } refused)
+        if (await membership.PauseAsync(group.Name, isPaused: true, cancellationToken) is { Code: not ErrorCode.None } error)
         {
-            return refused;
+            return error;
         }
 
         try
@@ -101,9 +101,9 @@ internal sealed partial class GroupRequests
             }
 
             TopicPartition partition = new(topic.Id, change.Partition);
-            if (!(await StandAsync(group, topic.Name, partition, cancellationToken)).TryGet(out GroupPartition? now, out Error refused))
+            if (!(await DescribePartitionAsync(group, topic.Name, partition, cancellationToken)).TryGet(out GroupPartition? now, out Error error))
             {
-                return refused;
+                return error;
             }
 
             if (now.Committed != change.From)
@@ -113,10 +113,10 @@ internal sealed partial class GroupRequests
                     + $"{change.From}: no offsets were changed; repeat the dry run");
             }
 
-            if (!(await TargetAsync(new ResetTarget.ToOffset(change.To), partition, now, cancellationToken)).TryGet(out _, out refused))
+            if (!(await TargetAsync(new ResetTarget.ToOffset(change.To), partition, now, cancellationToken)).TryGet(out _, out error))
             {
-                return refused.Code == ErrorCode.OffsetOutOfRange ? new Error(ErrorCode.PreconditionFailed,
-                    $"{refused.Detail}: no offsets were changed; repeat the dry run") : refused;
+                return error.Code == ErrorCode.OffsetOutOfRange ? new Error(ErrorCode.PreconditionFailed,
+                    $"{error.Detail}: no offsets were changed; repeat the dry run") : error;
             }
         }
 
@@ -141,7 +141,7 @@ internal sealed partial class GroupRequests
     private async ValueTask<Error> ResetAsync(GroupImage group, TopicPartition partition, Offset to, string? by, CancellationToken cancellationToken)
     {
         GroupMessages? before = traces is not null && await DescribeMessagesAsync(group.Name, partition, default, Offset.Max(to, new Offset(1)), cancellationToken) is { IsOk: true } seen ? seen.Value : null;
-        using OperationReply reply = await routes.OperateAsync(partition, to.IsNone ? GroupQuestion.Forget(group.Id) : new PositionOrder(group.Id, EpochOf(group), to, IsReset: true).ToOperation(), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, to.IsNone ? GroupQuery.Forget(group.Id) : new PositionOperation(group.Id, EpochOf(group), to, IsReset: true).ToOperation(), cancellationToken);
         if (reply.Error.Code == ErrorCode.None && before is not null)
         {
             traces?.Reset(group.Id, partition, before, to, by);

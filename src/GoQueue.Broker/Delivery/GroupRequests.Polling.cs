@@ -13,17 +13,17 @@ namespace GoQueue.Broker.Delivery;
 internal sealed partial class GroupRequests
 {
     /// <summary>
-    /// Maximum partitions that an idle poll waits on. With more, or with an unresponsive one, it polls again after <see cref="LookAgain"/>.
+    /// Maximum partitions that an idle poll waits on. With more, or with an unresponsive one, it polls again after <see cref="RecheckInterval"/>.
     /// </summary>
     private const int MaxListened = 64;
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Every Nth poll uses plain round-robin order, so that a partition with urgent messages cannot starve the others.</summary>
-    private const int PlainTurns = 8;
+    private const int RoundRobinEvery = 8;
 
-    private readonly TroubledPartitions troubled = new(time);
-    private readonly ConsumerRooms rooms = new(routes, metadata, time);
+    private readonly UnresponsivePartitions unresponsive = new(time);
+    private readonly ConsumerLeaseLimits leaseLimits = new(routes, metadata, time);
     private readonly GroupSubscriptions subscriptions = new(routes, metadata);
     private int turn; // round-robin start index
 
@@ -56,8 +56,8 @@ internal sealed partial class GroupRequests
                 await SubscribeAsync(sources, request);
             }
 
-            ConsumerRoom? room = sources.IsExclusive || sources.Group.IsPaused ? null : await rooms.EnterAsync(sources.Group.Id, request.Consumer, sources.MaxInFlight);
-            Result<PollResult> polled = sources.Group.IsPaused ? sources.ToResult([], request.Received) : await WalkAsync(request, sources, room, ready is null ? sources.Partitions : [.. sources.Partitions.Intersect(ready)]);
+            ConsumerLeaseLimit? limit = sources.IsExclusive || sources.Group.IsPaused ? null : await leaseLimits.EnterAsync(sources.Group.Id, request.Consumer, sources.MaxInFlight);
+            Result<PollResult> polled = sources.Group.IsPaused ? sources.ToResult([], request.Received) : await WalkAsync(request, sources, limit, ready is null ? sources.Partitions : [.. sources.Partitions.Intersect(ready)]);
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
             bool isOver = polled.TryGet(out PollResult? result, out Error error) ? result.Partitions.Count > 0 : !ErrorCodes.IsRetriable(error.Code) || MayHideLeases(error, sources, request);
             if (isOver || left <= TimeSpan.Zero)
@@ -65,7 +65,7 @@ internal sealed partial class GroupRequests
                 return polled;
             }
 
-            ready = await ListenAsync(request, sources, room, left, cancellationToken);
+            ready = await ListenAsync(request, sources, limit, left, cancellationToken);
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed partial class GroupRequests
         Error failure = default;
         await TaskWaiting.AllAsync(sources.Partitions.Select(async source =>
         {
-            using OperationReply reply = await routes.OperateAsync(source.Partition, GroupQuestion.ReturnLeases(sources.Group.Id), CancellationToken.None);
+            using OperationReply reply = await routes.OperateAsync(source.Partition, GroupQuery.ReturnLeases(sources.Group.Id), CancellationToken.None);
             failure = reply.Error.Code == ErrorCode.None ? failure : reply.Error;
         }));
         return failure;
@@ -103,7 +103,7 @@ internal sealed partial class GroupRequests
         }
 
         MetadataImage image = metadata.Image;
-        if (names.FirstOrDefault(name => !image.TryGetTopic(name, out _) && (!TopicPattern.IsOne(name) || image.ValidateTopicPattern(name) is not null)) is { } unknown)
+        if (names.FirstOrDefault(name => !image.TryGetTopic(name, out _) && (!TopicPattern.IsPattern(name) || image.ValidateTopicPattern(name) is not null)) is { } unknown)
         {
             return image.ValidateTopicPattern(unknown) ?? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist");
         }
@@ -111,14 +111,14 @@ internal sealed partial class GroupRequests
         Source[] partitions = [.. TopicPattern.Find(image, names).SelectMany(topic => Partitions(topic).Where(partition => request.Partitions?.Contains(partition) is not false).Select(partition => new Source(topic.Name, partition, 0, AddedAt(partition))))];
 
         Result<GroupImage> known = await membership.EnsureExistsAsync(request.Group, GroupType.Shared, request.Start, Assignor.Sticky, request.Order, cancellationToken);
-        return known.TryGet(out GroupImage? group, out Error refused) ? new Sources(group, 0, partitions, membership.MaxInFlight, request.Visibility) { MayGrow = names.Any(TopicPattern.IsOne) } : refused;
+        return known.TryGet(out GroupImage? group, out Error error) ? new Sources(group, 0, partitions, membership.MaxInFlight, request.Visibility) { MayGrow = names.Any(TopicPattern.IsPattern) } : error;
     }
 
     private async ValueTask<Result<Sources>> MemberSourcesAsync(string name, MemberIdentity identity, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindMemberAsync(name, identity, cancellationToken)).TryGet(out GroupMember known, out Error refused))
+        if (!(await membership.FindMemberAsync(name, identity, cancellationToken)).TryGet(out GroupMember known, out Error error))
         {
-            return refused;
+            return error;
         }
 
         GroupImage group = known.Group;
@@ -129,7 +129,7 @@ internal sealed partial class GroupRequests
         return new Sources(group, known.Member.Id.Number, partitions, isExclusive ? int.MaxValue : membership.MaxInFlight, isExclusive ? LeaseRequest.Forever : null);
     }
 
-    private async ValueTask<Result<PollResult>> WalkAsync(PollRequest request, Sources sources, ConsumerRoom? room, IReadOnlyList<Source> partitions)
+    private async ValueTask<Result<PollResult>> WalkAsync(PollRequest request, Sources sources, ConsumerLeaseLimit? limit, IReadOnlyList<Source> partitions)
     {
         List<PolledPartition> found = [];
         int messages = 0;
@@ -140,28 +140,28 @@ internal sealed partial class GroupRequests
         for (int i = 0; i < partitions.Count && messages < request.MaxMessages && bytes < request.MaxBytes; i++)
         {
             Source source = partitions[i];
-            if (troubled.Contains(source.Partition))
+            if (unresponsive.Contains(source.Partition))
             {
                 continue;
             }
 
             LeaseRequest lease = sources.LeaseOf(source, request) with { MaxMessages = request.MaxMessages - messages, MaxBytes = (int)(request.MaxBytes - bytes) };
-            (OperationReply answer, LeaseReply? leased) = await LeaseAsync(source.Partition, lease, room);
-            using OperationReply reply = answer;
+            (OperationReply response, LeaseReply? leased) = await LeaseAsync(source.Partition, lease, limit);
+            using OperationReply reply = response;
             if (leased is null)
             {
-                Error why = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
+                Error reason = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
                     $"the leader of {source.Partition} returned an unexpected response to a poll");
-                failure ??= why;
-                if (MayHideLeases(why, sources, request))
+                failure ??= reason;
+                if (MayHideLeases(reason, sources, request))
                 {
                     new PollResult(found).Dispose();
-                    return why;
+                    return reason;
                 }
 
-                if (ErrorCodes.IsRetriable(why.Code))
+                if (ErrorCodes.IsRetriable(reason.Code))
                 {
-                    troubled.Add(source.Partition);
+                    unresponsive.Add(source.Partition);
                 }
 
                 continue;
@@ -184,15 +184,15 @@ internal sealed partial class GroupRequests
 
     /// <summary>Leases from one partition. Not cancellable, because orphaned leases would block their messages until expiry.</summary>
     /// <returns>The response and its leases, which are null on error.</returns>
-    private async ValueTask<(OperationReply Reply, LeaseReply? Leased)> LeaseAsync(TopicPartition partition, LeaseRequest request, ConsumerRoom? room)
+    private async ValueTask<(OperationReply Reply, LeaseReply? Leased)> LeaseAsync(TopicPartition partition, LeaseRequest request, ConsumerLeaseLimit? limit)
     {
-        if (room is null || LeaderOf(partition) is not { } leader)
+        if (limit is null || LeaderOf(partition) is not { } leader)
         {
             OperationReply reply = await routes.OperateAsync(partition, request.ToOperation(), CancellationToken.None);
             return (reply, reply.Error.Code == ErrorCode.None ? LeaseReply.Read(reply.Body.Span) : null);
         }
 
-        if (await room.TakeAsync(leader, request) is not { } fitting)
+        if (await limit.ReserveAsync(leader, request) is not { } fitting)
         {
             return (OperationReply.Of(default), new LeaseReply(UnixMillis.None, []));
         }
@@ -205,7 +205,7 @@ internal sealed partial class GroupRequests
         }
         finally
         {
-            room.Answered(leader, fitting.MaxMessages, leased?.Leases.Sum(static lease => lease.Count) ?? 0);
+            limit.CompleteReservation(leader, fitting.MaxMessages, leased?.Leases.Sum(static lease => lease.Count) ?? 0);
         }
     }
 
@@ -221,16 +221,16 @@ internal sealed partial class GroupRequests
 
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         IEnumerable<Source> inTurn = Enumerable.Range(0, partitions.Count).Select(i => partitions[(first + i) % partitions.Count]);
-        return first % PlainTurns == 0 || sources.LeaseOf(partitions[0], request).KeepsOrder ? [.. inTurn] : [.. inTurn.OrderBy(source => rankOf(source.Partition, sources.Group.Id))];
+        return first % RoundRobinEvery == 0 || sources.LeaseOf(partitions[0], request).KeepsOrder ? [.. inTurn] : [.. inTurn.OrderBy(source => rankOf(source.Partition, sources.Group.Id))];
     }
 
     /// <summary>Waits until a partition may have messages, the assignment changes or the timeout elapses.</summary>
     /// <returns>The partitions to poll, or null for all.</returns>
-    private async ValueTask<IReadOnlyList<Source>?> ListenAsync(PollRequest request, Sources sources, ConsumerRoom? room, TimeSpan left, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<Source>?> ListenAsync(PollRequest request, Sources sources, ConsumerLeaseLimit? limit, TimeSpan left, CancellationToken cancellationToken)
     {
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bool looksAgain = sources.MayGrow || room is { IsFull: true } || sources.Partitions.Count > MaxListened || sources.Partitions.Any(source => troubled.Contains(source.Partition));
-        TimeSpan wait = looksAgain && left > LookAgain ? LookAgain : left;
+        bool looksAgain = sources.MayGrow || limit is { IsFull: true } || sources.Partitions.Count > MaxListened || sources.Partitions.Any(source => unresponsive.Contains(source.Partition));
+        TimeSpan wait = looksAgain && left > RecheckInterval ? RecheckInterval : left;
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         TaskCompletionSource any = new(TaskCreationOptions.RunContinuationsAsynchronously);
         List<Source> ready = []; // also its own lock
@@ -239,9 +239,9 @@ internal sealed partial class GroupRequests
         {
             Source source = sources.Partitions[(first + i) % sources.Partitions.Count];
             LeaseRequest lease = sources.LeaseOf(source, request);
-            lease = room is not null && LeaderOf(source.Partition) is { } leader ? lease with { MaxInFlight = room.LeftTo(leader) } : lease;
+            lease = limit is not null && LeaderOf(source.Partition) is { } leader ? lease with { MaxInFlight = limit.WakeThresholdFor(leader) } : lease;
             // waiting on a partition that polls skip would cause a busy loop
-            if (lease.MaxInFlight > 0 && !troubled.Contains(source.Partition))
+            if (lease.MaxInFlight > 0 && !unresponsive.Contains(source.Partition))
             {
                 listening.Add(ListenAsync(source, lease.ToWait(wait), ready, any, enough.Token));
             }
@@ -258,11 +258,11 @@ internal sealed partial class GroupRequests
         return looksAgain || ready.Count == 0 ? null : ready;
     }
 
-    private async Task ListenAsync(Source source, PartitionOperation question, List<Source> ready, TaskCompletionSource any, CancellationToken cancellationToken)
+    private async Task ListenAsync(Source source, PartitionOperation query, List<Source> ready, TaskCompletionSource any, CancellationToken cancellationToken)
     {
         try
         {
-            using OperationReply reply = await routes.OperateAsync(source.Partition, question, cancellationToken);
+            using OperationReply reply = await routes.OperateAsync(source.Partition, query, cancellationToken);
             if (reply.Error.Code == ErrorCode.None && !cancellationToken.IsCancellationRequested)
             {
                 lock (ready)

@@ -15,9 +15,9 @@ internal sealed partial class GroupRequests
 {
     public async ValueTask<Error> CommitAsync(CommitRequest request, CancellationToken cancellationToken)
     {
-        if (!(await CommitterAsync(request, cancellationToken)).TryGet(out Committer committer, out Error refused))
+        if (!(await CommitterAsync(request, cancellationToken)).TryGet(out Committer committer, out Error error))
         {
-            return refused;
+            return error;
         }
 
         (GroupImage group, int member) = committer;
@@ -28,14 +28,14 @@ internal sealed partial class GroupRequests
             bool mayCommit = group.Type == GroupType.Shared || owner.Member == member;
             if (!mayCommit)
             {
-                return new Error(ErrorCode.FencedMember, owner.IsNobody
+                return new Error(ErrorCode.FencedMember, owner.IsUnassigned
                     ? $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} is not assigned to {request.Member?.Member ?? "a client outside the group"}"
                     : $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} was reassigned to "
                         + $"another member in epoch {owner.Epoch}");
             }
 
             int epoch = request.Member is null ? EpochOf(group) : owner.Epoch;
-            using OperationReply reply = await routes.OperateAsync(position.Partition, new PositionOrder(group.Id, epoch, position.Next, IsReset: false).ToOperation().In(request.Transaction), cancellationToken);
+            using OperationReply reply = await routes.OperateAsync(position.Partition, new PositionOperation(group.Id, epoch, position.Next, IsReset: false).ToOperation().In(request.Transaction), cancellationToken);
             if (reply.Error.Code != ErrorCode.None)
             {
                 return reply.Error;
@@ -47,9 +47,9 @@ internal sealed partial class GroupRequests
 
     public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(ResetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error refused))
+        if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error))
         {
-            return refused;
+            return error;
         }
 
         if (!metadata.Image.TryGetTopic(request.Topic, out TopicImage? topic))
@@ -72,11 +72,11 @@ internal sealed partial class GroupRequests
         List<(TopicPartition Partition, PositionChange Change)> changes = [];
         foreach (TopicPartition partition in Partitions(topic).Where(one => request.Partition is null || one.Partition == request.Partition))
         {
-            Result<GroupPartition> now = await StandAsync(group, topic.Name, partition, cancellationToken);
+            Result<GroupPartition> now = await DescribePartitionAsync(group, topic.Name, partition, cancellationToken);
             Result<Offset> to = now.IsOk ? await TargetAsync(request.Target, partition, now.Value, cancellationToken) : now.Error;
-            if (!to.TryGet(out Offset target, out refused))
+            if (!to.TryGet(out Offset target, out error))
             {
-                return refused;
+                return error;
             }
 
             changes.Add((partition, new PositionChange(partition.Partition, now.Value.Committed, target)));
@@ -95,9 +95,9 @@ internal sealed partial class GroupRequests
 
     public async ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error refused))
+        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error))
         {
-            return refused;
+            return error;
         }
 
         return membership.Describe(image) with { Partitions = await PartitionsOfAsync(image, cancellationToken) };
@@ -105,21 +105,21 @@ internal sealed partial class GroupRequests
 
     public async ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error refused))
+        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error))
         {
-            return refused;
+            return error;
         }
 
         List<CommittedPosition> positions = [];
-        foreach (TopicPartition[] some in partitions.Chunk(AskedAtOnce))
+        foreach (TopicPartition[] some in partitions.Chunk(MaxConcurrentQueries))
         {
             Result<GroupPartition>[] stands = new Result<GroupPartition>[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => stands[i] = await StandAsync(image, string.Empty, partition, cancellationToken)));
+            await TaskWaiting.AllAsync(some.Select(async (partition, i) => stands[i] = await DescribePartitionAsync(image, string.Empty, partition, cancellationToken)));
             foreach (Result<GroupPartition> stand in stands)
             {
-                if (!stand.TryGet(out GroupPartition? known, out refused))
+                if (!stand.TryGet(out GroupPartition? known, out error))
                 {
-                    return refused;
+                    return error;
                 }
 
                 positions.Add(new CommittedPosition(known.Partition, known.Committed) { Done = known.Done, IsUndecided = known.IsUndecided });
@@ -130,9 +130,9 @@ internal sealed partial class GroupRequests
     }
 
     /// <param name="group">Null describes a group that has consumed nothing.</param>
-    private async ValueTask<Result<GroupPartition>> StandAsync(GroupImage? group, string topic, TopicPartition partition, CancellationToken cancellationToken)
+    private async ValueTask<Result<GroupPartition>> DescribePartitionAsync(GroupImage? group, string topic, TopicPartition partition, CancellationToken cancellationToken)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, GroupQuestion.Describe(group?.Id ?? default), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, GroupQuery.Describe(group?.Id ?? default), cancellationToken);
         if (reply.Error.Code != ErrorCode.None)
         {
             return reply.Error;
@@ -153,7 +153,7 @@ internal sealed partial class GroupRequests
         long age = stand.OldestAt.IsNone ? 0 : Math.Max(0, UnixMillis.From(time).Value - stand.OldestAt.Value);
         return new GroupPartition(topic, partition, group is null ? null : MemberOf(group, partition), stand.Committed, stand.End, stand.Lag, age, stand.InFlight, default)
         {
-            DeadLetterError = stand.LettersRefused.Length > 0 ? stand.LettersRefused : null,
+            DeadLetterError = stand.DeadLetterError.Length > 0 ? stand.DeadLetterError : null,
             IsUndecided = stand.IsUndecided,
             Start = startsAtEnd ? stand.End : stand.Start,
         };
@@ -162,9 +162,9 @@ internal sealed partial class GroupRequests
     private async ValueTask<Result<Offset>> TargetAsync(ResetTarget target, TopicPartition partition, GroupPartition now, CancellationToken cancellationToken)
     {
         Result<PartitionOffsets> range = await routes.OffsetsAsync(partition, cancellationToken);
-        if (!range.TryGet(out PartitionOffsets offsets, out Error refused))
+        if (!range.TryGet(out PartitionOffsets offsets, out Error error))
         {
-            return refused;
+            return error;
         }
 
         switch (target)
@@ -181,7 +181,7 @@ internal sealed partial class GroupRequests
                 return new Error(ErrorCode.OffsetOutOfRange, $"offset {offset} of partition {partition.Partition} is outside [{offsets.LogStart}, {offsets.HighWatermark}]");
             case ResetTarget.ToTime(UnixMillis instant):
                 Result<Offset> found = await routes.OffsetForTimeAsync(partition, instant, cancellationToken);
-                return found.TryGet(out Offset at, out refused) ? at.IsNone ? offsets.LastStable : at : refused;
+                return found.TryGet(out Offset at, out error) ? at.IsNone ? offsets.LastStable : at : error;
             default:
                 throw new InvariantViolationException($"reset target {target.GetType().Name} has no rule for {now.Partition}");
         }
@@ -210,12 +210,12 @@ internal sealed partial class GroupRequests
             known = await membership.EnsureExistsAsync(request.Group, request.Type, GroupStart.Earliest, Assignor.Sticky, null, cancellationToken);
         }
 
-        if (!known.TryGet(out GroupImage? group, out Error refused))
+        if (!known.TryGet(out GroupImage? group, out Error error))
         {
-            return refused;
+            return error;
         }
 
-        await membership.NoteUseAsync(group, cancellationToken);
+        await membership.RecordUseAsync(group, cancellationToken);
         return group.Members.Count > 0
             ? new Error(ErrorCode.FencedMember, $"group {request.Group} has members; a commit must include a member id and epoch")
             : new Committer(group, 0);
@@ -247,7 +247,7 @@ internal sealed partial class GroupRequests
     private static int EpochOf(GroupImage group) => group.Type == GroupType.Shared ? 0 : group.Epoch;
 
     private static string? MemberOf(GroupImage group, TopicPartition partition) =>
-        group.OwnerOf(partition) is { IsNobody: false } owner && group.TryGetMember(owner.Member, out MemberImage? member) ? member.Id.ToString() : null;
+        group.OwnerOf(partition) is { IsUnassigned: false } owner && group.TryGetMember(owner.Member, out MemberImage? member) ? member.Id.ToString() : null;
 
     /// <param name="Member">0 for a non-member committing to an empty group.</param>
     private readonly record struct Committer(GroupImage Group, int Member);

@@ -13,9 +13,9 @@ internal sealed partial class GroupRequests
 {
     public async ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken)
     {
-        if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error refused))
+        if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error))
         {
-            return refused;
+            return error;
         }
 
         SettleOutcome[] outcomes = new SettleOutcome[request.Receipts.Count];
@@ -43,19 +43,19 @@ internal sealed partial class GroupRequests
 
     private async Task SettleAsync(SettleRequest request, GroupImage group, TopicPartition partition, List<int> places, SettleOutcome[] outcomes)
     {
-        SettleOrder order = new(group.Id, group.Name, request.Settlement, request.Delay, request.Reason, places.ConvertAll(i => request.Receipts[i]!.Value));
+        SettleOperation operation = new(group.Id, group.Name, request.Settlement, request.Delay, request.Reason, places.ConvertAll(i => request.Receipts[i]!.Value));
 
         // Not cancellable: the caller would not know the outcome.
-        using OperationReply reply = await routes.OperateAsync(partition, order.ToOperation().In(request.Transaction), CancellationToken.None);
+        using OperationReply reply = await routes.OperateAsync(partition, operation.ToOperation().In(request.Transaction), CancellationToken.None);
         SettleOutcome[]? settled = reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span) : null;
         for (int i = 0; i < places.Count; i++)
         {
-            outcomes[places[i]] = settled?.Length == places.Count ? settled[i] : new SettleOutcome(WhyNot(reply.Error, partition), UnixMillis.None);
+            outcomes[places[i]] = settled?.Length == places.Count ? settled[i] : new SettleOutcome(ToSettleError(reply.Error, partition), UnixMillis.None);
         }
     }
 
     /// <summary>Maps a leader's error for the caller. A receipt for a missing topic or partition becomes UnknownReceipt.</summary>
-    private static Error WhyNot(Error error, TopicPartition partition) => error.Code switch
+    private static Error ToSettleError(Error error, TopicPartition partition) => error.Code switch
     {
         ErrorCode.None => new Error(ErrorCode.Internal,
             $"the leader of {partition} returned an unexpected response to a request to settle messages"),

@@ -18,16 +18,16 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 /// <param name="traces">Null if tracing is disabled.</param>
 /// <param name="rankOf">Ranks partitions; polls visit lower ranks first.</param>
-internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TraceNotes? traces, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
+internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TraceBuffer? traces, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
 {
     /// <summary>Maximum concurrent queries when querying all partitions.</summary>
-    private const int AskedAtOnce = 64;
+    private const int MaxConcurrentQueries = 64;
 
     public ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken) => membership.JoinAsync(request, cancellationToken);
 
     public ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken) => membership.HeartbeatAsync(request, cancellationToken);
 
-    public ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => membership.StepAsync(group, member, roundStep, cancellationToken);
+    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => membership.StepAsync(group, member, roundStep, cancellationToken);
 
     public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) => membership.LeaveAsync(group, member, cancellationToken);
 
@@ -37,9 +37,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
 
     public async ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken)
     {
-        if (!(await membership.DeleteAsync(group, cancellationToken)).TryGet(out GroupImage? deleted, out Error refused))
+        if (!(await membership.DeleteAsync(group, cancellationToken)).TryGet(out GroupImage? deleted, out Error error))
         {
-            return refused;
+            return error;
         }
 
         await ForgetAsync(deleted, cancellationToken);
@@ -53,19 +53,19 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
     {
         foreach (GroupPartition read in (await PartitionsOfAsync(deleted, cancellationToken)).Where(static one => !one.Committed.IsNone))
         {
-            using OperationReply reply = await routes.OperateAsync(read.Partition, GroupQuestion.Forget(deleted.Id), cancellationToken);
+            using OperationReply reply = await routes.OperateAsync(read.Partition, GroupQuery.Forget(deleted.Id), cancellationToken);
         }
     }
 
     /// <summary>
     /// Returns whether deleting the group would redeliver retained messages that it has settled. Returns true if a leader does not respond.
     /// </summary>
-    public async Task<bool> WouldRepeatAsync(GroupImage group, CancellationToken cancellationToken)
+    public async Task<bool> WouldRedeliverAsync(GroupImage group, CancellationToken cancellationToken)
     {
-        foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(AskedAtOnce))
+        foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(MaxConcurrentQueries))
         {
             bool[] repeats = new bool[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => repeats[i] = await WouldRepeatAsync(group.Id, partition, cancellationToken)));
+            await TaskWaiting.AllAsync(some.Select(async (partition, i) => repeats[i] = await WouldRedeliverAsync(group.Id, partition, cancellationToken)));
             if (repeats.Contains(true))
             {
                 return true;
@@ -75,16 +75,16 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
         return false;
     }
 
-    private async Task<bool> WouldRepeatAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
+    private async Task<bool> WouldRedeliverAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
     {
-        using OperationReply place = await routes.OperateAsync(partition, GroupQuestion.Describe(group), cancellationToken);
+        using OperationReply place = await routes.OperateAsync(partition, GroupQuery.Describe(group), cancellationToken);
         if (place.Error.Code != ErrorCode.None || PositionReply.Read(place.Body.Span) is not { Committed.IsNone: false } stand)
         {
             return place.Error.Code != ErrorCode.None;
         }
 
         // the default group id lags by all messages
-        using OperationReply all = await routes.OperateAsync(partition, GroupQuestion.Describe(default), cancellationToken);
+        using OperationReply all = await routes.OperateAsync(partition, GroupQuery.Describe(default), cancellationToken);
         return all.Error.Code != ErrorCode.None || PositionReply.Read(all.Body.Span) is not { } whole || whole.Lag > stand.Lag;
     }
 
@@ -100,15 +100,15 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
             ? group.Topics.SelectMany(topic => image.TryGetTopic(topic.Id, out TopicImage? found) ? Partitions(found) : [])
             : image.Topics.SelectMany(Partitions);
         List<GroupPartition> all = [];
-        foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : AskedAtOnce))
+        foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : MaxConcurrentQueries))
         {
             GroupPartition[] stands = new GroupPartition[some.Length];
             await TaskWaiting.AllAsync(some.Select(async (partition, i) =>
             {
                 string topic = NameOf(partition.Topic);
-                stands[i] = (await StandAsync(group, topic, partition, cancellationToken)).TryGet(out GroupPartition? known, out Error why)
+                stands[i] = (await DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(out GroupPartition? known, out Error reason)
                     ? known
-                    : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, why);
+                    : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, reason);
             }));
             all.AddRange(stands);
         }

@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog metadata)
 {
-    private const int OpenedAtOnce = 64;
+    private const int MaxConcurrentOpens = 64;
     private const int SmallestPruned = 1024;
 
     private readonly ConcurrentDictionary<(GroupId Group, TopicPartition Partition), bool> opened = new();
@@ -41,7 +41,7 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
     private async Task OpenAsync(List<(TopicPartition Partition, LeaseRequest Lease)> missing)
     {
         Prune();
-        foreach ((TopicPartition Partition, LeaseRequest Lease)[] some in missing.Chunk(OpenedAtOnce))
+        foreach ((TopicPartition Partition, LeaseRequest Lease)[] some in missing.Chunk(MaxConcurrentOpens))
         {
             await TaskWaiting.AllAsync(some.Select(async one =>
             {

@@ -10,7 +10,7 @@ internal interface IDeadLetters
     /// Copies and settles the messages atomically, in one transaction. Returns None on commit. After an error, the partition state shows
     /// the outcome once the transaction has ended.
     /// </summary>
-    ValueTask<Error> MoveAsync(ILeaderPartition source, GivenUp messages);
+    ValueTask<Error> MoveAsync(ILeaderPartition source, DeadLetterRun messages);
 
     /// <summary>Aborts the previous leader's uncommitted move. Call on becoming leader.</summary>
     /// <param name="open">Open transactions that affect a group's state in the partition.</param>
@@ -21,4 +21,4 @@ internal interface IDeadLetters
 /// <param name="Group">The group name.</param>
 /// <param name="Reason">The reason recorded in the dead-lettered messages.</param>
 /// <param name="SettleAsync">Settles them as a part of the transaction.</param>
-internal sealed record GivenUp(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync);
+internal sealed record DeadLetterRun(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync);

@@ -39,7 +39,7 @@ internal static class LaneTable
             return OperationReply.Refused(failed);
         }
 
-        List<(GroupId, LaneFigures[])> figures = [];
+        List<(GroupId, LaneStats[])> stats = [];
         foreach ((GroupId group, GroupCursor cursor, long[] unsettled) in groups)
         {
             foreach (OffsetRange[] some in cursor.Settled.Where(range => range.End > start && range.First < end).Chunk(RangesInTurn))
@@ -57,10 +57,10 @@ internal static class LaneTable
             }
 
             GroupDelivery? delivery = deliveryOf(group);
-            figures.Add((group, Array.ConvertAll(LaneShares.Order, lane => delivery?.FiguresOf(lane, unsettled[(int)lane]) ?? new LaneFigures(lane, Math.Max(0, unsettled[(int)lane]), 0, 0))));
+            stats.Add((group, Array.ConvertAll(LaneShares.Order, lane => delivery?.StatsOf(lane, unsettled[(int)lane]) ?? new LaneStats(lane, Math.Max(0, unsettled[(int)lane]), 0, 0))));
         }
 
-        if (figures.Count == 0)
+        if (stats.Count == 0)
         {
             Result<long[]> all = await partition.InspectAsync(state => Count(state, new OffsetRange(start, end)));
             if (!all.TryGet(out long[]? messages, out failed))
@@ -68,10 +68,10 @@ internal static class LaneTable
                 return OperationReply.Refused(failed);
             }
 
-            figures.Add((default, Array.ConvertAll(LaneShares.Order, lane => new LaneFigures(lane, messages[(int)lane], 0, 0))));
+            stats.Add((default, Array.ConvertAll(LaneShares.Order, lane => new LaneStats(lane, messages[(int)lane], 0, 0))));
         }
 
-        return new LanesReply(figures).ToReply();
+        return new LanesReply(stats).ToReply();
     }
 
     /// <summary>Counts the messages in the range, indexed by lane.</summary>

@@ -3,7 +3,7 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>Consecutive messages leased to one consumer, all with the same attempt counts.</summary>
-internal sealed class Lease(long delivery, Offset first, int count, in History history, string consumer)
+internal sealed class Lease(long delivery, Offset first, int count, in DeliveryAttempts attempts, string consumer)
 {
     public long Delivery { get; } = delivery;
 
@@ -13,7 +13,7 @@ internal sealed class Lease(long delivery, Offset first, int count, in History h
 
     public Offset End => First + Count;
 
-    public History History { get; } = history;
+    public DeliveryAttempts History { get; } = attempts;
 
     public string Consumer { get; } = consumer;
 

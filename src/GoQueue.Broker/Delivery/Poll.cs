@@ -24,7 +24,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     public List<LeasedRange> Leases { get; } = [];
 
     /// <summary>Messages that still fit.</summary>
-    public int Room => bytes >= request.MaxBytes ? 0 : request.MaxMessages - messages;
+    public int MessagesLeft => bytes >= request.MaxBytes ? 0 : request.MaxMessages - messages;
 
     /// <summary>Bytes that may still be read; the first message always fits.</summary>
     public int BytesLeft => (int)Math.Max(1, request.MaxBytes - bytes);

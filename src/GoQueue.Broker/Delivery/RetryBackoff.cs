@@ -9,7 +9,7 @@ namespace GoQueue.Broker.Delivery;
 internal static class RetryBackoff
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
-    private const int LeastAtTheEnd = 1000;
+    private const int MinFinalBackoffMillis = 1000;
     private const int MaxDoublings = 20;
 
     /// <param name="failures">1 or more.</param>
@@ -19,7 +19,7 @@ internal static class RetryBackoff
     /// Returns the backoff for a message that could not be dead-lettered. Enforces a minimum, to avoid a redelivery loop on topics without
     /// backoff.
     /// </summary>
-    public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) => After(topic, Math.Max(topic.RetryBackoffMillis, LeastAtTheEnd), failures, message);
+    public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) => After(topic, Math.Max(topic.RetryBackoffMillis, MinFinalBackoffMillis), failures, message);
 
     private static TimeSpan After(TopicSettings topic, double first, int failures, Offset message)
     {

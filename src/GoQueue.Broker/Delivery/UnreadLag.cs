@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 internal sealed class UnreadLag(IPartitionRoutes routes)
 {
-    private const int AskedAtOnce = 64;
+    private const int MaxConcurrentQueries = 64;
 
     /// <summary>Topics in which the group had an offset in every partition. They are skipped until partitions are added.</summary>
     private HashSet<(GroupId Group, TopicId Topic, int Partitions)> complete = [];
@@ -71,13 +71,13 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
         int withOffset = local.Count;
         long messages = 0;
         IEnumerable<PartitionImage> others = topic.Partitions.Where(one => !local.Contains(one.Index) && one.Leader is not null);
-        foreach (PartitionImage[] some in others.Chunk(AskedAtOnce))
+        foreach (PartitionImage[] some in others.Chunk(MaxConcurrentQueries))
         {
             PositionReply?[] replies = new PositionReply?[some.Length];
             await TaskWaiting.AllAsync(some.Select(async (partition, i) =>
             {
                 TopicPartition id = new(topic.Id, partition.Index);
-                using OperationReply reply = await routes.OperateAsync(id, GroupQuestion.Describe(group.Id), cancellationToken);
+                using OperationReply reply = await routes.OperateAsync(id, GroupQuery.Describe(group.Id), cancellationToken);
                 replies[i] = reply.Error.Code == ErrorCode.None ? PositionReply.Read(reply.Body.Span) : null;
             }));
             foreach ((PartitionImage partition, PositionReply? reply) in some.Zip(replies))

@@ -19,7 +19,7 @@ internal sealed class ForwardedRequests
     private readonly IMetadataLog metadata;
     private readonly TimeProvider time;
     private readonly ForwardingMetrics metrics;
-    private readonly Allowance underWay;
+    private readonly InFlightLimiter inFlight;
 
     private ForwardedRequests(IPartitionRequests here, IMetadataLog metadata, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
     {
@@ -27,7 +27,7 @@ internal sealed class ForwardedRequests
         this.metadata = metadata;
         this.time = time;
         this.metrics = metrics;
-        underWay = new Allowance(Math.Max(options.MaxRequests, 1 << 14), options.MaxBytes);
+        inFlight = new InFlightLimiter(Math.Max(options.MaxRequests, 1 << 14), options.MaxBytes);
     }
 
     /// <summary>Starts accepting forwarded requests.</summary>
@@ -46,7 +46,7 @@ internal sealed class ForwardedRequests
         }
 
         int size = call.Payload.Length - head;
-        if (!underWay.TryEnter(size))
+        if (!inFlight.TryEnter(size))
         {
             return new Error(ErrorCode.Overloaded, "too many bytes forwarded by other nodes are in flight (forwarding.max-bytes)");
         }
@@ -62,7 +62,7 @@ internal sealed class ForwardedRequests
         }
         finally
         {
-            underWay.Leave(size);
+            inFlight.Leave(size);
             metrics.Handled(message.Call, outcome);
         }
     }
@@ -77,12 +77,12 @@ internal sealed class ForwardedRequests
                 {
                     PublishRequest publish = new(message.Partition, batch, message.Acks) { KnownPartitions = message.MaxBytes };
                     PublishReceipt receipt = await here.PublishAsync(publish with { Batch = batch.Retain() });
-                    if (await LearnedMoreAsync(message, known, receipt.Error.Code, cancellationToken))
+                    if (await CatchUpForRetryAsync(message, known, receipt.Error.Code, cancellationToken))
                     {
                         receipt = await here.PublishAsync(publish with { Batch = batch.Retain() });
                     }
 
-                    return (ForwardedReply.Of(receipt), ForwardedRepeats.Write(receipt));
+                    return (ForwardedReply.Of(receipt), ForwardedDuplicates.Write(receipt));
                 }
 
             case ForwardedCall.Fetch:
@@ -92,7 +92,7 @@ internal sealed class ForwardedRequests
                     MayReadUncommitted = message.Acks == Acks.None,
                 };
                 FetchResult result = await here.FetchAsync(request, cancellationToken);
-                if (await LearnedMoreAsync(message, known, result.Error.Code, cancellationToken))
+                if (await CatchUpForRetryAsync(message, known, result.Error.Code, cancellationToken))
                 {
                     result.Dispose();
                     result = await here.FetchAsync(request, cancellationToken);
@@ -102,18 +102,18 @@ internal sealed class ForwardedRequests
 
             case ForwardedCall.Operation:
                 PartitionOperation operation = new((OperationKind)message.Position, payload.Memory[head..]) { MaxWait = Bounded(TimeSpan.FromMilliseconds(message.WaitMillis)) };
-                OperationReply answer = await here.OperateAsync(message.Partition, operation, cancellationToken);
-                if (await LearnedMoreAsync(message, known, answer.Error.Code, cancellationToken))
+                OperationReply response = await here.OperateAsync(message.Partition, operation, cancellationToken);
+                if (await CatchUpForRetryAsync(message, known, response.Error.Code, cancellationToken))
                 {
-                    answer.Dispose();
-                    answer = await here.OperateAsync(message.Partition, operation, cancellationToken);
+                    response.Dispose();
+                    response = await here.OperateAsync(message.Partition, operation, cancellationToken);
                 }
 
-                return (ForwardedReply.Of(answer), [BufferSlice.CopyOf(answer.Body.Span), .. answer.Slices]); // its references go to the transport
+                return (ForwardedReply.Of(response), [BufferSlice.CopyOf(response.Body.Span), .. response.Slices]); // its references go to the transport
 
             case ForwardedCall.Offsets:
                 Result<PartitionOffsets> offsets = await here.OffsetsAsync(message.Partition, cancellationToken);
-                if (await LearnedMoreAsync(message, known, offsets.Error.Code, cancellationToken))
+                if (await CatchUpForRetryAsync(message, known, offsets.Error.Code, cancellationToken))
                 {
                     offsets = await here.OffsetsAsync(message.Partition, cancellationToken);
                 }
@@ -122,7 +122,7 @@ internal sealed class ForwardedRequests
 
             default:
                 Result<Offset> found = await FindAsync(message, cancellationToken);
-                if (await LearnedMoreAsync(message, known, found.Error.Code, cancellationToken))
+                if (await CatchUpForRetryAsync(message, known, found.Error.Code, cancellationToken))
                 {
                     found = await FindAsync(message, cancellationToken);
                 }
@@ -139,15 +139,15 @@ internal sealed class ForwardedRequests
     /// After an error that stale metadata could cause, waits for the sender's metadata version. Returns true if the request should be
     /// retried.
     /// </summary>
-    private async ValueTask<bool> LearnedMoreAsync(ForwardedMessage message, long known, ErrorCode code, CancellationToken cancellationToken)
+    private async ValueTask<bool> CatchUpForRetryAsync(ForwardedMessage message, long known, ErrorCode code, CancellationToken cancellationToken)
     {
         if (code is not (ErrorCode.NotLeader or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition) || known >= message.MetadataVersion)
         {
             return false;
         }
 
-        using CancellationTokenSource patience = new(CatchUp, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using CancellationTokenSource timeout = new(CatchUp, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             while (metadata.Image is { } image && image.Version < message.MetadataVersion)

@@ -9,7 +9,7 @@ internal sealed class ForwardingMetrics : IDisposable
     private readonly Meter meter;
     private readonly Counter<long> forwarded;
     private readonly Counter<long> bytes;
-    private readonly Counter<long> repeated;
+    private readonly Counter<long> retried;
     private readonly Counter<long> handled;
     private readonly Histogram<double> duration;
     private readonly UpDownCounter<long> active;
@@ -21,7 +21,7 @@ internal sealed class ForwardingMetrics : IDisposable
             "Requests forwarded to a partition's leader, by kind and outcome.");
         bytes = meter.CreateCounter<long>("goqueue.forwarding.bytes", "By",
             "Bytes of batches forwarded to leaders or fetched from leaders for clients.");
-        repeated = meter.CreateCounter<long>("goqueue.forwarding.retries", null,
+        retried = meter.CreateCounter<long>("goqueue.forwarding.retries", null,
             "Forwarded requests that were not handled and were retried on another node.");
         handled = meter.CreateCounter<long>("goqueue.forwarding.handled", null,
             "Forwarded requests that this node handled for other nodes, by kind and outcome.");
@@ -44,7 +44,7 @@ internal sealed class ForwardingMetrics : IDisposable
 
     public void Carried(long count) => bytes.Add(count);
 
-    public void Repeated() => repeated.Add(1);
+    public void Retried() => retried.Add(1);
 
     public void Handled(ForwardedCall call, ErrorCode outcome) => handled.Add(1, Kind(call), Outcome(outcome));
 

@@ -5,13 +5,13 @@ using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
-/// Routes partition requests to the leader, local or remote. Used by REST and unary gRPC calls. Streams use <see cref="Here"/> because
+/// Routes partition requests to the leader, local or remote. Used by REST and unary gRPC calls. Streams use <see cref="Local"/> because
 /// their clients connect to the leader directly.
 /// </summary>
 public interface IPartitionRoutes : IPartitionRequests
 {
     /// <summary>Serves only the partitions that this node leads, and returns NotLeader for the others.</summary>
-    IPartitionRequests Here { get; }
+    IPartitionRequests Local { get; }
 
     /// <summary>Whether this node leads the partition, as far as it knows now.</summary>
     bool LeadsHere(TopicPartition partition);

@@ -25,8 +25,8 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         request.Batch.Span.CopyTo(payload.Span[head..]);
         metrics.Carried(request.Batch.Length);
         PeerChannel channel = request.Batch.Length > LargeBatch ? PeerChannel.Bulk : PeerChannel.Request;
-        Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedPublish, channel, payload, options.Timeout, CancellationToken.None);
-        if (!answer.TryGet(out SharedBuffer? reply, out Error error))
+        Result<SharedBuffer> response = await CallAsync(leader, message, PeerMessageKind.ForwardedPublish, channel, payload, options.Timeout, CancellationToken.None);
+        if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
             // After a timeout, the outcome is unknown.
             return error.Code == ErrorCode.Timeout
@@ -38,7 +38,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         using (reply)
         {
             return ForwardedReply.Read(reply.Span, out int replyHead).TryGet(out ForwardedReply receipt, out error)
-                ? receipt.ToReceipt() with { Repeats = ForwardedRepeats.Read(reply.Span[replyHead..]) }
+                ? receipt.ToReceipt() with { Duplicates = ForwardedDuplicates.Read(reply.Span[replyHead..]) }
                 : PublishReceipt.Refused(ErrorCode.OutcomeUnknown, error.Detail);
         }
     }
@@ -50,16 +50,16 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         ForwardedMessage message = new(
             ForwardedCall.Fetch, request.Partition, metadataVersion, TraceParent(), request.MayReadUncommitted ? Acks.None : Acks.All,
             Position: request.From.Value, MaxBytes: Math.Min(request.MaxBytes, MaxFetchBytes), WaitMillis: (int)wait.TotalMilliseconds, LastEpoch: request.LastEpoch?.Value ?? -1);
-        Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Bulk, message.Write(0, out _), options.Timeout + wait, cancellationToken);
-        if (!answer.TryGet(out SharedBuffer? reply, out Error error))
+        Result<SharedBuffer> response = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Bulk, message.Write(0, out _), options.Timeout + wait, cancellationToken);
+        if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
-            return Nothing(error, request.From);
+            return FailedFetch(error, request.From);
         }
 
         if (!ForwardedReply.Read(reply.Span, out int head).TryGet(out ForwardedReply result, out error))
         {
             reply.Release();
-            return Nothing(error, request.From);
+            return FailedFetch(error, request.From);
         }
 
         IReadOnlyList<BufferSlice> slices = [];
@@ -87,8 +87,8 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
     public async ValueTask<Result<PartitionOffsets>> OffsetsAsync(NodeId leader, TopicPartition partition, long metadataVersion, CancellationToken cancellationToken)
     {
         ForwardedMessage message = new(ForwardedCall.Offsets, partition, metadataVersion, TraceParent());
-        Result<ForwardedReply> answer = await AskAsync(leader, message, cancellationToken);
-        return answer.TryGet(out ForwardedReply reply, out Error error)
+        Result<ForwardedReply> response = await QueryAsync(leader, message, cancellationToken);
+        return response.TryGet(out ForwardedReply reply, out Error error)
             ? new PartitionOffsets(new Offset(reply.First), new Offset(reply.Second)) { LastStable = new Offset(reply.Second - reply.Third) }
             : error;
     }
@@ -101,8 +101,8 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
 
     private async ValueTask<Result<Offset>> OffsetAsync(NodeId leader, ForwardedMessage message, CancellationToken cancellationToken)
     {
-        Result<ForwardedReply> answer = await AskAsync(leader, message, cancellationToken);
-        return answer.TryGet(out ForwardedReply reply, out Error error) ? new Offset(reply.First) : error;
+        Result<ForwardedReply> response = await QueryAsync(leader, message, cancellationToken);
+        return response.TryGet(out ForwardedReply reply, out Error error) ? new Offset(reply.First) : error;
     }
 
     /// <summary>Forwards an operation. The response references the received buffer without copying it.</summary>
@@ -112,8 +112,8 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
             ForwardedCall.Operation, partition, metadataVersion, TraceParent(), Position: (long)operation.Kind, WaitMillis: (int)operation.MaxWait.TotalMilliseconds);
         SharedBuffer payload = message.Write(operation.Body.Length, out int head);
         operation.Body.Span.CopyTo(payload.Span[head..]);
-        Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Bulk, payload, (operation.Timeout ?? options.Timeout) + operation.MaxWait, cancellationToken);
-        if (!answer.TryGet(out SharedBuffer? reply, out Error error))
+        Result<SharedBuffer> response = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Bulk, payload, (operation.Timeout ?? options.Timeout) + operation.MaxWait, cancellationToken);
+        if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
             return OperationReply.Refused(error.Code == ErrorCode.Timeout ? new Error(ErrorCode.OutcomeUnknown, $"node {leader} did not respond in time") : error);
         }
@@ -137,7 +137,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         }
     }
 
-    public static FetchResult Nothing(Error error, Offset from) => new()
+    public static FetchResult FailedFetch(Error error, Offset from) => new()
     {
         Error = error,
         Slices = [],
@@ -146,10 +146,10 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         LogStartOffset = Offset.None,
     };
 
-    private async ValueTask<Result<ForwardedReply>> AskAsync(NodeId leader, ForwardedMessage message, CancellationToken cancellationToken)
+    private async ValueTask<Result<ForwardedReply>> QueryAsync(NodeId leader, ForwardedMessage message, CancellationToken cancellationToken)
     {
-        Result<SharedBuffer> answer = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Request, message.Write(0, out _), options.Timeout, cancellationToken);
-        if (!answer.TryGet(out SharedBuffer? bytes, out Error error))
+        Result<SharedBuffer> response = await CallAsync(leader, message, PeerMessageKind.ForwardedFetch, PeerChannel.Request, message.Write(0, out _), options.Timeout, cancellationToken);
+        if (!response.TryGet(out SharedBuffer? bytes, out Error error))
         {
             return error;
         }
@@ -170,9 +170,9 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         metrics.Began();
         try
         {
-            Result<SharedBuffer> answer = await peers.CallAsync(leader, kind, channel, payload, timeout, cancellationToken);
-            outcome = answer.IsOk ? CodeOf(answer.Value) : answer.Error.Code;
-            return answer;
+            Result<SharedBuffer> response = await peers.CallAsync(leader, kind, channel, payload, timeout, cancellationToken);
+            outcome = response.IsOk ? CodeOf(response.Value) : response.Error.Code;
+            return response;
         }
         catch (OperationCanceledException)
         {
@@ -185,7 +185,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
         }
     }
 
-    private static ErrorCode CodeOf(SharedBuffer answer) => ForwardedReply.Read(answer.Span, out _).TryGet(out ForwardedReply reply, out Error error) ? reply.Error.Code : error.Code;
+    private static ErrorCode CodeOf(SharedBuffer response) => ForwardedReply.Read(response.Span, out _).TryGet(out ForwardedReply reply, out Error error) ? reply.Error.Code : error.Code;
 
     private static string TraceParent() => Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : string.Empty;
 }

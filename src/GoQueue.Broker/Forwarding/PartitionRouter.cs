@@ -11,7 +11,7 @@ namespace GoQueue.Broker.Forwarding;
 /// an unreachable or stale one) is retried for up to <see cref="ForwardingOptions.LeaderWait"/>. Other results are returned unchanged. A
 /// publish with an unknown outcome is never resent.
 /// </summary>
-/// <remarks>Retries can reorder concurrent publishes to a partition. Use <see cref="PublishRuns"/> to keep their order.</remarks>
+/// <remarks>Retries can reorder concurrent publishes to a partition. Use <see cref="OrderedPublisher"/> to keep their order.</remarks>
 internal sealed class PartitionRouter(
     NodeId self,
     IPartitionRequests here,
@@ -21,17 +21,17 @@ internal sealed class PartitionRouter(
     TimeProvider time,
     ForwardingMetrics metrics) : IPartitionRoutes
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(400);
 
-    private readonly Allowance underWay = new(options.MaxRequests, options.MaxBytes);
+    private readonly InFlightLimiter inFlight = new(options.MaxRequests, options.MaxBytes);
 
     /// <summary>Creates the router and starts serving forwarded requests. Without peers, returns local-only routes.</summary>
     public static IPartitionRoutes Start(BrokerOptions options, BrokerEnvironment environment, IPartitionRequests here, IMetadataLog metadata)
     {
         if (environment.Peers is not { } peers)
         {
-            return new HereOnly(here);
+            return new LocalPartitionRoutes(here);
         }
 
         ForwardingMetrics metrics = environment.Metrics.Forwarding;
@@ -39,7 +39,7 @@ internal sealed class PartitionRouter(
         return new PartitionRouter(options.Node, here, metadata, new LeaderCalls(peers, options.Forwarding, environment.Time, metrics), options.Forwarding, environment.Time, metrics);
     }
 
-    public IPartitionRequests Here => here;
+    public IPartitionRequests Local => here;
 
     /// <summary>Whether the cluster has a single node, which needs no routing.</summary>
     private bool IsAlone => metadata.Image.Brokers.Count <= 1;
@@ -65,7 +65,7 @@ internal sealed class PartitionRouter(
             () => here.FetchAsync(request, cancellationToken),
             (leader, version) => calls.FetchAsync(leader, request, version, cancellationToken),
             static result => result.Error,
-            error => LeaderCalls.Nothing(error, request.From),
+            error => LeaderCalls.FailedFetch(error, request.From),
             cancellationToken);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) => IsAlone
@@ -109,7 +109,7 @@ internal sealed class PartitionRouter(
         : RouteAsync(
             partition,
             operation.Body.Length,
-            operation.IsRepeatable,
+            operation.IsIdempotent,
             () => here.OperateAsync(partition, operation, cancellationToken),
             (leader, version) => calls.OperateAsync(leader, partition, operation, version, cancellationToken),
             static reply => reply.Error,
@@ -121,20 +121,20 @@ internal sealed class PartitionRouter(
     private ValueTask<PublishReceipt> PublishHereAsync(in PublishRequest request)
     {
         SharedBuffer batch = request.Batch.Retain();
-        ValueTask<PublishReceipt> answer = here.PublishAsync(request);
-        if (answer.IsCompletedSuccessfully)
+        ValueTask<PublishReceipt> response = here.PublishAsync(request);
+        if (response.IsCompletedSuccessfully)
         {
-            PublishReceipt receipt = answer.Result;
+            PublishReceipt receipt = response.Result;
             if (receipt.Error.Code == ErrorCode.NotLeader)
             {
                 return RouteAsync(request with { Batch = batch });
             }
 
-            answer = new(receipt);
+            response = new(receipt);
         }
 
         batch.Release();
-        return answer;
+        return response;
     }
 
     private async ValueTask<PublishReceipt> RouteAsync(PublishRequest request)
@@ -163,7 +163,7 @@ internal sealed class PartitionRouter(
         TimeSpan? leaderWait = null)
     {
         long started = time.GetTimestamp();
-        TimeSpan pause = FirstPause;
+        TimeSpan pause = InitialBackoff;
         bool isCounted = false;
         try
         {
@@ -172,7 +172,7 @@ internal sealed class PartitionRouter(
                 MetadataImage image = metadata.Image;
                 bool isKnown = image.TryGetPartition(id, out PartitionImage? partition);
                 bool isHere = !isKnown || partition!.Leader == self; // the local broker produces the error for an unknown partition
-                if (!isHere && !isCounted && !(isCounted = underWay.TryEnter(size)))
+                if (!isHere && !isCounted && !(isCounted = inFlight.TryEnter(size)))
                 {
                     return refuse(new Error(ErrorCode.Overloaded,
                         $"the limit of {options.MaxRequests} forwarded requests or {options.MaxBytes} forwarded bytes in flight is "
@@ -184,8 +184,8 @@ internal sealed class PartitionRouter(
                     : refuse(new Error(ErrorCode.NotLeader,
                         $"partition {id.Partition} has no leader: none of its replicas {partition.Replicas} is both available and "
                         + "known to have every committed record"));
-                if (!isKnown || !MayChange(errorOf(result).Code, isHere, mayRepeatUnknown) || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
-                    || (!isCounted && !(isCounted = underWay.TryEnter(size))))
+                if (!isKnown || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown) || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
+                    || (!isCounted && !(isCounted = inFlight.TryEnter(size))))
                 {
                     return result;
                 }
@@ -196,21 +196,21 @@ internal sealed class PartitionRouter(
                 }
 
                 (result as IDisposable)?.Dispose();
-                metrics.Repeated();
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                metrics.Retried();
+                pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff;
             }
         }
         finally
         {
             if (isCounted)
             {
-                underWay.Leave(size);
+                inFlight.Leave(size);
             }
         }
     }
 
     /// <summary>Returns whether the request is safe to retry and may succeed later or on another node.</summary>
-    private static bool MayChange(ErrorCode code, bool isHere, bool mayRepeatUnknown) => code switch
+    private static bool CanRetry(ErrorCode code, bool isHere, bool mayRepeatUnknown) => code switch
     {
         ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch => true,
         ErrorCode.OffsetNotAvailable => true, // a new leader whose followers have not fetched yet
@@ -224,8 +224,8 @@ internal sealed class PartitionRouter(
     /// <summary>Waits for a leader change or the end of the backoff. Returns false if this node is closing.</summary>
     private async ValueTask<bool> WaitForOtherLeaderAsync(TopicPartition id, MetadataImage seen, PartitionImage before, TimeSpan pause, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = new(pause, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using CancellationTokenSource timeout = new(pause, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             MetadataImage image = metadata.Image;

@@ -18,8 +18,8 @@ namespace GoQueue.Broker.Groups;
 /// </remarks>
 internal sealed class AssignmentRound(GroupId group)
 {
-    private static readonly RoundNews Waiting = new(RoundOutcome.Waiting);
-    private static readonly RoundNews Outdated = new(RoundOutcome.Outdated);
+    private static readonly AssignmentRoundResponse Waiting = new(RoundOutcome.Waiting);
+    private static readonly AssignmentRoundResponse Outdated = new(RoundOutcome.Outdated);
 
     /// <summary>Each member's latest offer, from this round or an earlier one.</summary>
     private readonly SortedDictionary<int, RoundStep.Offer> offers = [];
@@ -67,11 +67,11 @@ internal sealed class AssignmentRound(GroupId group)
     }
 
     /// <summary>Handles a member's rebalance step. Errors: GroupTypeMismatch, MessageTooLarge; the member must then leave.</summary>
-    public Result<RoundNews> Take(int member, RoundStep step, TimeSpan time) => step switch
+    public Result<AssignmentRoundResponse> Take(int member, RoundStep step, TimeSpan time) => step switch
     {
         RoundStep.Offer offer => Take(member, offer, time),
         RoundStep.Sync sync when IsCurrent(sync.Generation) => Take(member, sync),
-        RoundStep.Check check when IsCurrent(check.Generation) => new RoundNews(RoundOutcome.Done),
+        RoundStep.Check check when IsCurrent(check.Generation) => new AssignmentRoundResponse(RoundOutcome.Done),
         _ => Outdated,
     };
 
@@ -115,18 +115,18 @@ internal sealed class AssignmentRound(GroupId group)
 
     /// <summary>Returns the members that have exceeded the rebalance timeout.</summary>
     public IEnumerable<int> Late(TimeSpan time) =>
-        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.Patience) ? []
+        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.RebalanceTimeout) ? []
         : phase == Phase.Gathering ? members.Except(gathered)
         : [Leader];
 
     /// <summary>Restarts the timeout after a process stall, during which no requests could be received.</summary>
     public void Renew(TimeSpan time) => since = time;
 
-    private Result<RoundNews> Take(int member, RoundStep.Offer offer, TimeSpan time)
+    private Result<AssignmentRoundResponse> Take(int member, RoundStep.Offer offer, TimeSpan time)
     {
         if (gathered.Contains(member) && offers[member].Ticket == offer.Ticket)
         {
-            return phase == Phase.Gathering ? Waiting : new RoundNews(RoundOutcome.Done)
+            return phase == Phase.Gathering ? Waiting : new AssignmentRoundResponse(RoundOutcome.Done)
             {
                 Generation = generation,
                 Protocol = protocol,
@@ -157,7 +157,7 @@ internal sealed class AssignmentRound(GroupId group)
         return Waiting;
     }
 
-    private RoundNews Take(int member, RoundStep.Sync sync)
+    private AssignmentRoundResponse Take(int member, RoundStep.Sync sync)
     {
         if (member == Leader && shares is null)
         {
@@ -171,7 +171,7 @@ internal sealed class AssignmentRound(GroupId group)
             }
         }
 
-        return phase != Phase.Stable ? Waiting : new RoundNews(RoundOutcome.Done) { Parts = shares!.TryGetValue(member, out RoundPart? own) ? [own] : [] };
+        return phase != Phase.Stable ? Waiting : new AssignmentRoundResponse(RoundOutcome.Done) { Parts = shares!.TryGetValue(member, out RoundPart? own) ? [own] : [] };
     }
 
     private bool IsCurrent(int named) => phase != Phase.Gathering && named == generation;

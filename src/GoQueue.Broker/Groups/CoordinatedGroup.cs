@@ -34,7 +34,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     private readonly HashSet<TopicPartition> released = [];
 
     /// <summary>All joins without a response yet, including those in an in-flight proposal.</summary>
-    private readonly Dictionary<JoinId, WaitingJoin> unanswered = [];
+    private readonly Dictionary<JoinId, WaitingJoin> pendingJoins = [];
 
     /// <summary>The joins queued for the next proposal.</summary>
     private List<WaitingJoin> joins = [];
@@ -70,7 +70,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             int number = member.Id.Number;
             if (!sessions.TryGetValue(number, out Session? session))
             {
-                sessions.Add(number, session = new Session { Heard = time });
+                sessions.Add(number, session = new Session { LastHeartbeat = time });
             }
 
             IReadOnlyList<TopicPartition> revoked = now.PartitionsOf(number).Revoked;
@@ -99,22 +99,22 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     }
 
     /// <summary>Queues a join and returns its response. A retry of a pending join shares the original's response.</summary>
-    public Task<Result<GroupAnswer>> Join(WaitingJoin join)
+    public Task<Result<GroupCallResponse>> Join(WaitingJoin join)
     {
-        if (unanswered.TryGetValue(join.Member.JoinId, out WaitingJoin? first))
+        if (pendingJoins.TryGetValue(join.Member.JoinId, out WaitingJoin? first))
         {
             first.Cancelled = join.Cancelled;
-            return first.Answer;
+            return first.Response;
         }
 
-        unanswered.Add(join.Member.JoinId, join);
+        pendingJoins.Add(join.Member.JoinId, join);
         joins.Add(join);
         IsDue = true;
-        return join.Answer;
+        return join.Response;
     }
 
     /// <summary>Handles a heartbeat. Errors: UnknownMember, FencedMember.</summary>
-    public Error Hear(GroupCall.Heartbeat beat, TimeSpan time)
+    public Error HandleHeartbeat(GroupCall.Heartbeat beat, TimeSpan time)
     {
         if (!Image.FindMember(new MemberId(Image.Id, beat.Member).ToString()).TryGet(out _, out Error gone))
         {
@@ -135,7 +135,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         Session session = sessions[beat.Member];
-        session.Heard = time;
+        session.LastHeartbeat = time;
         session.HasLeft = false;
         foreach (TopicPartition partition in beat.Released)
         {
@@ -151,9 +151,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// Handles a rebalance step, which also counts as a heartbeat. Errors: UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.
     /// </summary>
     /// <param name="changed">Completed when the member can proceed; null if the caller does not wait.</param>
-    public Result<GroupAnswer> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
+    public Result<GroupCallResponse> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
     {
-        if (Hear(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is { Code: not ErrorCode.None } gone)
+        if (HandleHeartbeat(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is { Code: not ErrorCode.None } gone)
         {
             return gone;
         }
@@ -163,19 +163,19 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             return AssignedOtherwise();
         }
 
-        if (!round.Take(call.Member, call.Step, time).TryGet(out RoundNews? news, out Error refused))
+        if (!round.Take(call.Member, call.Step, time).TryGet(out AssignmentRoundResponse? response, out Error error))
         {
             IsDue |= leaving.TryAdd(call.Member, "has no protocol in common with the other members");
-            return refused;
+            return error;
         }
 
-        if (news.Outcome == RoundOutcome.Waiting && changed is not null)
+        if (response.Outcome == RoundOutcome.Waiting && changed is not null)
         {
             round.Listen(changed);
         }
 
         IsDue |= round.IsDue;
-        return new GroupAnswer(call.Member, Image.Version) { News = news };
+        return new GroupCallResponse(call.Member, Image.Version) { Round = response };
     }
 
     /// <summary>Handles a leave request. Errors: UnknownMember, FencedMember (already removed).</summary>
@@ -204,7 +204,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     {
         foreach (Session session in sessions.Values)
         {
-            session.Heard = time;
+            session.LastHeartbeat = time;
             session.RevokedSince = time;
         }
 
@@ -217,7 +217,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         foreach (MemberImage member in Image.Members)
         {
             Session session = sessions[member.Id.Number];
-            string? reason = time - session.Heard >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
+            string? reason = time - session.LastHeartbeat >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
                 : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout ? $"did not release its revoked partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
                 : null;
             if (reason is not null && leaving.TryAdd(member.Id.Number, reason))
@@ -233,13 +233,13 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         joins.RemoveAll(join =>
         {
-            Error refusal = RefusalOf(join, time);
-            if (refusal.Code != ErrorCode.None)
+            Error rejection = CheckJoin(join, time);
+            if (rejection.Code != ErrorCode.None)
             {
-                Answer(join, refusal);
+                CompleteJoin(join, rejection);
             }
 
-            return refusal.Code != ErrorCode.None;
+            return rejection.Code != ErrorCode.None;
         });
         IsDue |= joins.Count > 0;
     }
@@ -260,15 +260,15 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         {
             if ((oldest ??= join.Member).IsAssignedByMembers != join.Member.IsAssignedByMembers)
             {
-                Answer(join, AssignedOtherwise());
+                CompleteJoin(join, AssignedOtherwise());
                 continue;
             }
 
             bool isSame = Image.TryGetMember(join.Member.JoinId, out MemberImage? same);
             if (isSame && !left.ContainsKey(same!.Id.Number) && same.Topics.SequenceEqual(join.Member.Topics))
             {
-                (sessions[same.Id.Number].Heard, sessions[same.Id.Number].HasLeft) = (time, false);
-                Answer(join, new GroupAnswer(same.Id.Number, Image.Version));
+                (sessions[same.Id.Number].LastHeartbeat, sessions[same.Id.Number].HasLeft) = (time, false);
+                CompleteJoin(join, new GroupCallResponse(same.Id.Number, Image.Version));
                 continue;
             }
 
@@ -321,7 +321,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         for (int i = 0; i < proposal.Joins.Count; i++)
         {
             int number = proposal.Change.Joined[i].Id.Number;
-            Answer(proposal.Joins[i], new GroupAnswer(number, after.Version));
+            CompleteJoin(proposal.Joins[i], new GroupCallResponse(number, after.Version));
             if (proposal.Joins[i].Cancelled.IsCancellationRequested && Image.TryGetMember(number, out _))
             {
                 leaving[number] = "left before it had joined";
@@ -343,14 +343,14 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// <summary>Fails the pending joins when this node stops coordinating the group.</summary>
     public void Close(Error reason)
     {
-        joins.ForEach(join => Answer(join, reason));
+        joins.ForEach(join => CompleteJoin(join, reason));
         joins.Clear();
     }
 
-    private void Answer(WaitingJoin join, Result<GroupAnswer> answer)
+    private void CompleteJoin(WaitingJoin join, Result<GroupCallResponse> response)
     {
-        unanswered.Remove(join.Member.JoinId);
-        join.Complete(answer);
+        pendingJoins.Remove(join.Member.JoinId);
+        join.Complete(response);
     }
 
     private Error AssignedOtherwise() => new(ErrorCode.GroupTypeMismatch,
@@ -360,17 +360,17 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// <summary>Returns whether a static member may be replaced by a new member with the same instance id.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
         sessions.TryGetValue(member.Id.Number, out Session? session)
-        && (session.HasLeft || leaving.ContainsKey(member.Id.Number) || time - session.Heard >= options.HeartbeatInterval * SilentBeats);
+        && (session.HasLeft || leaving.ContainsKey(member.Id.Number) || time - session.LastHeartbeat >= options.HeartbeatInterval * SilentBeats);
 
     /// <summary>Returns the error with which a pending join must fail, or None.</summary>
-    private Error RefusalOf(WaitingJoin join, TimeSpan time)
+    private Error CheckJoin(WaitingJoin join, TimeSpan time)
     {
         MemberImage? rival = join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? other) && other.JoinId != join.Member.JoinId ? other : null;
         return join.Cancelled.IsCancellationRequested || time - join.Arrived >= options.CoordinatorWait
                 ? new Error(ErrorCode.MetadataUnavailable,
                     $"the request to join group {Image.Name} timed out after {options.CoordinatorWait.TotalSeconds:0.#} s and had no "
                     + "effect")
-            : rival is not null && sessions.TryGetValue(rival.Id.Number, out Session? session) && session.Heard > join.Arrived && !session.HasLeft
+            : rival is not null && sessions.TryGetValue(rival.Id.Number, out Session? session) && session.LastHeartbeat > join.Arrived && !session.HasLeft
                 ? new Error(ErrorCode.DuplicateInstance,
                     $"active member {rival.Id} of group {Image.Name} at {rival.ClientHost} already uses the instance id "
                     + $"{rival.InstanceId}; stop that member or use another id")

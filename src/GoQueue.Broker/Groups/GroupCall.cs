@@ -119,31 +119,31 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 /// <summary>A successful response from the coordinator.</summary>
 /// <param name="Member">Number of the member.</param>
 /// <param name="MetadataVersion">The metadata version from which the result is visible.</param>
-internal readonly record struct GroupAnswer(int Member, long MetadataVersion)
+internal readonly record struct GroupCallResponse(int Member, long MetadataVersion)
 {
     private const int Size = 12;
 
     /// <summary>The result of a rebalance step; null for other requests.</summary>
-    public RoundNews? News { get; init; }
+    public AssignmentRoundResponse? Round { get; init; }
 
     public SharedBuffer Encode()
     {
         ArrayBufferWriter<byte> to = new(Size);
         to.WriteInt32(Member);
         to.WriteInt64(MetadataVersion);
-        if (News is not null)
+        if (Round is not null)
         {
-            to.WriteNews(News);
+            to.WriteRoundResponse(Round);
         }
 
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
     /// <summary>Parses the response. Returns Internal for an unknown version or corrupt data.</summary>
-    public static Result<GroupAnswer> Decode(ReadOnlySpan<byte> bytes)
+    public static Result<GroupCallResponse> Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        GroupAnswer answer = new(from.ReadInt32(), from.ReadNumber()) { News = from.IsAtEnd ? null : from.ReadNews() };
-        return from.IsAtEnd ? answer : new Error(ErrorCode.Internal, $"a group coordinator response of {bytes.Length} bytes is malformed");
+        GroupCallResponse response = new(from.ReadInt32(), from.ReadNumber()) { Round = from.IsAtEnd ? null : from.ReadRoundResponse() };
+        return from.IsAtEnd ? response : new Error(ErrorCode.Internal, $"a group coordinator response of {bytes.Length} bytes is malformed");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class GroupCalls
     private readonly IMetadataLog metadata;
     private readonly Coordinators coordinators;
     private readonly GroupCoordinator here;
-    private readonly SemaphoreSlim turns;
+    private readonly SemaphoreSlim inFlightSlots;
     private int waiting;
 
     public GroupCalls(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators, GroupCoordinator here)
@@ -28,37 +28,37 @@ internal sealed class GroupCalls
         this.metadata = metadata;
         this.coordinators = coordinators;
         this.here = here;
-        turns = new SemaphoreSlim(options.MaxForwarded, options.MaxForwarded);
-        environment.Peers?.OnCall(PeerMessageKind.GroupCall, AnswerAsync);
+        inFlightSlots = new SemaphoreSlim(options.MaxForwarded, options.MaxForwarded);
+        environment.Peers?.OnCall(PeerMessageKind.GroupCall, HandleAsync);
     }
 
     /// <summary>
     /// Sends a request. Errors: those of <see cref="GroupCoordinator.HandleAsync"/>; NotLeader or Unreachable if no coordinator accepted it
     /// in time.
     /// </summary>
-    public async ValueTask<Result<GroupAnswer>> AskAsync(string group, GroupCall call, CancellationToken cancellationToken)
+    public async ValueTask<Result<GroupCallResponse>> SendAsync(string group, GroupCall call, CancellationToken cancellationToken)
     {
         long started = environment.Time.GetTimestamp();
         while (true)
         {
             MetadataImage image = metadata.Image;
             NodeId coordinator = coordinators.Of(image, group);
-            Result<GroupAnswer> answer = coordinator == self
+            Result<GroupCallResponse> response = coordinator == self
                 ? await here.HandleAsync(call, cancellationToken)
-                : await AskAsync(coordinator, call, cancellationToken);
-            if (answer.IsOk || !MayRepeat(answer.Error.Code) || environment.Time.GetElapsedTime(started) >= options.CoordinatorWait
+                : await SendAsync(coordinator, call, cancellationToken);
+            if (response.IsOk || !CanRetry(response.Error.Code) || environment.Time.GetElapsedTime(started) >= options.CoordinatorWait
                 || !await metadata.TryReachAsync(image.Version + 1, options.RetryInterval, environment.Time, cancellationToken))
             {
-                return answer;
+                return response;
             }
         }
     }
 
     /// <summary>Returns whether to retry. All requests are idempotent: joins have an id, and the others report state.</summary>
-    private static bool MayRepeat(ErrorCode code) =>
+    private static bool CanRetry(ErrorCode code) =>
         code is ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout or ErrorCode.ShuttingDown;
 
-    private async ValueTask<Result<GroupAnswer>> AskAsync(NodeId coordinator, GroupCall call, CancellationToken cancellationToken)
+    private async ValueTask<Result<GroupCallResponse>> SendAsync(NodeId coordinator, GroupCall call, CancellationToken cancellationToken)
     {
         if (environment.Peers is not { } peers)
         {
@@ -73,7 +73,7 @@ internal sealed class GroupCalls
 
         try
         {
-            await turns.WaitAsync(cancellationToken);
+            await inFlightSlots.WaitAsync(cancellationToken);
             try
             {
                 Result<SharedBuffer> reply = await peers.CallAsync(
@@ -85,12 +85,12 @@ internal sealed class GroupCalls
 
                 using (bytes)
                 {
-                    return GroupAnswer.Decode(bytes.Span);
+                    return GroupCallResponse.Decode(bytes.Span);
                 }
             }
             finally
             {
-                turns.Release();
+                inFlightSlots.Release();
             }
         }
         finally
@@ -99,14 +99,14 @@ internal sealed class GroupCalls
         }
     }
 
-    private async ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken)
+    private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken)
     {
         if (!GroupCall.Decode(message.Payload.Span).TryGet(out GroupCall? call, out Error error))
         {
             return error;
         }
 
-        Result<GroupAnswer> answer = await here.HandleAsync(call, cancellationToken);
-        return answer.IsOk ? new PeerReply(answer.Value.Encode()) : answer.Error;
+        Result<GroupCallResponse> response = await here.HandleAsync(call, cancellationToken);
+        return response.IsOk ? new PeerReply(response.Value.Encode()) : response.Error;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     private MetadataImage seen = MetadataImage.Empty;
     private Task proposing = Task.CompletedTask;
     private TimeSpan ticked;
-    private bool hasComplained;
+    private bool hasLoggedFailure;
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
@@ -41,7 +41,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
     /// Errors: NotLeader (another node coordinates the group), UnknownGroup, UnknownMember, FencedMember, DuplicateInstance, Overloaded,
     /// MetadataUnavailable.
     /// </summary>
-    public async ValueTask<Result<GroupAnswer>> HandleAsync(GroupCall call, CancellationToken cancellationToken)
+    public async ValueTask<Result<GroupCallResponse>> HandleAsync(GroupCall call, CancellationToken cancellationToken)
     {
         await metadata.ReachAsync(call.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
         if (call is GroupCall.Round round)
@@ -49,7 +49,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             return await StepAsync(round, cancellationToken);
         }
 
-        Task<Result<GroupAnswer>> joining;
+        Task<Result<GroupCallResponse>> joining;
         lock (gate)
         {
             if (!FindHere(call.Group).TryGet(out CoordinatedGroup? group, out Error elsewhere))
@@ -59,7 +59,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
             if (call is not GroupCall.Join join)
             {
-                return Answer(group, call);
+                return Handle(group, call);
             }
 
             joining = group.Join(new WaitingJoin(join.Member, Now, cancellationToken));
@@ -87,7 +87,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
 
                 TimeSpan pause = Round(cancellationToken);
                 TimeSpan before = Now;
-                await woken.WaitAsync(pause, environment.Rounds, cancellationToken);
+                await woken.WaitAsync(pause, environment.LoopTimers, cancellationToken);
                 if (Now - before > options.TickInterval + options.PauseNoticed)
                 {
                     RenewSessions();
@@ -103,20 +103,20 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
     }
 
-    private async ValueTask<Result<GroupAnswer>> StepAsync(GroupCall.Round call, CancellationToken cancellationToken)
+    private async ValueTask<Result<GroupCallResponse>> StepAsync(GroupCall.Round call, CancellationToken cancellationToken)
     {
         TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Result<GroupAnswer> answer = Step(call, changed);
-        if (answer.IsOk && answer.Value.News?.Outcome == RoundOutcome.Waiting)
+        Result<GroupCallResponse> response = Step(call, changed);
+        if (response.IsOk && response.Value.Round?.Outcome == RoundOutcome.Waiting)
         {
             await changed.CompletedAsync(LongestStep, environment.Time, cancellationToken);
             return Step(call, null);
         }
 
-        return answer;
+        return response;
     }
 
-    private Result<GroupAnswer> Step(GroupCall.Round call, TaskCompletionSource? changed)
+    private Result<GroupCallResponse> Step(GroupCall.Round call, TaskCompletionSource? changed)
     {
         lock (gate)
         {
@@ -125,13 +125,13 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
                 return elsewhere;
             }
 
-            Result<GroupAnswer> answer = group.Step(call, Now, changed);
+            Result<GroupCallResponse> response = group.Step(call, Now, changed);
             if (group.IsDue)
             {
                 woken.Set();
             }
 
-            return answer;
+            return response;
         }
     }
 
@@ -285,7 +285,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             {
                 group.Decided(proposal, changed.Group, Now);
                 Log.GroupRebalanced(environment.Logger, changed.Group.Name, changed.Group.Epoch, changed.Group.Members.Count, changed.Group.LastRebalance ?? "it begins");
-                hasComplained = false;
+                hasLoggedFailure = false;
                 return true;
             }
 
@@ -296,9 +296,9 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             }
         }
 
-        if (!hasComplained)
+        if (!hasLoggedFailure)
         {
-            hasComplained = true;
+            hasLoggedFailure = true;
             Log.RebalanceFailed(environment.Logger, proposal.Group.Name, outcome?.Error ?? error);
         }
 
@@ -330,11 +330,11 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         return here;
     }
 
-    private Result<GroupAnswer> Answer(CoordinatedGroup group, GroupCall call)
+    private Result<GroupCallResponse> Handle(CoordinatedGroup group, GroupCall call)
     {
         (int member, Error error) = call switch
         {
-            GroupCall.Heartbeat beat => (beat.Member, group.Hear(beat, Now)),
+            GroupCall.Heartbeat beat => (beat.Member, group.HandleHeartbeat(beat, Now)),
             GroupCall.Leave leave => (leave.Member, group.Leave(leave.Member)),
             _ => throw new InvariantViolationException($"call {call.GetType().Name} has no rule"),
         };
@@ -343,7 +343,7 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             woken.Set();
         }
 
-        return error.Code == ErrorCode.None ? new GroupAnswer(member, group.Image.Version) : error;
+        return error.Code == ErrorCode.None ? new GroupCallResponse(member, group.Image.Version) : error;
     }
 
     private CoordinatedGroup Begin(GroupImage group)

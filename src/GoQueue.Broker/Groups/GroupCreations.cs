@@ -11,16 +11,16 @@ namespace GoQueue.Broker.Groups;
 /// </summary>
 internal sealed class GroupCreations(IMetadataLog metadata, CancellationToken stopping)
 {
-    private readonly Dictionary<string, Task<Result<MetadataOutcome>>> underWay = []; // also its own lock
+    private readonly Dictionary<string, Task<Result<MetadataOutcome>>> inFlight = []; // also its own lock
 
     public async ValueTask<Result<MetadataOutcome>> CreateAsync(CreateGroupCommand command, CancellationToken cancellationToken)
     {
         Task<Result<MetadataOutcome>>? creation;
-        lock (underWay)
+        lock (inFlight)
         {
-            if (!underWay.TryGetValue(command.Name, out creation))
+            if (!inFlight.TryGetValue(command.Name, out creation))
             {
-                underWay.Add(command.Name, creation = DecideAsync(command));
+                inFlight.Add(command.Name, creation = DecideAsync(command));
             }
         }
 
@@ -41,9 +41,9 @@ internal sealed class GroupCreations(IMetadataLog metadata, CancellationToken st
         }
         finally
         {
-            lock (underWay)
+            lock (inFlight)
             {
-                underWay.Remove(command.Name);
+                inFlight.Remove(command.Name);
             }
         }
     }

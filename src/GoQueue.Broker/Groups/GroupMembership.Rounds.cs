@@ -8,26 +8,26 @@ namespace GoQueue.Broker.Groups;
 public sealed partial class GroupMembership
 {
     /// <summary>As <see cref="IGroupRequests.StepAsync"/>.</summary>
-    public async ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep step, CancellationToken cancellationToken)
+    public async ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep step, CancellationToken cancellationToken)
     {
-        if (Refuse(step) is { } wrong)
+        if (Validate(step) is { } wrong)
         {
             return wrong;
         }
 
         if (!(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
-            || !(await calls.AskAsync(group, new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step), cancellationToken)).TryGet(out GroupAnswer answer, out error))
+            || !(await calls.SendAsync(group, new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step), cancellationToken)).TryGet(out GroupCallResponse response, out error))
         {
             return error;
         }
 
         // so that the member's commits on this node see its assignment
-        await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
-        return answer.News is { } news ? news : new Error(ErrorCode.Internal,
+        await metadata.ReachAsync(response.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
+        return response.Round is { } assignmentRoundResponse ? assignmentRoundResponse : new Error(ErrorCode.Internal,
             $"the coordinator of group {group} returned an unexpected response to a rebalance request");
     }
 
-    private static Error? Refuse(RoundStep step)
+    private static Error? Validate(RoundStep step)
     {
         (string family, IReadOnlyList<RoundPart> parts) = step switch
         {

@@ -17,15 +17,15 @@ namespace GoQueue.Broker.Groups;
 public sealed partial class GroupMembership
 {
     /// <summary>How many times per retention period the use of a group without members is recorded.</summary>
-    private const int UsesNotedPerRetention = 7;
+    private const int UseRecordsPerRetention = 7;
 
     /// <summary>The minimum number of heartbeats per session timeout.</summary>
     private const int BeatsPerSession = 3;
 
     /// <summary>Maximum retries after conflicting changes to a group.</summary>
-    private const int MostRefusals = 10;
+    private const int MaxConflicts = 10;
 
-    private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RestartBackoff = TimeSpan.FromSeconds(1);
 
     private readonly GroupOptions options;
     private readonly BrokerEnvironment environment;
@@ -64,7 +64,7 @@ public sealed partial class GroupMembership
     /// <summary>Sets the callbacks that inspect and delete an idle group's offsets.</summary>
     /// <param name="wouldRepeat">Whether a consumer that comes back would get messages again if the group were deleted.</param>
     /// <param name="deleted">Removes a deleted group's offsets from the partitions.</param>
-    public void OnIdleGroup(Func<GroupImage, CancellationToken, Task<bool>> wouldRepeat, Func<GroupImage, CancellationToken, Task> deleted) => (idle.WouldRepeat, idle.Deleted) = (wouldRepeat, deleted);
+    public void OnIdleGroup(Func<GroupImage, CancellationToken, Task<bool>> wouldRepeat, Func<GroupImage, CancellationToken, Task> deleted) => (idle.WouldRedeliver, idle.Deleted) = (wouldRepeat, deleted);
 
     /// <summary>
     /// Joins a group, creating it if needed. Errors: InvalidGroupName, InvalidArgument, UnknownTopic, GroupTypeMismatch, DuplicateInstance,
@@ -107,14 +107,14 @@ public sealed partial class GroupMembership
         }
 
         GroupCall.Join join = new(group.Id, metadata.Image.Version, member with { Id = new MemberId(group.Id, 0) });
-        if (!(await calls.AskAsync(group.Name, join, cancellationToken)).TryGet(out GroupAnswer answer, out error))
+        if (!(await calls.SendAsync(group.Name, join, cancellationToken)).TryGet(out GroupCallResponse response, out error))
         {
             return error;
         }
 
-        MetadataImage image = await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
-        return image.TryGetGroup(group.Id, out GroupImage? joined) && joined.TryGetMember(answer.Member, out _)
-            ? new Membership(new MemberId(group.Id, answer.Member).ToString(), joined.Epoch, IntervalOf(member.SessionTimeout), joined.PartitionsOf(answer.Member).Assigned)
+        MetadataImage image = await metadata.ReachAsync(response.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
+        return image.TryGetGroup(group.Id, out GroupImage? joined) && joined.TryGetMember(response.Member, out _)
+            ? new Membership(new MemberId(group.Id, response.Member).ToString(), joined.Epoch, IntervalOf(member.SessionTimeout), joined.PartitionsOf(response.Member).Assigned)
             : new Error(ErrorCode.MetadataUnavailable, $"this node has not yet learned that the member joined group {group.Name}; join again");
     }
 
@@ -132,12 +132,12 @@ public sealed partial class GroupMembership
         TopicPartition[]? owned = request.Owned is null ? null : [.. request.Owned.Distinct().Order()];
         TopicPartition[] released = owned is null ? [] : [.. group.PartitionsOf(number).Revoked.Where(partition => Array.BinarySearch(owned, partition) < 0)];
         GroupCall.Heartbeat beat = new(group.Id, metadata.Image.Version, number, request.Epoch, released);
-        if (!(await calls.AskAsync(group.Name, beat, cancellationToken)).TryGet(out GroupAnswer answer, out error))
+        if (!(await calls.SendAsync(group.Name, beat, cancellationToken)).TryGet(out GroupCallResponse response, out error))
         {
             return error;
         }
 
-        await metadata.ReachAsync(answer.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
+        await metadata.ReachAsync(response.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
         if (owned is not null && request.MaxWait > TimeSpan.Zero)
         {
             TimeSpan interval = IntervalOf(known.Member.SessionTimeout);
@@ -173,10 +173,10 @@ public sealed partial class GroupMembership
             return error;
         }
 
-        error = (await calls.AskAsync(group, new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number), cancellationToken)).Error;
+        error = (await calls.SendAsync(group, new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number), cancellationToken)).Error;
         if (error.Code == ErrorCode.None && known.Member.InstanceId is null)
         {
-            await SeeLeavingAsync(known, cancellationToken);
+            await WaitUntilLeftAsync(known, cancellationToken);
         }
 
         return error;
@@ -208,12 +208,12 @@ public sealed partial class GroupMembership
             }
         }
 
-        if (Refuse(group, type, assignor, order) is { } otherwise)
+        if (Validate(group, type, assignor, order) is { } otherwise)
         {
             return otherwise;
         }
 
-        await NoteUseAsync(group, cancellationToken);
+        await RecordUseAsync(group, cancellationToken);
         return group;
     }
 
@@ -221,10 +221,10 @@ public sealed partial class GroupMembership
     /// Records use by a non-member so that the group does not expire. Writes metadata only occasionally. <see cref="EnsureExistsAsync"/>
     /// also calls this.
     /// </summary>
-    public async ValueTask NoteUseAsync(GroupImage group, CancellationToken cancellationToken)
+    public async ValueTask RecordUseAsync(GroupImage group, CancellationToken cancellationToken)
     {
         UnixMillis now = UnixMillis.From(environment.Time);
-        if (group.Members.Count == 0 && now.Value - group.LastUsed.Value > options.IdleRetention.TotalMilliseconds / UsesNotedPerRetention)
+        if (group.Members.Count == 0 && now.Value - group.LastUsed.Value > options.IdleRetention.TotalMilliseconds / UseRecordsPerRetention)
         {
             // best effort: the next use retries
             await metadata.ProposeAsync(new AlterGroupCommand(group.Id, GroupChange.Use, now), cancellationToken);
@@ -283,7 +283,7 @@ public sealed partial class GroupMembership
     /// </summary>
     public async ValueTask<Result<GroupImage>> ReleaseAsync(GroupId id, TopicImage topic, CancellationToken cancellationToken)
     {
-        for (int refusals = 0; ;)
+        for (int rejections = 0; ;)
         {
             MetadataImage image = metadata.Image;
             if (!image.TryGetGroup(id, out GroupImage? group))
@@ -292,16 +292,16 @@ public sealed partial class GroupMembership
             }
 
             Dictionary<int, string> owners = topic.Partitions.Select(partition => group.OwnerOf(new TopicPartition(topic.Id, partition.Index)))
-                .Where(static owner => !owner.IsNobody).Select(static owner => owner.Member).Distinct().Take(RebalanceGroupCommand.MaxItems).ToDictionary(static member => member, _ => $"released {topic.Name} for an offset reset");
+                .Where(static owner => !owner.IsUnassigned).Select(static owner => owner.Member).Distinct().Take(RebalanceGroupCommand.MaxItems).ToDictionary(static member => member, _ => $"released {topic.Name} for an offset reset");
             if (owners.Count == 0 || RebalancePlan.Next(image, group, new MembershipChange { Left = owners }, UnixMillis.From(environment.Time)) is not { } command)
             {
                 return group;
             }
 
-            Error refused = (await metadata.DecideAsync(command, cancellationToken)).Error;
-            if (refused.Code != ErrorCode.None && (refused.Code != ErrorCode.PreconditionFailed || ++refusals == MostRefusals))
+            Error error = (await metadata.DecideAsync(command, cancellationToken)).Error;
+            if (error.Code != ErrorCode.None && (error.Code != ErrorCode.PreconditionFailed || ++rejections == MaxConflicts))
             {
-                return refused;
+                return error;
             }
         }
     }
@@ -330,7 +330,7 @@ public sealed partial class GroupMembership
     }
 
     /// <summary>Returns an error if the caller requires a type, assignor or ordering that the group was not created with.</summary>
-    private static Error? Refuse(GroupImage group, GroupType type, Assignor assignor, GroupOrder? order)
+    private static Error? Validate(GroupImage group, GroupType type, Assignor assignor, GroupOrder? order)
     {
         string? wrong = group.Type != type ? $"is {group.Type}, not {type}; use its type or another name"
             : assignor == Assignor.Single && group.Assignor != Assignor.Single ? $"distributes partitions among all members ({group.Assignor}) and has no single active consumer; the assignor is fixed when a group is created"
@@ -346,7 +346,7 @@ public sealed partial class GroupMembership
     /// <summary>
     /// Waits until local metadata shows that the member has left, so that a following request, such as deleting the group, sees it.
     /// </summary>
-    private async ValueTask SeeLeavingAsync(GroupMember member, CancellationToken cancellationToken)
+    private async ValueTask WaitUntilLeftAsync(GroupMember member, CancellationToken cancellationToken)
     {
         long started = environment.Time.GetTimestamp();
         MetadataImage image = metadata.Image;
@@ -372,7 +372,7 @@ public sealed partial class GroupMembership
 
     private async ValueTask<Error?> FindUnknownTopicAsync(IReadOnlyList<string> topics, CancellationToken cancellationToken)
     {
-        if (topics.All(IsThere))
+        if (topics.All(IsKnownTopicOrPattern))
         {
             return null;
         }
@@ -382,11 +382,11 @@ public sealed partial class GroupMembership
             return unsure;
         }
 
-        return topics.FirstOrDefault(topic => !IsThere(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist") : null;
+        return topics.FirstOrDefault(topic => !IsKnownTopicOrPattern(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist") : null;
     }
 
     /// <summary>Returns whether a subscription is valid. A pattern need not match a topic yet.</summary>
-    private bool IsThere(string topic) => TopicPattern.IsOne(topic) || metadata.Image.TryGetTopic(topic, out _);
+    private bool IsKnownTopicOrPattern(string topic) => TopicPattern.IsPattern(topic) || metadata.Image.TryGetTopic(topic, out _);
 
     /// <summary>Runs a loop. On an unexpected exception, logs it and restarts the loop after a backoff.</summary>
     private async Task KeepRunningAsync(Func<CancellationToken, Task> run)
@@ -404,7 +404,7 @@ public sealed partial class GroupMembership
             catch (Exception failure)
             {
                 Log.CoordinatingFailed(environment.Logger, failure);
-                await Task.Delay(RestartPause, environment.Time, CancellationToken.None);
+                await Task.Delay(RestartBackoff, environment.Time, CancellationToken.None);
             }
         }
     }

@@ -33,7 +33,7 @@ internal sealed class GroupWatches
             watches.Add(watch);
         }
 
-        watch.Look(metadata.Image); // check after registering, so that no change is missed
+        watch.Check(metadata.Image); // check after registering, so that no change is missed
         return watch;
     }
 
@@ -57,7 +57,7 @@ internal sealed class GroupWatches
             seen = image;
         }
 
-        concerned.ForEach(watch => watch.Look(image));
+        concerned.ForEach(watch => watch.Check(image));
     }
 
     private void End(Watch watch)
@@ -75,7 +75,7 @@ internal sealed class GroupWatches
     {
         public GroupId Group => group;
 
-        public void Look(MetadataImage image)
+        public void Check(MetadataImage image)
         {
             if (!image.TryGetGroup(group, out GroupImage? now) || hasNews(now))
             {

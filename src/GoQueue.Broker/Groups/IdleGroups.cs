@@ -13,10 +13,10 @@ namespace GoQueue.Broker.Groups;
 internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators)
 {
     /// <summary>Checks per retention period. Deletion is late by at most one check interval.</summary>
-    private const int LooksPerRetention = 100;
+    private const int ChecksPerRetention = 100;
 
     /// <summary>Whether a consumer that comes back would get messages again.</summary>
-    public Func<GroupImage, CancellationToken, Task<bool>>? WouldRepeat { get; set; }
+    public Func<GroupImage, CancellationToken, Task<bool>>? WouldRedeliver { get; set; }
 
     /// <summary>Called for each deleted group, to remove its offsets from the partitions.</summary>
     public Func<GroupImage, CancellationToken, Task>? Deleted { get; set; }
@@ -24,14 +24,14 @@ internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnviro
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using PeriodicTimer timer = new(options.IdleRetention / LooksPerRetention, environment.Time);
+        using PeriodicTimer timer = new(options.IdleRetention / ChecksPerRetention, environment.Time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             MetadataImage image = metadata.Image;
             long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
             foreach (GroupImage group in image.Groups.Where(group => group.Members.Count == 0 && group.LastUsed.Value < oldest && coordinators.Of(image, group.Name) == self))
             {
-                if (WouldRepeat is null || !await WouldRepeat(group, cancellationToken))
+                if (WouldRedeliver is null || !await WouldRedeliver(group, cancellationToken))
                 {
                     await DeleteAsync(group, cancellationToken);
                 }

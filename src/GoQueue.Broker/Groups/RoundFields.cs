@@ -22,7 +22,7 @@ internal static class RoundFields
                 to.WriteGuid(offer.Ticket);
                 to.WriteName(offer.Family);
                 WriteParts(to, offer.Protocols);
-                to.WriteInt32((int)offer.Patience.TotalMilliseconds);
+                to.WriteInt32((int)offer.RebalanceTimeout.TotalMilliseconds);
                 break;
             case RoundStep.Sync sync:
                 to.WriteByte(Sync);
@@ -45,30 +45,30 @@ internal static class RoundFields
         _ => null,
     };
 
-    public static void WriteNews(this IBufferWriter<byte> to, RoundNews news)
+    public static void WriteRoundResponse(this IBufferWriter<byte> to, AssignmentRoundResponse response)
     {
-        to.WriteByte((byte)news.Outcome);
-        to.WriteInt32(news.Generation);
-        to.WriteName(news.Protocol);
-        to.WriteName(news.Leader);
-        WriteParts(to, news.Parts);
+        to.WriteByte((byte)response.Outcome);
+        to.WriteInt32(response.Generation);
+        to.WriteName(response.Protocol);
+        to.WriteName(response.Leader);
+        WriteParts(to, response.Parts);
     }
 
-    public static RoundNews ReadNews(this ref FieldReader from)
+    public static AssignmentRoundResponse ReadRoundResponse(this ref FieldReader from)
     {
-        RoundNews news = new((RoundOutcome)from.ReadByte())
+        AssignmentRoundResponse response = new((RoundOutcome)from.ReadByte())
         {
             Generation = from.ReadInt32(),
             Protocol = from.ReadName(RoundStep.MaxNameLength),
             Leader = from.ReadName(RoundStep.MaxNameLength),
             Parts = ReadParts(ref from),
         };
-        if (!Enum.IsDefined(news.Outcome))
+        if (!Enum.IsDefined(response.Outcome))
         {
             from.Break();
         }
 
-        return news;
+        return response;
     }
 
     public static void WritePartitions(this IBufferWriter<byte> to, IReadOnlyList<TopicPartition> partitions)

@@ -4,7 +4,7 @@ namespace GoQueue.Broker.Groups;
 internal sealed class Session
 {
     /// <summary>The time of the last heartbeat.</summary>
-    public TimeSpan Heard { get; set; }
+    public TimeSpan LastHeartbeat { get; set; }
 
     /// <summary>Whether this static member has left temporarily. It keeps its partitions until the session expires (G7).</summary>
     public bool HasLeft { get; set; }

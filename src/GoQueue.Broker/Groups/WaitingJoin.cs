@@ -7,7 +7,7 @@ namespace GoQueue.Broker.Groups;
 /// <param name="member">The joining member, which has no number yet.</param>
 internal sealed class WaitingJoin(MemberImage member, TimeSpan arrived, CancellationToken cancelled)
 {
-    private readonly TaskCompletionSource<Result<GroupAnswer>> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Result<GroupCallResponse>> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public MemberImage Member { get; } = member;
 
@@ -16,7 +16,7 @@ internal sealed class WaitingJoin(MemberImage member, TimeSpan arrived, Cancella
     /// <summary>Cancelled when the caller stops waiting for the response.</summary>
     public CancellationToken Cancelled { get; set; } = cancelled;
 
-    public Task<Result<GroupAnswer>> Answer => answer.Task;
+    public Task<Result<GroupCallResponse>> Response => completion.Task;
 
-    public void Complete(Result<GroupAnswer> result) => answer.TrySetResult(result);
+    public void Complete(Result<GroupCallResponse> result) => completion.TrySetResult(result);
 }

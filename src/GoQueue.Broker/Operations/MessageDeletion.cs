@@ -9,7 +9,7 @@ namespace GoQueue.Broker.Operations;
 public static class MessageDeletion
 {
     /// <summary>The operation timeout. Longer than the ten seconds after which an unresponsive replica leaves the ISR.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Deletes all messages before an offset. Pending delayed messages and group offsets are kept.</summary>
     /// <param name="before">At most the high watermark. None deletes all committed messages.</param>
@@ -22,7 +22,7 @@ public static class MessageDeletion
     {
         ArrayBufferWriter<byte> body = new(sizeof(long));
         body.WriteInt64(before.Value);
-        PartitionOperation operation = new(OperationKind.DeleteMessages, body.WrittenMemory) { IsRepeatable = !before.IsNone, MaxWait = Patience };
+        PartitionOperation operation = new(OperationKind.DeleteMessages, body.WrittenMemory) { IsIdempotent = !before.IsNone, MaxWait = OperationTimeout };
         using OperationReply reply = await partitions.OperateAsync(partition, operation, cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : ReadOffset(reply.Body.Span) is { } start ? start
@@ -31,7 +31,7 @@ public static class MessageDeletion
 
     /// <summary>Validates a new log start offset. Returns null, PreconditionFailed or OffsetOutOfRange.</summary>
     /// <param name="end">The partition's high watermark.</param>
-    public static Error? WhyNot(CleanupPolicy policy, PartitionIndex partition, Offset before, Offset end) =>
+    public static Error? Check(CleanupPolicy policy, PartitionIndex partition, Offset before, Offset end) =>
         policy == CleanupPolicy.Compact ? new Error(ErrorCode.PreconditionFailed,
             "a compacted topic retains the latest message of each key: to delete a key, publish a tombstone (the key without a value)")
         : before > end ? new Error(ErrorCode.OffsetOutOfRange,

@@ -16,5 +16,5 @@ public readonly record struct PartitionOperation(OperationKind Kind, ReadOnlyMem
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>Whether the operation is safe to retry after an unknown outcome.</summary>
-    public bool IsRepeatable { get; init; }
+    public bool IsIdempotent { get; init; }
 }

@@ -14,7 +14,7 @@ public readonly record struct PublishReceipt(Error Error, Offset BaseOffset, Uni
     /// <summary>
     /// The messages deduplicated by id, sorted by index; null if none. Every other message is at the base offset plus its index.
     /// </summary>
-    public RepeatedMessage[]? Repeats { get; init; }
+    public DeduplicatedMessage[]? Duplicates { get; init; }
 
     /// <summary>The locations of all messages, if some were rerouted to added partitions; otherwise null.</summary>
     public StoredMessage[]? Moved { get; init; }
@@ -28,15 +28,15 @@ public readonly record struct PublishReceipt(Error Error, Offset BaseOffset, Uni
             return moved[index];
         }
 
-        foreach (RepeatedMessage repeat in Repeats ?? [])
+        foreach (DeduplicatedMessage repeat in Duplicates ?? [])
         {
             if (repeat.Index == index)
             {
-                return new StoredMessage(repeat.Offset, repeat.Timestamp, IsRepeat: true);
+                return new StoredMessage(repeat.Offset, repeat.Timestamp, IsDuplicate: true);
             }
         }
 
-        return new StoredMessage(BaseOffset.IsNone ? Offset.None : BaseOffset + index, Timestamp, IsRepeat: false);
+        return new StoredMessage(BaseOffset.IsNone ? Offset.None : BaseOffset + index, Timestamp, IsDuplicate: false);
     }
 
     public static PublishReceipt Refused(ErrorCode code, string detail) => new(new Error(code, detail), Offset.None, UnixMillis.None, 0, false);

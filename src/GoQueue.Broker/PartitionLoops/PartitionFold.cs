@@ -74,7 +74,7 @@ internal sealed class PartitionFold
     /// <summary>
     /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
     /// </summary>
-    public bool IsWhole => incomingAt.IsNone;
+    public bool IsComplete => incomingAt.IsNone;
 
     /// <summary>The files that hold long-lived state outside memory.</summary>
     public FoldFiles Files => files;
@@ -208,7 +208,7 @@ internal sealed class PartitionFold
 
         if (Volatile.Read(ref savedBytes) > MaxBytesInTurn)
         {
-            SaveBeside(committed);
+            SaveInBackground(committed);
             return;
         }
 
@@ -240,7 +240,7 @@ internal sealed class PartitionFold
         unsavedRolls = 0;
         if (savedAt != partitionLog.EndOffset)
         {
-            SaveBeside(committed);
+            SaveInBackground(committed);
         }
     }
 
@@ -259,7 +259,7 @@ internal sealed class PartitionFold
     /// as producer state. Snapshots above the high watermark do not count, because truncation may remove them. The high watermark is
     /// persisted first, so that a restarted leader still has a committed snapshot for rebuilding replicas.
     /// </summary>
-    public Offset EndOfWhatMayGo(Offset committed)
+    public Offset PrepareDeletableEnd(Offset committed)
     {
         if (committed == partitionLog.EndOffset)
         {
@@ -272,7 +272,7 @@ internal sealed class PartitionFold
             }
         }
 
-        partitionLog.NoteCommitted(committed);
+        partitionLog.PersistCommitted(committed);
         return partitionLog.NewestStateUpTo(partitionLog.CommittedEnd);
     }
 
@@ -322,12 +322,12 @@ internal sealed class PartitionFold
         return new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} has no committed snapshot at {wanted}; retry");
     }
 
-    private void SaveBeside(Offset committed)
+    private void SaveInBackground(Offset committed)
     {
         KeepPending();
         StateSnapshot snapshot = State.Snapshot(partitionLog.EndOffset);
         partitionLog.Flush();
-        partitionLog.WriteStateBeside(
+        partitionLog.WriteStateInBackground(
             () =>
             {
                 files.WriteTaken(); // the snapshot depends on these files; a full disk aborts it

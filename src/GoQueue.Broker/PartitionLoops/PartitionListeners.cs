@@ -54,10 +54,10 @@ internal sealed class PartitionListeners
     }
 
     /// <summary>Notifies readers and followers that this node is no longer the leader.</summary>
-    /// <param name="forGood">True if the partition is stopping, so that later waits return immediately.</param>
-    public void LeadershipEnded(bool forGood = false)
+    /// <param name="permanently">True if the partition is stopping, so that later waits return immediately.</param>
+    public void LeadershipEnded(bool permanently = false)
     {
-        WakeAll(forGood);
+        WakeAll(permanently);
         foreach (IReplicaWatcher watcher in watchers)
         {
             watcher.LeadershipEnded();
@@ -87,11 +87,11 @@ internal sealed class PartitionListeners
     }
 
     /// <summary>Wakes all current waiters so that they recheck.</summary>
-    public void WakeAll(bool forGood = false)
+    public void WakeAll(bool permanently = false)
     {
         lock (gate)
         {
-            closed |= forGood;
+            closed |= permanently;
             foreach ((_, _, TaskCompletionSource source) in waiters)
             {
                 source.TrySetResult();

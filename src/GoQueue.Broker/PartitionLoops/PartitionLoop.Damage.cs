@@ -11,14 +11,14 @@ internal sealed partial class PartitionLoop
     public bool IsDamaged => !DamagedAt.IsNone && Status.View.Replicas.Count > 1;
 
     /// <summary>
-    /// Whether the log must be reopened to recover its contents (<see cref="PartitionTable.LookAfterDirectories"/>). Set when its active
+    /// Whether the log must be reopened to recover its contents (<see cref="PartitionTable.RequestDirectoryCheck"/>). Set when its active
     /// file was truncated externally, or when memory or file handles ran out during a turn. Thread-safe.
     /// </summary>
     public bool MustReopen => HasFailed && mustReopen;
 
     /// <summary>Whether this follower must resend its position because the leader does not know about the corruption.</summary>
-    public bool MustReportDamage => IsDamaged && Cell.IsDamageUnreported;
+    public bool MustReportDamage => IsDamaged && Synchronized.IsDamageUnreported;
 
     /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
-    public Offset DamagedAt => partitionLog.DamagedAt;
+    public Offset DamagedAt => partitionLog.FirstCorruptOffset;
 }

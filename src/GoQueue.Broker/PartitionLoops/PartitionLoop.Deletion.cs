@@ -29,10 +29,10 @@ internal sealed partial class PartitionLoop
 
         using StartWatch watch = new(Listeners);
         Result<Offset> promised = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");
-        await door.PostAsync(() => promised = PromiseBefore(before, epoch));
-        if (!promised.TryGet(out Offset start, out Error refused))
+        await inbox.PostAsync(() => promised = PromiseBefore(before, epoch));
+        if (!promised.TryGet(out Offset start, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
         long began = time.GetTimestamp();
@@ -68,12 +68,12 @@ internal sealed partial class PartitionLoop
     {
         if (HasEnded)
         {
-            return Refusal;
+            return CloseError;
         }
 
-        if (Status.LeadingEpoch != epoch || Status.WhyNotLeading.Code != ErrorCode.None)
+        if (Status.LeadingEpoch != epoch || Status.NotLeaderError.Code != ErrorCode.None)
         {
-            return Status.WhyNotLeading.Code != ErrorCode.None ? Status.WhyNotLeading : new Error(ErrorCode.NotLeader,
+            return Status.NotLeaderError.Code != ErrorCode.None ? Status.NotLeaderError : new Error(ErrorCode.NotLeader,
                 $"the leader epoch of partition {Partition} has changed");
         }
 
@@ -84,7 +84,7 @@ internal sealed partial class PartitionLoop
         }
 
         Offset end = Status.HighWatermark;
-        if (MessageDeletion.WhyNot(Topic.CleanupPolicy, Partition.Partition, before, end) is { } wrong)
+        if (MessageDeletion.Check(Topic.CleanupPolicy, Partition.Partition, before, end) is { } wrong)
         {
             return wrong;
         }

@@ -30,7 +30,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
     public async Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look)
     {
         Result<T> seen = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");
-        await door.PostAsync(() =>
+        await inbox.PostAsync(() =>
         {
             if (!HasEnded)
             {
@@ -40,7 +40,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
         return seen;
     }
 
-    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) => replication.Proofs.AreNeeded ? replication.Proofs.AskAsync(Partition, epoch) : Task.FromResult(true);
+    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) => replication.Proofs.AreNeeded ? replication.Proofs.ConfirmAsync(Partition, epoch) : Task.FromResult(true);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) => Reader.OffsetsAsync(cancellationToken);
 
@@ -67,7 +67,7 @@ internal sealed partial class PartitionLoop : ILeaderPartition
     }
 
     /// <summary>Records the end of the latest data batch. Call before the batch can commit, so that no waiter misses it.</summary>
-    private void NoteMessages(in RecordBatchHeader appended)
+    private void UpdateEndOfMessages(in RecordBatchHeader appended)
     {
         if (!appended.IsControl)
         {

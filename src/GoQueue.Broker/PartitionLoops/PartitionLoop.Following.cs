@@ -15,7 +15,7 @@ internal sealed partial class PartitionLoop
 {
     private bool hasFetched; // this turn appended replicated data
 
-    private void ApplyFetched(in FetchAnswer answer, FetchedRun? run)
+    private void ApplyFetched(in PartitionFetchResponse response, FetchedRun? run)
     {
         try
         {
@@ -24,7 +24,7 @@ internal sealed partial class PartitionLoop
                 return;
             }
 
-            CarryOut(Cell.Answered(answer, run is not null, partitionLog.StartOffset, out FollowerStep step));
+            ApplyEffects(Synchronized.HandleFetchResponse(response, run is not null, partitionLog.StartOffset, out FollowerStep step));
             Follow(step, run);
         }
         finally
@@ -41,7 +41,7 @@ internal sealed partial class PartitionLoop
                 AppendFetched(run);
                 break;
             case FollowerMove.Truncate:
-                TruncateIfThereIsRoom(step);
+                TruncateOrRetry(step);
                 break;
             case FollowerMove.Retry:
                 replication.RetryLater(this);
@@ -68,24 +68,24 @@ internal sealed partial class PartitionLoop
         Offset before = partitionLog.EndOffset;
         try
         {
-            partitionLog.PieceBytes = writing?.Note(options.Tenant) ?? int.MaxValue;
+            partitionLog.PieceBytes = writing?.RecordWrite(options.Tenant) ?? int.MaxValue;
             partitionLog.AppendReplicated(run.Slice, now);
-            HasRoom();
+            OnDiskAvailable();
         }
         catch (DiskFullException full)
         {
-            HasNoRoom(full);
+            OnDiskFull(full);
             replication.RetryLater(this);
         }
 
         fold.Fetched(run.Slice.Span, before, run.Ids);
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
+        ApplyEffects(Synchronized.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched |= partitionLog.EndOffset > before;
         metrics.Replicated(run.Slice.Length);
     }
 
     /// <summary>Logs a full disk once per occurrence, so that retries do not fill the remaining space with log lines.</summary>
-    private void HasNoRoom(DiskFullException full)
+    private void OnDiskFull(DiskFullException full)
     {
         if (!diskWasFull)
         {
@@ -94,7 +94,7 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    private void HasRoom()
+    private void OnDiskAvailable()
     {
         if (diskWasFull)
         {
@@ -119,7 +119,7 @@ internal sealed partial class PartitionLoop
             hasFetched = false;
             BecomeDurable();
             fold.TakeIncoming(Status.HighWatermark);
-            ScheduleWorkBeside();
+            ScheduleBackgroundWork();
         }
 
         hasNews |= KeepPromise();
@@ -132,35 +132,35 @@ internal sealed partial class PartitionLoop
     /// <summary>See <see cref="PartitionFold.ForFollower"/>. Errors: NotLeader, OffsetNotAvailable, StorageFailure.</summary>
     public async Task<Result<LeaderSnapshot>> StateForFollowerAsync(LeaderEpoch epoch, Offset wanted)
     {
-        Result<LeaderSnapshot> answer = new Error(ErrorCode.StorageFailure, $"partition {Partition} failed");
-        await door.PostAsync(() =>
+        Result<LeaderSnapshot> response = new Error(ErrorCode.StorageFailure, $"partition {Partition} failed");
+        await inbox.PostAsync(() =>
         {
             if (HasEnded || Status.LeadingEpoch != epoch)
             {
-                answer = new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {Partition} in epoch {epoch}");
+                response = new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {Partition} in epoch {epoch}");
                 return;
             }
 
-            answer = fold.ForFollower(wanted, Status.HighWatermark);
-            ScheduleWorkBeside(); // a large snapshot may be waiting to be written
+            response = fold.ForFollower(wanted, Status.HighWatermark);
+            ScheduleBackgroundWork(); // a large snapshot may be waiting to be written
         });
-        return answer;
+        return response;
     }
 
     /// <summary>
     /// Truncates the log, which first writes an intent record. If the disk is full, leaves the log unchanged and fetches again later.
     /// </summary>
-    private void TruncateIfThereIsRoom(in FollowerStep step)
+    private void TruncateOrRetry(in FollowerStep step)
     {
         try
         {
             Truncate(step);
-            HasRoom();
+            OnDiskAvailable();
             replication.Positioned(this);
         }
         catch (DiskFullException full)
         {
-            HasNoRoom(full);
+            OnDiskFull(full);
             replication.RetryLater(this);
         }
     }
@@ -175,14 +175,14 @@ internal sealed partial class PartitionLoop
             partitionLog.KeepCopy(step.TruncateTo);
         }
 
-        Cell.BeginCut();
+        Synchronized.BeginTruncation();
         try
         {
             partitionLog.TruncateTo(Offset.Max(step.TruncateTo, partitionLog.StartOffset));
         }
         catch
         {
-            Cell.EndCut(null);
+            Synchronized.EndTruncation(null);
             throw;
         }
 
@@ -193,11 +193,11 @@ internal sealed partial class PartitionLoop
         }
 
         fold.Restore();
-        Cell.EndCut(partitionLog.EndOffset);
+        Synchronized.EndTruncation(partitionLog.EndOffset);
         Log.Truncated(log, Partition, before, partitionLog.EndOffset);
         if (partitionLog.EndOffset < before)
         {
-            replication.Cut(this, new OffsetRange(partitionLog.EndOffset, before), lastEpoch);
+            replication.ReportTruncation(this, new OffsetRange(partitionLog.EndOffset, before), lastEpoch);
         }
     }
 }

@@ -8,7 +8,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// <summary>Accessors that let the simulator inspect the partition between turns.</summary>
 internal sealed partial class PartitionLoop
 {
-    public PartitionReplica Replica => Cell.Replica;
+    public PartitionReplica Replica => Synchronized.Replica;
 
     public PartitionState State => fold.State;
 
@@ -20,7 +20,7 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
     /// </summary>
-    public bool HasWholeState => fold.IsWhole;
+    public bool HasWholeState => fold.IsComplete;
 
     public bool HasFailed => failed;
 

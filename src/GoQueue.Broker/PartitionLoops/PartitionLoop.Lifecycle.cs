@@ -29,7 +29,7 @@ internal sealed partial class PartitionLoop
         {
             if (!options.KnownDamage.IsNone)
             {
-                partitionLog.NoteDamage(options.KnownDamage);
+                partitionLog.RecordCorruption(options.KnownDamage);
             }
 
             // What recovery found may be in the page cache only; it counts as durable after this flush (rule 1, flush then count).
@@ -37,7 +37,7 @@ internal sealed partial class PartitionLoop
             PartitionFold fold = new(partition, partitionLog, environment.Logger);
             partitionLog.Opened();
             PartitionReplica replica = new(self, options.Replica);
-            replica.Open(partitionLog.StartOffset, partitionLog.FlushedOffset, partitionLog.CommittedEnd, partitionLog.PromisedStart, partitionLog.ToldStart);
+            replica.Open(partitionLog.StartOffset, partitionLog.FlushedOffset, partitionLog.CommittedEnd, partitionLog.PromisedStart, partitionLog.ReportedStart);
             return new PartitionLoop(partition, options, partitionLog, fold, replica, environment, replication);
         }
         catch
@@ -51,23 +51,23 @@ internal sealed partial class PartitionLoop
     /// <param name="hurry">If cancelled, only flushes the log, which makes the next start slower.</param>
     public async Task CloseAsync(CancellationToken hurry = default)
     {
-        await Upkeep.StopAsync();
-        door.Close(new Error(ErrorCode.ShuttingDown, $"partition {Partition} is closing"));
-        door.MoveTo(closers);
-        await door.PostAsync(() => CloseInTurn(hurry));
+        await Maintenance.StopAsync();
+        inbox.Close(new Error(ErrorCode.ShuttingDown, $"partition {Partition} is closing"));
+        inbox.MoveTo(closers);
+        await inbox.PostAsync(() => CloseInTurn(hurry));
     }
 
     /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
     /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
     public Task MaintainAsync(ITurnScheduler? on = null)
     {
-        return door.PostAsync(() =>
+        return inbox.PostAsync(() =>
         {
             if (!HasEnded)
             {
-                if (viewWithoutRoom is { } view)
+                if (deferredView is { } view)
                 {
-                    TakeViewIfThereIsRoom(view);
+                    TakeViewOrDefer(view);
                 }
 
                 try
@@ -99,12 +99,12 @@ internal sealed partial class PartitionLoop
         UnixMillis now = UnixMillis.From(time);
         partitionLog.CheckLength(); // writes also check this, but an idle partition has none
         fold.DropIncoming(Status.HighWatermark);
-        Retire(now);
+        ApplyRetention(now);
         MarkProducers(now);
         ForgetIds(now);
         if (Status is { Role: ReplicaRole.Leader, KnowsStart: true } && fold.State.Transactions.ForgetDue(now, Status.LogStart) is { } forgotten)
         {
-            CommitApart(forgotten);
+            CommitInternalBatches(forgotten);
         }
 
         if (options.Topic.CleanupPolicy == CleanupPolicy.Compact)
@@ -115,11 +115,11 @@ internal sealed partial class PartitionLoop
         if (Status.Role == ReplicaRole.Leader && options.Topic.CleanupPolicy == CleanupPolicy.Compact
             && fold.State.SnapshotRecordDue(now, partitionLog.EndOffset, options.Topic.MaxMessageBytes) is { } snapshot)
         {
-            CommitApart(snapshot); // compaction drops the state records before it
+            CommitInternalBatches(snapshot); // compaction drops the state records before it
         }
 
         fold.SaveForNextRound(Status.HighWatermark);
-        ScheduleWorkBeside();
+        ScheduleBackgroundWork();
     }
 
     /// <summary>Appends the record that expires idle producers on all replicas.</summary>
@@ -131,7 +131,7 @@ internal sealed partial class PartitionLoop
         }
 
         int before = fold.State.ProducerCount;
-        CommitApart(mark);
+        CommitInternalBatches(mark);
         if (fold.State.ProducerCount < before)
         {
             Log.ProducersExpired(log, Partition, before - fold.State.ProducerCount);
@@ -156,7 +156,7 @@ internal sealed partial class PartitionLoop
                 if (!hurry.IsCancellationRequested)
                 {
                     fold.Save(Status.HighWatermark);
-                    NoteStartAtTheEnd();
+                    PersistStartOnClose();
                     partitionLog.Close();
                 }
             }
@@ -165,10 +165,10 @@ internal sealed partial class PartitionLoop
         {
             flushTimer?.Dispose();
             replication.Unfollow(this);
-            Cell.Stop(Status.View, $"partition {Partition} is closed");
-            Listeners.LeadershipEnded(forGood: true);
+            Synchronized.Stop(Status.View, $"partition {Partition} is closed");
+            Listeners.LeadershipEnded(permanently: true);
             fold.Files.Dispose();
-            withoutRepeats.Dispose();
+            duplicateRewriter.Dispose();
             partitionLog.Dispose();
         }
     }
@@ -182,7 +182,7 @@ internal sealed partial class PartitionLoop
         }
 
         flushTimer = time.CreateTimer(
-            _ => door.Post(() =>
+            _ => inbox.Post(() =>
             {
                 flushTimer?.Dispose();
                 flushTimer = null;

@@ -11,21 +11,21 @@ namespace GoQueue.Broker.PartitionLoops;
 /// </summary>
 internal sealed partial class PartitionLoop
 {
-    private bool promiseHasNoRoom; // disk was full; retried by the next maintenance pass; loop only
+    private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
     /// <summary>The first offset still on disk, at or before the log start offset.</summary>
     public Offset FirstKept => partitionLog.StartOffset;
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
-    private void Retire(UnixMillis now)
+    private void ApplyRetention(UnixMillis now)
     {
         TopicSettings topic = options.Topic;
-        promiseHasNoRoom = false;
+        promiseBlockedByDisk = false;
         now = options.Pause.TimeFor(now, topic.RetentionMillis);
         if (Status.Role == ReplicaRole.Leader && topic.CleanupPolicy == CleanupPolicy.Delete
             && partitionLog.FindExpired(topic.RetentionMillis, topic.RetentionBytes, Status.HighWatermark, now) > Status.PromisedStart)
         {
-            Promise(partitionLog.SealExpired(topic.RetentionMillis, topic.RetentionBytes, fold.EndOfWhatMayGo(Status.HighWatermark), now));
+            Promise(partitionLog.SealExpired(topic.RetentionMillis, topic.RetentionBytes, fold.PrepareDeletableEnd(Status.HighWatermark), now));
         }
         else if (KeepPromise())
         {
@@ -35,7 +35,7 @@ internal sealed partial class PartitionLoop
         if (Status.Role != ReplicaRole.None && partitionLog.HasSegmentsBelow(Status.LogStart))
         {
             Offset before = partitionLog.StartOffset;
-            Offset after = partitionLog.DeleteBelow(Offset.Min(Status.LogStart, fold.EndOfWhatMayGo(Status.HighWatermark)));
+            Offset after = partitionLog.DeleteBelow(Offset.Min(Status.LogStart, fold.PrepareDeletableEnd(Status.HighWatermark)));
             if (after > before)
             {
                 Log.RetentionApplied(log, Partition, before, after);
@@ -43,7 +43,7 @@ internal sealed partial class PartitionLoop
         }
 
         // if both are equal, a restarted leader can report the start immediately
-        partitionLog.NoteStart(Status.PromisedStart, Status.LogStart);
+        partitionLog.PersistStart(Status.PromisedStart, Status.LogStart);
     }
 
     /// <summary>
@@ -52,7 +52,7 @@ internal sealed partial class PartitionLoop
     private bool KeepPromise()
     {
         Offset due = Status.DuePromise;
-        if (due.IsNone || promiseHasNoRoom || HasEnded)
+        if (due.IsNone || promiseBlockedByDisk || HasEnded)
         {
             return false;
         }
@@ -64,7 +64,7 @@ internal sealed partial class PartitionLoop
         }
         catch (DiskFullException full)
         {
-            promiseHasNoRoom = true;
+            promiseBlockedByDisk = true;
             Log.DiskFull(log, full, Partition);
             return false;
         }
@@ -78,15 +78,15 @@ internal sealed partial class PartitionLoop
             return;
         }
 
-        partitionLog.NoteStart(start, Status.LogStart);
-        CarryOut(Cell.Promise(start));
+        partitionLog.PersistStart(start, Status.LogStart);
+        ApplyEffects(Synchronized.Promise(start));
     }
 
-    private void NoteStartAtTheEnd()
+    private void PersistStartOnClose()
     {
         try
         {
-            partitionLog.NoteStart(Status.PromisedStart, Status.LogStart);
+            partitionLog.PersistStart(Status.PromisedStart, Status.LogStart);
         }
         catch (DiskFullException full)
         {

@@ -15,17 +15,17 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed partial class PartitionLoop
 {
     /// <summary>The number of ids per batched filter lookup.</summary>
-    private const int FilteredAtOnce = 256;
+    private const int FilterBatchSize = 256;
 
-    private readonly List<RepeatedMessage> repeats = []; // duplicates in the batch being checked
-    private readonly RecordBatchRewriter withoutRepeats = new();
+    private readonly List<DeduplicatedMessage> duplicates = []; // duplicates in the batch being checked
+    private readonly RecordBatchRewriter duplicateRewriter = new();
 
     /// <summary>Appends a record that expires message ids on all replicas, if the deduplication window has passed or is disabled.</summary>
     private void ForgetIds(UnixMillis now)
     {
-        if (Status.Role == ReplicaRole.Leader && fold.State.MessageIds.MarkAtRest(now, Topic.DeduplicationWindowMillis) is { } mark)
+        if (Status.Role == ReplicaRole.Leader && fold.State.MessageIds.ExpiryMarkDue(now, Topic.DeduplicationWindowMillis) is { } mark)
         {
-            CommitApart(mark);
+            CommitInternalBatches(mark);
         }
     }
 
@@ -34,15 +34,15 @@ internal sealed partial class PartitionLoop
     {
         if (IsIdMarkDue(next))
         {
-            CommitApart(fold.State.MessageIds.WriteMark(UnixMillis.From(time), Topic.DeduplicationWindowMillis));
+            CommitInternalBatches(fold.State.MessageIds.WriteMark(UnixMillis.From(time), Topic.DeduplicationWindowMillis));
         }
     }
 
     /// <summary>Returns whether the batch needs a window or time bucket that is not yet recorded in the log.</summary>
-    private bool IsIdMarkDue(PublishOperation next) => IsToBeJudged(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
+    private bool IsIdMarkDue(PublishOperation next) => NeedsDeduplication(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
 
-    private bool IsToBeJudged(PublishOperation operation) =>
-        operation.Ids is { HasAny: true } && Topic.DeduplicationWindowMillis > 0 && MessageIdPart.IsJudged(new RecordBatchHeader(operation.Batch.Span));
+    private bool NeedsDeduplication(PublishOperation operation) =>
+        operation.Ids is { HasAny: true } && Topic.DeduplicationWindowMillis > 0 && MessageIdPart.IsDeduplicated(new RecordBatchHeader(operation.Batch.Span));
 
     /// <summary>
     /// Removes duplicates from a batch and records the remaining ids. Returns false if nothing is to be written; the publish is then
@@ -50,13 +50,13 @@ internal sealed partial class PartitionLoop
     /// </summary>
     private bool TakeIds(PublishOperation operation, Offset end)
     {
-        repeats.Clear();
+        duplicates.Clear();
         if (operation.Ids is { HasAny: true } && new RecordBatchHeader(operation.Batch.Span).IsTransactional)
         {
             return TakeTransactionIds(operation, end);
         }
 
-        if (!IsToBeJudged(operation))
+        if (!NeedsDeduplication(operation))
         {
             return true;
         }
@@ -64,7 +64,7 @@ internal sealed partial class PartitionLoop
         MessageIdPart ids = fold.State.MessageIds;
         if (ids.WindowMillis == 0)
         {
-            metrics.PublishRefused(ErrorCode.DiskFull);
+            metrics.PublishRejected(ErrorCode.DiskFull);
             operation.Complete(PublishReceipt.Refused(ErrorCode.DiskFull,
                 $"not enough disk space to store the message ids of partition {Partition}"));
             return false;
@@ -73,14 +73,14 @@ internal sealed partial class PartitionLoop
         int firstLive = ids.FirstLive(UnixMillis.From(time));
         PendingFiles files = fold.Files.Of(MessageIdPart.SectionNumber)!;
         ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
-        Span<bool> isPerhapsInFiles = stackalloc bool[FilteredAtOnce];
+        Span<bool> isPerhapsInFiles = stackalloc bool[FilterBatchSize];
         for (int i = 0; i < hashes.Length; i++)
         {
-            if (i % FilteredAtOnce == 0)
+            if (i % FilterBatchSize == 0)
             {
-                ReadOnlySpan<IdHash> some = hashes.Slice(i, Math.Min(FilteredAtOnce, hashes.Length - i));
+                ReadOnlySpan<IdHash> some = hashes.Slice(i, Math.Min(FilterBatchSize, hashes.Length - i));
                 ids.Prefetch(some);
-                AskFilters(files, some, isPerhapsInFiles);
+                CheckFilters(files, some, isPerhapsInFiles);
             }
 
             if (hashes[i].IsNone)
@@ -89,10 +89,10 @@ internal sealed partial class PartitionLoop
             }
 
             bool goesWithNext = hashes[i] == IdHash.OfNext;
-            KnownMessage? known = goesWithNext ? Find(ids, files, hashes[i + 1], firstLive) : FindInMemory(ids, hashes[i], firstLive) ?? (isPerhapsInFiles[i % FilteredAtOnce] ? FindInFiles(ids, files, hashes[i], firstLive) : null);
+            KnownMessage? known = goesWithNext ? Find(ids, files, hashes[i + 1], firstLive) : FindInMemory(ids, hashes[i], firstLive) ?? (isPerhapsInFiles[i % FilterBatchSize] ? FindInFiles(ids, files, hashes[i], firstLive) : null);
             if (known is { } first)
             {
-                repeats.Add(new RepeatedMessage(i, first.Offset, first.Timestamp));
+                duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
             }
             else if (!goesWithNext)
             {
@@ -100,26 +100,26 @@ internal sealed partial class PartitionLoop
             }
         }
 
-        return LeaveOutRepeats(operation, hashes.Length);
+        return RemoveDuplicates(operation, hashes.Length);
     }
 
     /// <summary>The part of <see cref="TakeIds"/> that runs once the duplicates are known.</summary>
-    private bool LeaveOutRepeats(PublishOperation operation, int count)
+    private bool RemoveDuplicates(PublishOperation operation, int count)
     {
-        if (repeats.Count == 0)
+        if (duplicates.Count == 0)
         {
             return true;
         }
 
-        metrics.MessagesRepeated(repeats.Count);
-        if (repeats.Count < count || new RecordBatchHeader(operation.Batch.Span).BaseSequence >= 0)
+        metrics.MessagesDeduplicated(duplicates.Count);
+        if (duplicates.Count < count || new RecordBatchHeader(operation.Batch.Span).BaseSequence >= 0)
         {
-            operation.Replace(WithoutRepeats(operation.Batch.Span));
+            operation.Replace(WithoutDuplicates(operation.Batch.Span));
             return true;
         }
 
-        operation.Receipt = new PublishReceipt(default, repeats[0].Offset, repeats.Max(static repeat => repeat.Timestamp), 0, Topic.FlushMode == TopicFlushMode.Flush) { Repeats = [.. repeats] };
-        operation.WaitsFor = repeats.Max(static repeat => repeat.Offset).Next;
+        operation.Receipt = new PublishReceipt(default, duplicates[0].Offset, duplicates.Max(static repeat => repeat.Timestamp), 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = [.. duplicates] };
+        operation.WaitsFor = duplicates.Max(static repeat => repeat.Offset).Next;
         ordered.Add(operation);
         return false;
     }
@@ -128,39 +128,39 @@ internal sealed partial class PartitionLoop
     /// Handles a batch whose keys have moved to another partition. If all its messages are duplicates, returns the original result.
     /// Otherwise rejects it and lists the duplicates. A producer with per-partition sequences must always resend to the new partition.
     /// </summary>
-    private void RefuseUnlessRepeated(PublishOperation operation, Error misplaced)
+    private void RejectUnlessDuplicate(PublishOperation operation, Error misplaced)
     {
         RecordBatchHeader header = new(operation.Batch.Span);
-        RepeatedMessage[]? stored = header.BaseSequence < 0 && !header.IsTransactional ? RepeatsOf(operation, new Offset(long.MaxValue / 2)) : null;
+        DeduplicatedMessage[]? stored = header.BaseSequence < 0 && !header.IsTransactional ? DuplicatesOf(operation, new Offset(long.MaxValue / 2)) : null;
         if (stored?.Length == header.RecordCount)
         {
-            LeaveOutRepeats(operation, stored.Length);
+            RemoveDuplicates(operation, stored.Length);
             return;
         }
 
-        metrics.PublishRefused(misplaced.Code);
-        operation.Complete(new PublishReceipt(misplaced, Offset.None, UnixMillis.None, 0, Flushed: false) { Repeats = stored });
+        metrics.PublishRejected(misplaced.Code);
+        operation.Complete(new PublishReceipt(misplaced, Offset.None, UnixMillis.None, 0, Flushed: false) { Duplicates = stored });
     }
 
     /// <summary>Returns the duplicates of the last checked batch, or null if it had none.</summary>
     /// <param name="stored">The batch's base offset. Duplicates within the batch get the batch's timestamp.</param>
-    private RepeatedMessage[]? TakeRepeats(Offset stored, UnixMillis timestamp)
+    private DeduplicatedMessage[]? TakeDuplicates(Offset stored, UnixMillis timestamp)
     {
-        for (int i = 0; i < repeats.Count; i++)
+        for (int i = 0; i < duplicates.Count; i++)
         {
-            repeats[i] = repeats[i].Offset < stored ? repeats[i] : repeats[i] with { Timestamp = timestamp };
+            duplicates[i] = duplicates[i].Offset < stored ? duplicates[i] : duplicates[i] with { Timestamp = timestamp };
         }
 
-        return repeats.Count == 0 ? null : [.. repeats];
+        return duplicates.Count == 0 ? null : [.. duplicates];
     }
 
     /// <summary>
     /// For a retried idempotent batch, finds the messages that the original omitted because their ids were stored earlier.
     /// </summary>
-    private RepeatedMessage[]? RepeatsOf(PublishOperation operation, Offset stored)
+    private DeduplicatedMessage[]? DuplicatesOf(PublishOperation operation, Offset stored)
     {
-        repeats.Clear();
-        if (!IsToBeJudged(operation))
+        duplicates.Clear();
+        if (!NeedsDeduplication(operation))
         {
             return null;
         }
@@ -174,17 +174,17 @@ internal sealed partial class PartitionLoop
             IdHash id = hashes[i] == IdHash.OfNext ? hashes[i + 1] : hashes[i];
             if (!id.IsNone && Find(ids, files, id, firstLive) is { } first && first.Offset < stored + i)
             {
-                repeats.Add(new RepeatedMessage(i, first.Offset, first.Timestamp));
+                duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
             }
         }
 
-        return repeats.Count == 0 ? null : [.. repeats];
+        return duplicates.Count == 0 ? null : [.. duplicates];
     }
 
     /// <summary>Checks the files' filters, which rule out nearly all new ids without a lookup.</summary>
-    private void AskFilters(PendingFiles files, ReadOnlySpan<IdHash> ids, Span<bool> isPerhapsThere)
+    private void CheckFilters(PendingFiles files, ReadOnlySpan<IdHash> ids, Span<bool> isPerhapsThere)
     {
-        Span<long> keys = stackalloc long[FilteredAtOnce];
+        Span<long> keys = stackalloc long[FilterBatchSize];
         for (int i = 0; i < ids.Length; i++)
         {
             keys[i] = ids[i].Low;
@@ -220,23 +220,23 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    private SharedBuffer WithoutRepeats(ReadOnlySpan<byte> batch)
+    private SharedBuffer WithoutDuplicates(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
         Invariant.Check(error is null, "a batch was checked before it is judged");
-        withoutRepeats.Begin(batch);
+        duplicateRewriter.Begin(batch);
         int next = 0;
         foreach (Record record in reader)
         {
-            if (next < repeats.Count && repeats[next].Index == record.OffsetDelta)
+            if (next < duplicates.Count && duplicates[next].Index == record.OffsetDelta)
             {
                 next++;
                 continue;
             }
 
-            withoutRepeats.Keep(record);
+            duplicateRewriter.Keep(record);
         }
 
-        return withoutRepeats.Build();
+        return duplicateRewriter.Build();
     }
 }

@@ -32,12 +32,12 @@ internal sealed partial class PartitionLoop
     public ValueTask<PublishReceipt> Publish(SharedBuffer batch, Acks acks, LeaderEpoch? registeredIn = null, short since = -1, int knownPartitions = 0)
     {
         Error? bad = ValidateAndConvert(ref batch, registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional, out BatchIds? ids) ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
-            ?? (acks == Acks.None ? WhyMisplaced(knownPartitions) : null); // other acks levels are checked on the partition loop
+            ?? (acks == Acks.None ? CheckRouting(knownPartitions) : null); // other acks levels are checked on the partition loop
         if (bad is { } error)
         {
             batch.Release();
             ids?.Dispose();
-            metrics.PublishRefused(error.Code);
+            metrics.PublishRejected(error.Code);
             return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
@@ -45,9 +45,9 @@ internal sealed partial class PartitionLoop
         TraceReceived(operation);
         operation.Since = since;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
-        ValueTask<PublishReceipt> answer = acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.Answer();
-        Enqueue(operation, mayLinger: registeredIn is not null && Lingering.Pays(fold.Transactions.OpenCount, isMachineBusy));
-        return answer;
+        ValueTask<PublishReceipt> response = acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
+        Enqueue(operation, mayLinger: registeredIn is not null && Lingering.IsWorthwhile(fold.Transactions.OpenCount, isMachineBusy));
+        return response;
     }
 
     /// <summary>
@@ -63,32 +63,32 @@ internal sealed partial class PartitionLoop
     {
         PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn, ids);
         operation.KnownPartitions = knownPartitions;
-        ValueTask<PublishReceipt> answer = operation.Answer();
+        ValueTask<PublishReceipt> response = operation.AsValueTask();
         Enqueue(operation);
-        return answer;
+        return response;
     }
 
     /// <summary>Like <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch)"/>, for several batches processed in one turn.</summary>
     public ValueTask<PublishReceipt>[] AppendStates(IReadOnlyList<SharedBuffer> batches, LeaderEpoch decidedIn)
     {
         PublishOperation[] operations = [.. batches.Select(batch => PublishOperation.Rent(batch, Acks.All, decidedIn))];
-        ValueTask<PublishReceipt>[] answers = [.. operations.Select(static operation => operation.Answer())];
-        door.EnterTogether(() => Array.ForEach(operations, operation => Enqueue(operation)));
-        return answers;
+        ValueTask<PublishReceipt>[] responses = [.. operations.Select(static operation => operation.AsValueTask())];
+        inbox.EnterTogether(() => Array.ForEach(operations, operation => Enqueue(operation)));
+        return responses;
     }
 
     private void Enqueue(PublishOperation operation, bool mayLinger = false)
     {
-        Error refused = Refusal is { Code: not ErrorCode.None } closed ? closed : Status.WhyNotLeading;
-        if (refused.Code == ErrorCode.None)
+        Error error = CloseError is { Code: not ErrorCode.None } closed ? closed : Status.NotLeaderError;
+        if (error.Code == ErrorCode.None)
         {
-            refused = door.Enter(operation, options, mayLinger);
+            error = inbox.Enter(operation, options, mayLinger);
         }
 
-        if (refused.Code != ErrorCode.None)
+        if (error.Code != ErrorCode.None)
         {
-            metrics.PublishRefused(refused.Code);
-            operation.Complete(new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false));
+            metrics.PublishRejected(error.Code);
+            operation.Complete(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed partial class PartitionLoop
     {
         if (takenNext < taken.Count && (failed || Status.Role != ReplicaRole.Leader))
         {
-            RefuseTaken(); // leadership ended after they were queued, or they arrived during the turn that failed
+            RejectTaken(); // leadership ended after they were queued, or they arrived during the turn that failed
         }
 
         HoldEarly();
@@ -139,13 +139,13 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    private void RefuseTaken()
+    private void RejectTaken()
     {
-        Error why = failed ? Refusal : Status.WhyNotLeading;
+        Error reason = failed ? CloseError : Status.NotLeaderError;
         for (; takenNext < taken.Count; takenNext++)
         {
-            metrics.PublishRefused(why.Code);
-            taken[takenNext].Complete(new PublishReceipt(why, Offset.None, UnixMillis.None, 0, Flushed: false));
+            metrics.PublishRejected(reason.Code);
+            taken[takenNext].Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }
 
@@ -157,7 +157,7 @@ internal sealed partial class PartitionLoop
         long bytes = 0;
         int records = 0;
         group.Clear();
-        tooFewReplicas = Cell.WhyTooFewReplicas(Now);
+        tooFewReplicas = Synchronized.CheckEnoughReplicas(Now);
         LeaderEpoch epoch = Status.Epoch;
         int first = takenNext;
         hasTransactionIds = false;
@@ -188,7 +188,7 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// Appends internal batches as a separate group, with no response. Runs in a turn before its publishes. Takes ownership of the batches.
     /// </summary>
-    private void CommitApart(params IReadOnlyList<SharedBuffer> batches)
+    private void CommitInternalBatches(params IReadOnlyList<SharedBuffer> batches)
     {
         StateMark mark = fold.State.Mark();
         Offset end = partitionLog.EndOffset;
@@ -215,16 +215,16 @@ internal sealed partial class PartitionLoop
             if (operation.IsNew)
             {
                 fold.State.ApplyAppended(operation.Batch.Span);
-                NoteMessages(new RecordBatchHeader(operation.Batch.Span));
+                UpdateEndOfMessages(new RecordBatchHeader(operation.Batch.Span));
             }
         }
 
         fold.KeepPending();
         TraceGroup();
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
+        ApplyEffects(Synchronized.Appended(partitionLog.EndOffset, ordered, Now));
         Listeners.Appended();
         BecomeDurable();
-        ScheduleWorkBeside();
+        ScheduleBackgroundWork();
     }
 
     /// <summary>
@@ -243,7 +243,7 @@ internal sealed partial class PartitionLoop
         if (operation.Acks == Acks.All && tooFewReplicas is not null)
         {
             // R10, before the append: nothing was written.
-            metrics.PublishRefused(ErrorCode.NotEnoughReplicas);
+            metrics.PublishRejected(ErrorCode.NotEnoughReplicas);
             operation.Complete(PublishReceipt.Refused(ErrorCode.NotEnoughReplicas, tooFewReplicas));
             return false;
         }
@@ -252,9 +252,9 @@ internal sealed partial class PartitionLoop
         switch (decision.Verdict)
         {
             case ProducerVerdict.Accept:
-                if (WhyMisplaced(operation.KnownPartitions) is { } misplaced) // after the duplicate check, since stored batches stay here
+                if (CheckRouting(operation.KnownPartitions) is { } misplaced) // after the duplicate check, since stored batches stay here
                 {
-                    RefuseUnlessRepeated(operation, misplaced);
+                    RejectUnlessDuplicate(operation, misplaced);
                     return false;
                 }
 
@@ -273,7 +273,7 @@ internal sealed partial class PartitionLoop
 
                 RecordBatchHeader.Stamp(batch, end, epoch);
                 fold.State.ApplyAhead(header);
-                operation.Receipt = new PublishReceipt(default, end, header.MaxTimestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Repeats = TakeRepeats(end, header.MaxTimestamp) };
+                operation.Receipt = new PublishReceipt(default, end, header.MaxTimestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = TakeDuplicates(end, header.MaxTimestamp) };
                 end = header.NextOffset;
                 operation.WaitsFor = end;
                 operation.IsNew = true;
@@ -282,13 +282,13 @@ internal sealed partial class PartitionLoop
 
             case ProducerVerdict.Duplicate:
                 metrics.DuplicateRecognised();
-                operation.Receipt = new PublishReceipt(default, decision.BaseOffset, decision.Timestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Repeats = RepeatsOf(operation, decision.BaseOffset) };
+                operation.Receipt = new PublishReceipt(default, decision.BaseOffset, decision.Timestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = DuplicatesOf(operation, decision.BaseOffset) };
                 operation.WaitsFor = decision.LastOffset.Next;
                 ordered.Add(operation);
                 return false;
 
             default:
-                RefuseOnceProved(operation, decision.Error);
+                RejectIfStillLeader(operation, decision.Error);
                 return false;
         }
     }
@@ -297,7 +297,7 @@ internal sealed partial class PartitionLoop
     /// Rejects a batch only after the metadata quorum confirms leadership. A stale leader has outdated producer state, so its rejection
     /// could be both wrong and final (T11). Without confirmation, nothing is written and the producer must look up the leader (ADR 0013).
     /// </summary>
-    private void RefuseOnceProved(PublishOperation operation, Error error)
+    private void RejectIfStillLeader(PublishOperation operation, Error error)
     {
         if (!replication.Proofs.AreNeeded)
         {
@@ -306,12 +306,12 @@ internal sealed partial class PartitionLoop
         }
 
         LeaderEpoch epoch = Status.Epoch;
-        replication.Proofs.Ask(Partition, epoch, proved => Refuse(proved ? error : LeadershipProofs.NotProved(Partition, epoch)));
+        replication.Proofs.Confirm(Partition, epoch, proved => Refuse(proved ? error : LeadershipProofs.NotProved(Partition, epoch)));
 
-        void Refuse(Error why)
+        void Refuse(Error reason)
         {
-            metrics.PublishRefused(why.Code);
-            operation.Complete(new PublishReceipt(why, Offset.None, UnixMillis.None, 0, Flushed: false));
+            metrics.PublishRejected(reason.Code);
+            operation.Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }
 
@@ -323,15 +323,15 @@ internal sealed partial class PartitionLoop
     {
         try
         {
-            partitionLog.PieceBytes = writing?.Note(options.Tenant) ?? int.MaxValue;
+            partitionLog.PieceBytes = writing?.RecordWrite(options.Tenant) ?? int.MaxValue;
             partitionLog.Append(CollectionsMarshal.AsSpan(group), UnixMillis.From(time));
-            HasRoom();
+            OnDiskAvailable();
 
             return true;
         }
         catch (DiskFullException full)
         {
-            HasNoRoom(full);
+            OnDiskFull(full);
             fold.State.RollbackTo(mark);
             KeepWhatIsWritten(PublishReceipt.Refused(full.Code, full.Message));
             return ordered.Count > 0;
@@ -346,7 +346,7 @@ internal sealed partial class PartitionLoop
             PublishOperation operation = ordered[i];
             if (operation.WaitsFor > partitionLog.EndOffset)
             {
-                metrics.PublishRefused(refused.Error.Code);
+                metrics.PublishRejected(refused.Error.Code);
                 operation.Complete(refused);
                 continue;
             }
@@ -368,7 +368,7 @@ internal sealed partial class PartitionLoop
     {
         if (options.Replica.Has(DeliberateBugs.AckBeforeFlush))
         {
-            CarryOut(Cell.BecameDurable(partitionLog.EndOffset, Now));
+            ApplyEffects(Synchronized.BecameDurable(partitionLog.EndOffset, Now));
         }
 
         if (Topic.FlushMode == TopicFlushMode.Flush && partitionLog.FlushedOffset < partitionLog.EndOffset)
@@ -382,8 +382,8 @@ internal sealed partial class PartitionLoop
             FlushLater();
         }
 
-        steps?.Flushed(partitionLog.EndOffset);
-        CarryOut(Cell.BecameDurable(DurableEnd(), Now));
+        uncommittedTraces?.Flushed(partitionLog.EndOffset);
+        ApplyEffects(Synchronized.BecameDurable(DurableEnd(), Now));
         fold.State.Transactions.Committed(Status.HighWatermark);
         fold.SaveWhenDue(Status.HighWatermark);
     }

@@ -25,14 +25,14 @@ internal sealed partial class PartitionLoop
     /// <summary>Handles a follower's fetch position. Thread-safe.</summary>
     public FetchVerdict Fetched(NodeId follower, BrokerEpoch brokerEpoch, in FetchPosition position)
     {
-        CarryOut(Cell.Fetched(follower, brokerEpoch, position, partitionLog.StartOffset, Now, out FetchVerdict verdict));
+        ApplyEffects(Synchronized.Fetched(follower, brokerEpoch, position, partitionLog.StartOffset, Now, out FetchVerdict verdict));
         return verdict;
     }
 
     /// <summary>
-    /// Whether the partition needs periodic ticks. Thread-safe. Code that makes this true must then call <see cref="LookAfter"/>.
+    /// Whether the partition needs periodic ticks. Thread-safe. Code that makes this true must then call <see cref="WatchIfNeeded"/>.
     /// </summary>
-    public bool MustBeWatched => !closed && (failed || !Cell.IsSettled || ScheduledCount > 0 || viewWithoutRoom is not null || IsDamaged);
+    public bool MustBeWatched => !closed && (failed || !Synchronized.IsSettled || ScheduledCount > 0 || deferredView is not null || IsDamaged);
 
     /// <summary>Owned by <see cref="WatchedPartitions"/>.</summary>
     public bool IsWatched;
@@ -40,27 +40,27 @@ internal sealed partial class PartitionLoop
     /// <summary>Runs time-based replication work. Thread-safe.</summary>
     public void Tick()
     {
-        RetryViewWithoutRoom();
-        CarryOut(Cell.Tick(Now));
+        RetryDeferredView();
+        ApplyEffects(Synchronized.Tick(Now));
     }
 
-    public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) => CarryOut(Cell.ProposalEnded(proposal, outcome, Now));
+    public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) => ApplyEffects(Synchronized.ProposalEnded(proposal, outcome, Now));
 
     /// <summary>
     /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
     /// </summary>
-    public FetchPosition? NextFetch(NodeId from) => Cell.NextFetch(from, partitionLog.StartOffset, diskWasFull, IsDamaged);
+    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, diskWasFull, IsDamaged);
 
     /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
-    public void Deliver(FetchAnswer answer, FetchedRun? run) => door.Post(() => ApplyFetched(answer, run));
+    public void Deliver(PartitionFetchResponse response, FetchedRun? run) => inbox.Post(() => ApplyFetched(response, run));
 
     /// <summary>Applies the effects of a replica state change, outside the replica's lock.</summary>
-    private void CarryOut(ReplicaEffects effects)
+    private void ApplyEffects(ReplicaEffects effects)
     {
         if ((effects & ReplicaEffects.HasMoved) != 0)
         {
             ReplicaStatus status = Status;
-            steps?.Committed(status.ReadableEnd);
+            uncommittedTraces?.Committed(status.ReadableEnd);
             Listeners.Moved(status.ReadableEnd, status.StableEnd);
         }
 
@@ -69,10 +69,10 @@ internal sealed partial class PartitionLoop
             replication.Proposes(this);
         }
 
-        LookAfter();
+        WatchIfNeeded();
     }
 
-    private void LookAfter()
+    private void WatchIfNeeded()
     {
         if (MustBeWatched)
         {

@@ -9,52 +9,52 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed partial class PartitionLoop
 {
     private readonly LeaderEpoch epochAtOpen; // from before this open; must not be led again
-    private volatile PartitionView? viewWithoutRoom;
+    private volatile PartitionView? deferredView;
 
     /// <summary>Queues a metadata update and completes once this replica has processed it.</summary>
     /// <param name="view">The partition's metadata. Ignored if older than the current view.</param>
     /// <param name="changed">The new options; null keeps the current ones.</param>
-    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) => door.PostAsync(() =>
+    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) => inbox.PostAsync(() =>
     {
         if (changed is not null && changed != options)
         {
             UseOptions(changed);
         }
 
-        TakeViewIfThereIsRoom(view);
+        TakeViewOrDefer(view);
     });
 
     /// <summary>
     /// Applies a view. A new leader epoch must be persisted, so on a full disk the replica stays inactive and retries later instead of
     /// failing.
     /// </summary>
-    private void TakeViewIfThereIsRoom(PartitionView view)
+    private void TakeViewOrDefer(PartitionView view)
     {
         try
         {
-            viewWithoutRoom = null;
+            deferredView = null;
             TakeView(view);
         }
         catch (DiskFullException full)
         {
             Log.DiskFull(log, full, Partition);
-            BecomeNothing(view);
-            viewWithoutRoom = view;
+            BecomeInactive(view);
+            deferredView = view;
         }
 
-        LookAfter(); // also covers a corrupt replica that is no longer the only one
+        WatchIfNeeded(); // also covers a corrupt replica that is no longer the only one
     }
 
     /// <summary>Retries a view that was blocked by a full disk. Thread-safe.</summary>
-    private void RetryViewWithoutRoom()
+    private void RetryDeferredView()
     {
-        if (viewWithoutRoom is not null)
+        if (deferredView is not null)
         {
-            door.Post(() =>
+            inbox.Post(() =>
             {
-                if (viewWithoutRoom is { } view)
+                if (deferredView is { } view)
                 {
-                    TakeViewIfThereIsRoom(view);
+                    TakeViewOrDefer(view);
                 }
             });
         }
@@ -69,12 +69,12 @@ internal sealed partial class PartitionLoop
             return;
         }
 
-        bool mayLead = view.Replicas.Count == 1 || (view.LeaderEpoch > epochAtOpen && IsOfThisLife(view));
-        if (view.Leader == Cell.Self && mayLead)
+        bool mayLead = view.Replicas.Count == 1 || (view.LeaderEpoch > epochAtOpen && MatchesBrokerEpoch(view));
+        if (view.Leader == Synchronized.Self && mayLead)
         {
             if (status.LeadingEpoch == view.LeaderEpoch)
             {
-                CarryOut(Cell.ChangeView(view, Now));
+                ApplyEffects(Synchronized.ChangeView(view, Now));
                 metrics.InSyncChanged(view.InSyncCount - known.InSyncCount);
             }
             else
@@ -82,13 +82,13 @@ internal sealed partial class PartitionLoop
                 BecomeLeader(view);
             }
         }
-        else if (view.Holds(Cell.Self) && view.Leader is { } other && other != Cell.Self)
+        else if (view.Holds(Synchronized.Self) && view.Leader is { } other && other != Synchronized.Self)
         {
             BecomeFollower(view, other);
         }
         else
         {
-            BecomeNothing(view);
+            BecomeInactive(view);
         }
     }
 
@@ -100,8 +100,8 @@ internal sealed partial class PartitionLoop
     /// An epoch from an earlier process is also never led again (E1), because a follower may hold records that the leader lost in a crash.
     /// Registration raises the epoch.
     /// </summary>
-    private bool IsOfThisLife(PartitionView view) =>
-        !registration.Value.IsNone && view.Find(Cell.Self) is { } self && self.BrokerEpoch == registration.Value;
+    private bool MatchesBrokerEpoch(PartitionView view) =>
+        !registration.Value.IsNone && view.Find(Synchronized.Self) is { } self && self.BrokerEpoch == registration.Value;
 
     private void BecomeLeader(PartitionView view)
     {
@@ -124,7 +124,7 @@ internal sealed partial class PartitionLoop
         }
 
         Interlocked.Exchange(ref endOfMessages, partitionLog.EndOffset.Value); // an upper bound; costs at most one spurious wake-up
-        CarryOut(Cell.Lead(view, partitionLog.EndOffset, Now));
+        ApplyEffects(Synchronized.Lead(view, partitionLog.EndOffset, Now));
         if (view.Replicas.Count > 1)
         {
             Log.BecameLeader(log, Partition, view.LeaderEpoch, partitionLog.EndOffset, view.InSyncCount);
@@ -140,10 +140,10 @@ internal sealed partial class PartitionLoop
             partitionLog.Flush();
         }
 
-        CarryOut(Cell.Follow(view, DurableEnd(), Now, out FollowerStep step));
+        ApplyEffects(Synchronized.Follow(view, DurableEnd(), Now, out FollowerStep step));
         if (!isNew)
         {
-            if (view.Find(Cell.Self) is not { IsInSync: true })
+            if (view.Find(Synchronized.Self) is not { IsInSync: true })
             {
                 Listeners.WakeAll(); // readers that wait here go to the leader
             }
@@ -152,7 +152,7 @@ internal sealed partial class PartitionLoop
         }
 
         Listeners.LeadershipEnded();
-        steps?.Clear();
+        uncommittedTraces?.Clear();
         if (step.Move == FollowerMove.Truncate)
         {
             Truncate(step);
@@ -162,11 +162,11 @@ internal sealed partial class PartitionLoop
         replication.Follow(this, other);
     }
 
-    private void BecomeNothing(PartitionView view)
+    private void BecomeInactive(PartitionView view)
     {
         replication.Unfollow(this);
-        Cell.Stop(view);
+        Synchronized.Stop(view);
         Listeners.LeadershipEnded();
-        steps?.Clear();
+        uncommittedTraces?.Clear();
     }
 }

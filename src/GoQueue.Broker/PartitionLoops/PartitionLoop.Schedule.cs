@@ -28,16 +28,16 @@ internal sealed partial class PartitionLoop
     {
         Result<Offset> outcome = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");
         bool isTaken = false;
-        await door.PostAsync(() =>
+        await inbox.PostAsync(() =>
         {
-            if (WhyNotDelivered(last, decidedIn) is { Code: not ErrorCode.None } refused)
+            if (CheckDeliverable(last, decidedIn) is { Code: not ErrorCode.None } error)
             {
-                outcome = refused;
+                outcome = error;
                 return;
             }
 
             isTaken = true;
-            CommitApart(batches);
+            CommitInternalBatches(batches);
             outcome = fold.State.Schedule.Delivered >= last ? partitionLog.EndOffset : new Error(ErrorCode.DiskFull, $"not enough disk space for partition {Partition}");
         });
         foreach (SharedBuffer batch in isTaken ? [] : batches)
@@ -48,11 +48,11 @@ internal sealed partial class PartitionLoop
         return outcome;
     }
 
-    private Error WhyNotDelivered(PendingKey last, LeaderEpoch decidedIn) =>
+    private Error CheckDeliverable(PendingKey last, LeaderEpoch decidedIn) =>
         HasEnded ? new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped")
         : Status.LeadingEpoch != decidedIn ? new Error(ErrorCode.NotLeader,
             $"this node is no longer the leader of partition {Partition} in epoch {decidedIn}")
-        : Cell.WhyTooFewReplicas(Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
+        : Synchronized.CheckEnoughReplicas(Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
         : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last ? new Error(ErrorCode.PreconditionFailed,
             $"the delayed messages of partition {Partition} have changed")
         : default;

@@ -12,7 +12,7 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed partial class PartitionLoop
 {
     /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
-    public bool IsBeingAdded => IsAdding(Cell.Self);
+    public bool IsBeingAdded => IsAdding(Synchronized.Self);
 
     /// <summary>Like <see cref="IsBeingAdded"/>, for any replica.</summary>
     public bool IsAdding(NodeId node) => Status.View.Find(node) is { IsAdding: true, IsInSync: false };
@@ -22,7 +22,7 @@ internal sealed partial class PartitionLoop
     /// </summary>
     public CatchUpReport? CatchUpOf(NodeId node)
     {
-        if (Cell.CatchUpOf(node, Now) is not { } position)
+        if (Synchronized.CatchUpOf(node, Now) is not { } position)
         {
             return null;
         }
@@ -35,7 +35,7 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>Returns whether a follower at <paramref name="end"/> should copy a whole segment. Thread-safe.</summary>
-    public bool OffersSegmentAt(Offset end) => partitionLog.CountSealedFrom(end) is > 0 and int ahead && Cell.OffersSegments(ahead);
+    public bool OffersSegmentAt(Offset end) => partitionLog.CountSealedFrom(end) is > 0 and int ahead && Synchronized.OffersSegments(ahead);
 
     /// <summary>Allocates the file for an incoming segment. Performs blocking disk I/O.</summary>
     /// <exception cref="DiskFullException">The disk is full.</exception>
@@ -48,13 +48,13 @@ internal sealed partial class PartitionLoop
     public async Task<Error?> AdoptAsync(IncomingSegment incoming, LeaderEpoch epoch)
     {
         Error? refused = new Error(ErrorCode.StorageFailure, $"partition {Partition} failed");
-        await door.PostAsync(() => refused = Adopt(incoming, epoch));
+        await inbox.PostAsync(() => refused = Adopt(incoming, epoch));
         return refused;
     }
 
     private Error? Adopt(IncomingSegment incoming, LeaderEpoch epoch)
     {
-        if (HasEnded || !Cell.MayAdopt(epoch, incoming.Described.BaseOffset))
+        if (HasEnded || !Synchronized.MayAdopt(epoch, incoming.Described.BaseOffset))
         {
             return new Error(ErrorCode.PreconditionFailed,
                 $"partition {Partition} no longer ends at offset {incoming.Described.BaseOffset} in epoch {epoch}");
@@ -65,16 +65,16 @@ internal sealed partial class PartitionLoop
         try
         {
             partitionLog.Adopt(incoming, now);
-            HasRoom();
+            OnDiskAvailable();
         }
         catch (DiskFullException full)
         {
-            HasNoRoom(full);
+            OnDiskFull(full);
             return new Error(full.Code, full.Message);
         }
 
         fold.Adopted(from);
-        CarryOut(Cell.Appended(partitionLog.EndOffset, ordered, Now));
+        ApplyEffects(Synchronized.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched = true; // counted and reported to the leader after this turn's commands
         metrics.Replicated(incoming.Described.SizeBytes);
         Log.SegmentAdopted(log, Partition, from, partitionLog.EndOffset, incoming.Described.SizeBytes);

@@ -18,21 +18,21 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// Rejects publishes that have waited too long for the parent's split offset, so that producers can retry. Thread-safe.
     /// </summary>
-    public void RefuseEarly(TimeSpan patience) => door.Post(() =>
+    public void RejectEarly(TimeSpan timeout) => inbox.Post(() =>
     {
-        if (early.Count > 0 && Now - earlySince >= patience)
+        if (early.Count > 0 && Now - earlySince >= timeout)
         {
-            RefuseEarly(new Error(ErrorCode.NotLeader,
+            RejectEarly(new Error(ErrorCode.NotLeader,
                 $"partition {Partition} was just added and accepts messages once its parent partition has recorded the split offset"));
         }
     });
 
-    private void RefuseEarly(Error why)
+    private void RejectEarly(Error reason)
     {
         foreach (PublishOperation operation in early)
         {
-            metrics.PublishRefused(why.Code);
-            operation.Complete(new PublishReceipt(why, Offset.None, UnixMillis.None, 0, Flushed: false));
+            metrics.PublishRejected(reason.Code);
+            operation.Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
         early.Clear();
@@ -49,7 +49,7 @@ internal sealed partial class PartitionLoop
 
         if (early.Count > 0 && (HasEnded || Status.Role != ReplicaRole.Leader))
         {
-            RefuseEarly(HasEnded ? Refusal : Status.WhyNotLeading);
+            RejectEarly(HasEnded ? CloseError : Status.NotLeaderError);
         }
 
         if (!options.AwaitsParent)
@@ -78,12 +78,12 @@ internal sealed partial class PartitionLoop
         taken.RemoveRange(kept, taken.Count - kept);
         if (early.Count > options.MaxPendingBatches || earlyBytes > options.MaxPendingBytes)
         {
-            RefuseEarly(new Error(ErrorCode.Overloaded,
+            RejectEarly(new Error(ErrorCode.Overloaded,
                 $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {Partition} to accept messages"));
         }
     }
 
-    private Error? WhyMisplaced(int knownPartitions) => knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
+    private Error? CheckRouting(int knownPartitions) => knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
         ? new Error(ErrorCode.PreconditionFailed,
             $"the messages were routed to partition {Partition} when the topic had {knownPartitions} partitions; some keys moved to "
             + $"other partitions when the topic grew to {options.LeastKnownPartitions}")

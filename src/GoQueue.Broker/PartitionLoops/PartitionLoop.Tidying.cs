@@ -12,14 +12,14 @@ internal sealed partial class PartitionLoop
     /// </summary>
     public void PendingIsDamaged(DamagedPendingException damage)
     {
-        if (partitionLog.DamagedAt.IsNone)
+        if (partitionLog.FirstCorruptOffset.IsNone)
         {
             Log.PendingDamaged(log, damage, Partition);
-            partitionLog.NoteDamage(partitionLog.StartOffset);
+            partitionLog.RecordCorruption(partitionLog.StartOffset);
         }
     }
 
-    private void LetGoOfWritten()
+    private void ReleaseWrittenSeals()
     {
         if (!HasEnded)
         {
@@ -30,9 +30,9 @@ internal sealed partial class PartitionLoop
     /// <summary>Maintains pending files one step at a time, yielding the thread in between. At most one step is scheduled.</summary>
     private sealed class FileTidying(PartitionLoop loop) : ITurn
     {
-        private bool isAsked;
+        private bool isScheduled;
 
-        public bool TryAsk() => !Interlocked.Exchange(ref isAsked, true);
+        public bool TryMarkScheduled() => !Interlocked.Exchange(ref isScheduled, true);
 
         public void RunTurn()
         {
@@ -41,7 +41,7 @@ internal sealed partial class PartitionLoop
             {
                 if (loop.fold.Files.WriteTaken())
                 {
-                    loop.door.Post(loop.LetGoOfWritten);
+                    loop.inbox.Post(loop.ReleaseWrittenSeals);
                 }
 
                 loop.fold.Files.Tidy();
@@ -57,7 +57,7 @@ internal sealed partial class PartitionLoop
             }
             catch (Exception failure)
             {
-                loop.door.Post(() =>
+                loop.inbox.Post(() =>
                 {
                     if (!loop.HasEnded)
                     {
@@ -72,7 +72,7 @@ internal sealed partial class PartitionLoop
             }
             else
             {
-                Volatile.Write(ref isAsked, false);
+                Volatile.Write(ref isScheduled, false);
             }
         }
     }

@@ -7,11 +7,11 @@ namespace GoQueue.Broker.PartitionLoops;
 /// <summary>Trace events for published messages. An untraced topic costs one settings check per batch and per group commit.</summary>
 internal sealed partial class PartitionLoop
 {
-    private readonly TraceNotes? traces;
-    private volatile UncommittedSteps? steps; // null while the topic is not traced
+    private readonly TraceBuffer? traces;
+    private volatile UncommittedTraceEvents? uncommittedTraces; // null while the topic is not traced
 
     /// <summary>For tests: whether publishes are being traced.</summary>
-    internal bool IsTraced => steps is not null;
+    internal bool IsTraced => uncommittedTraces is not null;
 
     private void TraceReceived(PublishOperation operation)
     {
@@ -26,12 +26,12 @@ internal sealed partial class PartitionLoop
     {
         if (traces is not null && Topic.Tracing.IsOn)
         {
-            steps ??= new UncommittedSteps(Partition, traces);
-            steps.Add(ordered, Topic);
+            uncommittedTraces ??= new UncommittedTraceEvents(Partition, traces);
+            uncommittedTraces.Add(ordered, Topic);
         }
-        else if (steps is { IsEmpty: true })
+        else if (uncommittedTraces is { IsEmpty: true })
         {
-            steps = null;
+            uncommittedTraces = null;
         }
     }
 }

@@ -33,15 +33,15 @@ internal sealed partial class PartitionLoop
 
             if (known is not null && known.TryGetValue(hashes[i], out KnownMessage first))
             {
-                repeats.Add(new RepeatedMessage(i, first.Offset, first.Timestamp));
+                duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
             }
             else if (!idsOfBatch.TryAdd(hashes[i], i))
             {
-                repeats.Add(new RepeatedMessage(i, end + idsOfBatch[hashes[i]], UnixMillis.None));
+                duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[hashes[i]], UnixMillis.None));
             }
         }
 
         hasTransactionIds = true;
-        return LeaveOutRepeats(operation, hashes.Length);
+        return RemoveDuplicates(operation, hashes.Length);
     }
 }

@@ -41,7 +41,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// </remarks>
 internal sealed partial class PartitionLoop : ITurn
 {
-    private readonly Door door;
+    private readonly PartitionInbox inbox;
     private readonly ITurnScheduler readers;
     private readonly ITurnScheduler closers;
     private readonly SparePreparation sparePreparation;
@@ -71,12 +71,12 @@ internal sealed partial class PartitionLoop : ITurn
         epochAtOpen = partitionLog.Epochs.Latest;
         this.options = options;
         this.partitionLog = partitionLog;
-        partitionLog.FoundDamage = LookAfter;
+        partitionLog.OnCorruption = WatchIfNeeded;
         this.fold = fold;
-        Cell = new ReplicaCell(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
-        door = new Door(partition, this, environment.Committers, environment.Time);
-        Reader = new Reader(partition, partitionLog, fold, Cell, Listeners, door, replication.Proofs, environment);
-        Upkeep = new Upkeep(partition, partitionLog, fold, Cell, door, environment);
+        Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
+        inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
+        Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
+        Maintenance = new LogMaintenance(partition, partitionLog, fold, Synchronized, inbox, environment);
         readers = environment.Readers;
         closers = environment.Openers ?? environment.Committers;
         sparePreparation = new SparePreparation(partitionLog);
@@ -95,26 +95,26 @@ internal sealed partial class PartitionLoop : ITurn
     /// <summary>
     /// The replica state. Any thread may query it. Change it only through this class, which applies the resulting effects.
     /// </summary>
-    public ReplicaCell Cell { get; }
+    public SynchronizedReplica Synchronized { get; }
 
-    public ReplicaStatus Status => Cell.Status;
+    public ReplicaStatus Status => Synchronized.Status;
 
     public PartitionListeners Listeners { get; } = new();
 
     public Reader Reader { get; }
 
-    public Upkeep Upkeep { get; }
+    public LogMaintenance Maintenance { get; }
 
     public TopicSettings Topic => options.Topic;
 
     public long SizeBytes => partitionLog.SizeBytes;
 
     /// <summary>The error with which the partition rejects all requests, or None.</summary>
-    public Error Refusal => door.Refusal;
+    public Error CloseError => inbox.CloseError;
 
     public void RunTurn()
     {
-        door.Take(ref taken, ref takenCommands);
+        inbox.Take(ref taken, ref takenCommands);
         try
         {
             RunCommands();
@@ -130,7 +130,7 @@ internal sealed partial class PartitionLoop : ITurn
         taken.Clear();
         takenNext = 0;
         takenCommands.Clear();
-        door.EndTurn();
+        inbox.EndTurn();
     }
 
     private void RunCommands()
@@ -161,12 +161,12 @@ internal sealed partial class PartitionLoop : ITurn
 
         metrics.PartitionFailed();
         failed = true;
-        Error why = new(code, $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}");
-        door.Close(why);
+        Error reason = new(code, $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}");
+        inbox.Close(reason);
         flushTimer?.Dispose();
 
         // Batches being written have an unknown outcome; batches not yet started are rejected.
-        PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, why.Detail);
+        PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, reason.Detail);
         foreach (PublishOperation operation in ordered)
         {
             operation.Complete(unknown);
@@ -174,13 +174,13 @@ internal sealed partial class PartitionLoop : ITurn
 
         ordered.Clear();
         // Stop leading. Followers cannot fetch any more, so this replica would otherwise propose removing them from the ISR.
-        Cell.Stop(Status.View, why.Detail);
-        Listeners.LeadershipEnded(forGood: true);
-        LookAfter();
+        Synchronized.Stop(Status.View, reason.Detail);
+        Listeners.LeadershipEnded(permanently: true);
+        WatchIfNeeded();
         replication.Failed(this);
 
-        RefuseEarly(why);
-        PublishReceipt refused = new(why, Offset.None, UnixMillis.None, 0, Flushed: false);
+        RejectEarly(reason);
+        PublishReceipt refused = new(reason, Offset.None, UnixMillis.None, 0, Flushed: false);
         for (; takenNext < taken.Count; takenNext++)
         {
             taken[takenNext].Complete(refused);
@@ -188,14 +188,14 @@ internal sealed partial class PartitionLoop : ITurn
     }
 
     /// <summary>Schedules background work that no publish waits for.</summary>
-    private void ScheduleWorkBeside()
+    private void ScheduleBackgroundWork()
     {
-        if (partitionLog.HasWorkBeside && rollCompletion.TryAsk())
+        if (partitionLog.HasBackgroundWork && rollCompletion.TryMarkScheduled())
         {
             readers.Schedule(rollCompletion);
         }
 
-        if (fold.Files.HasWork && tidying.TryAsk())
+        if (fold.Files.HasWork && tidying.TryMarkScheduled())
         {
             readers.Schedule(tidying);
         }
@@ -212,9 +212,9 @@ internal sealed partial class PartitionLoop : ITurn
     /// </summary>
     private sealed class RollCompletion(PartitionLoop loop) : ITurn
     {
-        private bool isAsked;
+        private bool isScheduled;
 
-        public bool TryAsk() => !Interlocked.Exchange(ref isAsked, true);
+        public bool TryMarkScheduled() => !Interlocked.Exchange(ref isScheduled, true);
 
         public void RunTurn()
         {
@@ -224,7 +224,7 @@ internal sealed partial class PartitionLoop : ITurn
             }
             catch (Exception failure)
             {
-                loop.door.Post(() =>
+                loop.inbox.Post(() =>
                 {
                     if (!loop.HasEnded)
                     {
@@ -234,7 +234,7 @@ internal sealed partial class PartitionLoop : ITurn
             }
             finally
             {
-                Volatile.Write(ref isAsked, false);
+                Volatile.Write(ref isScheduled, false);
             }
         }
     }

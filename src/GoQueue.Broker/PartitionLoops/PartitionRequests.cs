@@ -8,16 +8,16 @@ using GoQueue.Core;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>Dispatches requests to the local partition loops.</summary>
-internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, OperationTable operations, TransactionTable transactions, SchemaGate schemas, FullTopics full, FormatGate formats) : IPartitionRequests
+internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, OperationTable operations, TransactionTable transactions, SchemaGate schemas, OverQuotaTopics full, FormatGate formats) : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
         TopicId topic = request.Partition.Topic;
-        Error? overQuota = TransactionTable.Concerns(request.Batch.Span) ? full.CheckBeforeRegistration(topic) : full.Refuse(topic);
-        if ((overQuota ?? formats.Refuse(request.Batch.Span)) is { } exceeded)
+        Error? overQuota = TransactionTable.Concerns(request.Batch.Span) ? full.CheckBeforeRegistration(topic) : full.Check(topic);
+        if ((overQuota ?? formats.Check(request.Batch.Span)) is { } exceeded)
         {
             request.Batch.Release();
-            environment.Metrics.PublishRefused(exceeded.Code);
+            environment.Metrics.PublishRejected(exceeded.Code);
             return new(PublishReceipt.Refused(exceeded.Code, exceeded.Detail));
         }
 
@@ -35,13 +35,13 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
 
     private async ValueTask<PublishReceipt> PublishCheckedAsync(PartitionLoop loop, PublishRequest request)
     {
-        if ((await schemas.PassAsync(loop.Partition.Topic, loop.Topic, request.Batch)).TryGet(out SharedBuffer? batch, out Error refused))
+        if ((await schemas.ValidateAsync(loop.Partition.Topic, loop.Topic, request.Batch)).TryGet(out SharedBuffer? batch, out Error error))
         {
             return await PublishAsync(loop, request with { Batch = batch });
         }
 
-        environment.Metrics.PublishRefused(refused.Code);
-        return PublishReceipt.Refused(refused.Code, refused.Detail);
+        environment.Metrics.PublishRejected(error.Code);
+        return PublishReceipt.Refused(error.Code, error.Detail);
     }
 
     public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
@@ -95,7 +95,7 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
 
     public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
         !partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? new(OperationReply.Refused(error))
-        : formats.Refuse(operation.Kind) is { } tooNew ? new(OperationReply.Refused(tooNew))
+        : formats.Check(operation.Kind) is { } tooNew ? new(OperationReply.Refused(tooNew))
         : operations.HandleAsync(new OperationCall(loop, operation, cancellationToken));
 
     /// <summary>Adds the operations on the log itself.</summary>

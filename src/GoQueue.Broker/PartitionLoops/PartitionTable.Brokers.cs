@@ -12,7 +12,7 @@ internal sealed partial class PartitionTable
     /// the ISR and with which broker epoch. Includes partitions blocked by a full disk, which would otherwise start leading with stale
     /// fencing state.
     /// </summary>
-    private void ShowBrokers(MetadataImage before, MetadataImage image, List<Task> work)
+    private void ApplyBrokerChanges(MetadataImage before, MetadataImage image, List<Task> work)
     {
         foreach (PartitionLoop loop in InOrder())
         {

@@ -47,12 +47,12 @@ internal sealed partial class PartitionTable
         await RemoveFilesAsync(partition + IncomingSuffix, partition); // left by an unfinished rebuild
         await (environment.Openers ?? environment.Readers).RunAsync(() =>
         {
-            NoteKept(partition);
+            RecordKeptSize(partition);
             return true;
         });
     }
 
-    private void NoteKept(TopicPartition partition)
+    private void RecordKeptSize(TopicPartition partition)
     {
         if (directory.Exists(partition.ToString()))
         {

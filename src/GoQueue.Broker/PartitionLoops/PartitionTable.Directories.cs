@@ -15,17 +15,17 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed partial class PartitionTable
 {
     /// <summary>Minimum interval between reports of the same failed or unopenable partition.</summary>
-    private static readonly TimeSpan reportPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan reportInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Interval between attempts to open a partition that lacked resources.</summary>
-    private static readonly TimeSpan starvedPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan starvedRetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Suffix of a quarantined corrupt directory. It is deleted with the partition or replaced by the next quarantine.</summary>
     private const string DamagedSuffix = ".damaged";
     private const string IncomingSuffix = ".incoming";
 
-    private readonly ConcurrentQueue<TopicPartition> beginningAnew = new();
-    private readonly PrunedMap<TopicPartition, TimeSpan> reported = new((_, at) => environment.Time.GetElapsedTime(0) - at >= reportPause);
+    private readonly ConcurrentQueue<TopicPartition> pendingRebuilds = new();
+    private readonly PrunedMap<TopicPartition, TimeSpan> reported = new((_, at) => environment.Time.GetElapsedTime(0) - at >= reportInterval);
     private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // value: when first seen
     private readonly Lock reportGate = new();
     private TimeSpan starvedAt;
@@ -51,7 +51,7 @@ internal sealed partial class PartitionTable
             foreach (TopicPartition id in unusable.Order())
             {
                 bool counts = image.TryGetPartition(id, out PartitionImage? partition) && (partition.Leader == options.Node || partition.InSync.Contains(options.Node));
-                bool isDue = !reported.TryGetValue(id, out TimeSpan last) || Now - last >= reportPause;
+                bool isDue = !reported.TryGetValue(id, out TimeSpan last) || Now - last >= reportInterval;
                 if (counts && isDue)
                 {
                     reported.Set(id, Now);
@@ -76,7 +76,7 @@ internal sealed partial class PartitionTable
 
         lock (reportGate)
         {
-            if (Now - starvedAt < starvedPause)
+            if (Now - starvedAt < starvedRetryInterval)
             {
                 return;
             }
@@ -84,7 +84,7 @@ internal sealed partial class PartitionTable
             starvedAt = Now;
         }
 
-        retryAsked.TrySetResult();
+        retryRequested.TrySetResult();
     }
 
     /// <summary>
@@ -140,17 +140,17 @@ internal sealed partial class PartitionTable
     /// Requests that a corrupt log be quarantined and replaced by an empty one. The metadata image must show that the old log is no longer
     /// needed (<see cref="DamagedReplicas"/>). Thread-safe.
     /// </summary>
-    public void BeginAnew(TopicPartition partition)
+    public void RequestRebuild(TopicPartition partition)
     {
-        beginningAnew.Enqueue(partition);
-        retryAsked.TrySetResult();
+        pendingRebuilds.Enqueue(partition);
+        retryRequested.TrySetResult();
     }
 
-    private async Task BeginAnewInTurnAsync(TopicPartition id)
+    private async Task RebuildAsync(TopicPartition id)
     {
         // Use the latest image, not the last applied one, which could make this node the leader with an empty log.
         MetadataImage image = metadata.Image;
-        bool isLeft = DamagedReplicas.IsLeftTo(image, id, options.Node, out PartitionImage? partition);
+        bool isLeft = DamagedReplicas.CanRebuild(image, id, options.Node, out PartitionImage? partition);
         if (!isLeft || !image.TryGetTopic(id.Topic, out TopicImage? topic) || !loops.TryGetValue(id, out PartitionLoop? loop) || !loop.IsDamaged)
         {
             return;

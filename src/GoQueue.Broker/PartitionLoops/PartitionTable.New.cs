@@ -10,16 +10,16 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed partial class PartitionTable
 {
     /// <summary>The minimum number of new partitions for using one file system sync, which also flushes unrelated dirty data.</summary>
-    private const int FewestTogether = 16;
+    private const int MinBulkCreate = 16;
 
     /// <summary>
     /// Creates the files of many new partitions in bulk. Never throws: each partition creates any missing files when it opens.
     /// </summary>
-    private async Task MakeTogetherAsync(IEnumerable<TopicImage> topics)
+    private async Task CreateInBulkAsync(IEnumerable<TopicImage> topics)
     {
         TopicPartition[] coming = [.. topics.SelectMany(topic => topic.Partitions.Where(partition => partition.Replicas.Contains(options.Node)).Select(partition => new TopicPartition(topic.Id, partition.Index)))
             .Where(id => !loops.ContainsKey(id) && !unopenable.ContainsKey(id))];
-        if (coming.Length < FewestTogether || !directory.CanSyncTree)
+        if (coming.Length < MinBulkCreate || !directory.CanSyncTree)
         {
             return;
         }
@@ -30,7 +30,7 @@ internal sealed partial class PartitionTable
             {
                 HashSet<string> there = [.. directory.List().Select(static entry => entry.Name)];
                 (string, LogIdentity)[] missing = [.. coming.Where(id => !there.Contains(id.ToString())).Select(static id => (id.ToString(), LogIdentity.Of(id)))];
-                if (missing.Length >= FewestTogether)
+                if (missing.Length >= MinBulkCreate)
                 {
                     EmptyLogs.Make(directory, missing, IncomingSuffix);
                 }

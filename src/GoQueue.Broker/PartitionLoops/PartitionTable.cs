@@ -29,7 +29,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     private readonly List<(long Version, TaskCompletionSource Source)> versionWaiters = [];
     private readonly ConcurrentQueue<(TopicPartition Partition, LeaderSnapshot Snapshot)> startingOver = new();
     private MetadataImage? applied;
-    private TaskCompletionSource retryAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource retryRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Every open partition; the order is not defined.</summary>
     public IEnumerable<PartitionLoop> Loops => loops.Values;
@@ -45,7 +45,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
             return true;
         }
 
-        error = WhyMissing(partition);
+        error = MissingPartitionError(partition);
         return false;
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         while (!cancellationToken.IsCancellationRequested)
         {
             change ??= metadata.WaitForChangeAsync(applied?.Version ?? 0, cancellationToken).AsTask();
-            await TaskWaiting.EitherAsync(change, retryAsked.Task);
+            await TaskWaiting.EitherAsync(change, retryRequested.Task);
             if (change.IsCompleted)
             {
                 MetadataImage image = await change;
@@ -81,13 +81,13 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
             }
             else
             {
-                retryAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                retryRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
                 await TryUnopenableAgainAsync(); // between two images, so that the two never race
                 await RemoveStraysAsync();
                 await ReopenStoppedAsync();
-                while (beginningAnew.TryDequeue(out TopicPartition damaged))
+                while (pendingRebuilds.TryDequeue(out TopicPartition damaged))
                 {
-                    await BeginAnewInTurnAsync(damaged);
+                    await RebuildAsync(damaged);
                 }
 
                 while (startingOver.TryDequeue(out (TopicPartition Partition, LeaderSnapshot Snapshot) over))
@@ -99,7 +99,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     }
 
     /// <summary>Signals the metadata task to retry unopenable partitions, reopen stopped ones and remove stray replicas.</summary>
-    public void LookAfterDirectories() => retryAsked.TrySetResult();
+    public void RequestDirectoryCheck() => retryRequested.TrySetResult();
 
     /// <summary>
     /// Requests that a follower's log be discarded and restarted at the leader's log start, using the leader's snapshot. Used when the
@@ -108,7 +108,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     public void StartOver(TopicPartition partition, LeaderSnapshot snapshot)
     {
         startingOver.Enqueue((partition, snapshot));
-        retryAsked.TrySetResult();
+        retryRequested.TrySetResult();
     }
 
     /// <summary>Completes when the partitions reflect metadata version <paramref name="version"/>.</summary>
@@ -128,7 +128,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     }
 
     /// <summary>After <see cref="CloseAsync"/>: no partition failed, so everything that was acknowledged is on the disk (L3).</summary>
-    public bool IsClosedCleanly => unopenable.IsEmpty && loops.Values.All(loop => loop.Refusal.Code == ErrorCode.ShuttingDown);
+    public bool IsClosedCleanly => unopenable.IsEmpty && loops.Values.All(loop => loop.CloseError.Code == ErrorCode.ShuttingDown);
 
     /// <summary>Closes every partition, in parallel.</summary>
     public Task CloseAsync(CancellationToken hurry) => TaskWaiting.AllAsync(loops.Values.Select(loop => loop.CloseAsync(hurry)));
@@ -138,7 +138,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         MetadataImage? before = applied;
         List<Task> work = [];
         TopicImage[] changed = [.. before is null ? image.Topics : image.TopicsChangedSince(before.Version)];
-        await MakeTogetherAsync(changed);
+        await CreateInBulkAsync(changed);
         foreach (TopicImage topic in changed)
         {
             PartitionLoopOptions loopOptions = OptionsFor(topic);
@@ -155,7 +155,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
 
         if (before is not null && !ReferenceEquals(before.Brokers, image.Brokers))
         {
-            ShowBrokers(before, image, work);
+            ApplyBrokerChanges(before, image, work);
         }
 
         await TaskWaiting.AllAsync(work);
@@ -351,7 +351,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         }
         else if (metadata.Image.DeletedTopics.Contains(id.Topic))
         {
-            NoteKept(id);
+            RecordKeptSize(id);
         }
         else if (!metadata.Image.TryGetTopic(id.Topic, out _))
         {
@@ -374,7 +374,7 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         Pause = metadata.Image.DeletedTopics.PauseOf(topic.Id),
     };
 
-    private Error WhyMissing(TopicPartition partition)
+    private Error MissingPartitionError(TopicPartition partition)
     {
         if (unopenable.TryGetValue(partition, out Error error))
         {

@@ -73,7 +73,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     }
 
     /// <summary>Returns the response task, which must be awaited exactly once. Do not call for acks=none.</summary>
-    public ValueTask<PublishReceipt> Answer() => new(this, source.Version);
+    public ValueTask<PublishReceipt> AsValueTask() => new(this, source.Version);
 
     /// <summary>Replaces the batch to write. Takes ownership of one reference.</summary>
     public void Replace(SharedBuffer batch)

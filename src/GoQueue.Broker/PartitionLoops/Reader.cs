@@ -12,26 +12,26 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Serves one partition's reads outside its loop, on the caller's thread. Each read uses a single snapshot of the replica status. Clients
 /// read only below the high watermark (R1); followers read up to the log end.
 /// </summary>
-internal sealed class Reader(TopicPartition partition, PartitionLog log, PartitionFold fold, ReplicaCell cell, PartitionListeners listeners, Door door, LeadershipProofs proofs, BrokerEnvironment environment)
+internal sealed class Reader(TopicPartition partition, PartitionLog log, PartitionFold fold, SynchronizedReplica replica, PartitionListeners listeners, PartitionInbox inbox, LeadershipProofs proofs, BrokerEnvironment environment)
 {
     /// <summary>Maximum attempts for a read that races with truncation.</summary>
     private const int MaxReadAttempts = 3;
 
-    private readonly Func<Offset> readableEnd = () => cell.Status.ReadableEnd;
-    private readonly Func<Offset> stableEnd = () => cell.Status.StableEnd;
+    private readonly Func<Offset> readableEnd = () => replica.Status.ReadableEnd;
+    private readonly Func<Offset> stableEnd = () => replica.Status.StableEnd;
 
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {
-        LeaderEpoch epoch = cell.Status.LeadingEpoch;
+        LeaderEpoch epoch = replica.Status.LeadingEpoch;
         FetchResult result = await FetchHereAsync(request, cancellationToken);
         bool isFinal = result.Error.Code is ErrorCode.OffsetOutOfRange or ErrorCode.LogTruncated;
-        if (!isFinal || !proofs.AreNeeded || await proofs.AskAsync(partition, epoch).UnlessCancelledAsync(cancellationToken))
+        if (!isFinal || !proofs.AreNeeded || await proofs.ConfirmAsync(partition, epoch).UnlessCancelledAsync(cancellationToken))
         {
             return result;
         }
 
         // A stale leader's log may end before the offset that the reader reached on the new leader.
-        return Nothing(LeadershipProofs.NotProved(partition, epoch), request.From, result.LogStartOffset, result.HighWatermark);
+        return EmptyResult(LeadershipProofs.NotProved(partition, epoch), request.From, result.LogStartOffset, result.HighWatermark);
     }
 
     private async ValueTask<FetchResult> FetchHereAsync(FetchRequest request, CancellationToken cancellationToken)
@@ -69,13 +69,13 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     private ValueTask<FetchResult> ReadAsync(FetchRequest request) =>
         log.IsInMemory(request.From) ? new(Read(request))
         : environment.Memory.HasRoom() ? new(environment.Readers.RunAsync(() => Read(request)))
-        : new(Nothing(MemoryBudget.Refusal, request.From, ToldStart(cell.Status), cell.Status.ReadableEnd));
+        : new(EmptyResult(MemoryBudget.Refusal, request.From, ReportedStart(replica.Status), replica.Status.ReadableEnd));
 
     public Result<Offset> OffsetForTime(UnixMillis instant)
     {
-        ReplicaStatus status = cell.Status;
-        Error why = WhyEndIsUnknown(status);
-        return why.Code != ErrorCode.None ? why : log.OffsetForTime(instant, status.ReadableEnd, status.LogStart);
+        ReplicaStatus status = replica.Status;
+        Error reason = CheckEndKnown(status);
+        return reason.Code != ErrorCode.None ? reason : log.OffsetForTime(instant, status.ReadableEnd, status.LogStart);
     }
 
     /// <summary>
@@ -84,71 +84,71 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     /// </summary>
     public async ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken)
     {
-        ReplicaStatus status = cell.Status;
+        ReplicaStatus status = replica.Status;
         LeaderEpoch epoch = status.LeadingEpoch;
-        Error why = WhyEndIsUnknown(status);
-        if (why.Code == ErrorCode.None && proofs.AreNeeded)
+        Error reason = CheckEndKnown(status);
+        if (reason.Code == ErrorCode.None && proofs.AreNeeded)
         {
-            bool isProved = await proofs.AskAsync(partition, epoch).UnlessCancelledAsync(cancellationToken);
-            status = cell.Status;
-            why = isProved ? WhyEndIsUnknown(status) : LeadershipProofs.NotProved(partition, epoch);
+            bool isProved = await proofs.ConfirmAsync(partition, epoch).UnlessCancelledAsync(cancellationToken);
+            status = replica.Status;
+            reason = isProved ? CheckEndKnown(status) : LeadershipProofs.NotProved(partition, epoch);
         }
 
-        return why.Code != ErrorCode.None ? why : new PartitionOffsets(status.LogStart, status.ReadableEnd) { LastStable = status.StableEnd };
+        return reason.Code != ErrorCode.None ? reason : new PartitionOffsets(status.LogStart, status.ReadableEnd) { LastStable = status.StableEnd };
     }
 
     public Result<Offset> FirstOffset()
     {
-        ReplicaStatus status = cell.Status;
-        Error why = WhyStartIsUnknown(status);
-        return why.Code != ErrorCode.None ? why : status.LogStart;
+        ReplicaStatus status = replica.Status;
+        Error reason = CheckStartKnown(status);
+        return reason.Code != ErrorCode.None ? reason : status.LogStart;
     }
 
     /// <summary>Reads up to the log end for a follower, including uncommitted data.</summary>
     public ValueTask<LogRead> ReadForFollowerAsync(Offset from, int maxBytes) =>
-        log.IsInMemory(from) ? new(log.Read(from, cell.Status.LogEnd, maxBytes)) : new(environment.Readers.RunAsync(() => log.Read(from, cell.Status.LogEnd, maxBytes)));
+        log.IsInMemory(from) ? new(log.Read(from, replica.Status.LogEnd, maxBytes)) : new(environment.Readers.RunAsync(() => log.Read(from, replica.Status.LogEnd, maxBytes)));
 
     public Task<Result<SealedSegment>> DescribeSealedAsync(Offset baseOffset) => environment.Readers.RunAsync(() => log.DescribeSealed(baseOffset));
 
     public Task<Result<SharedBuffer>> ReadSealedAsync(SealedSegment segment, long position, int maxBytes) => environment.Readers.RunAsync(() => log.ReadSealed(segment, position, maxBytes));
 
     /// <summary>
-    /// Like <see cref="WhyEndIsUnknown"/>, for a new leader that does not yet know the log start that its predecessor reported (ADR 0017).
+    /// Like <see cref="CheckEndKnown"/>, for a new leader that does not yet know the log start that its predecessor reported (ADR 0017).
     /// </summary>
-    private Error WhyStartIsUnknown(in ReplicaStatus status)
+    private Error CheckStartKnown(in ReplicaStatus status)
     {
-        Error why = WhyNoReads(status, mayFollow: false);
-        return why.Code == ErrorCode.None && !status.KnowsStart
+        Error reason = CheckReadable(status, mayFollow: false);
+        return reason.Code == ErrorCode.None && !status.KnowsStart
             ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know its log start offset yet")
-            : why;
+            : reason;
     }
 
     /// <summary>
     /// Returns an error if this node is not the leader, or is a new leader that does not yet know how much its predecessor exposed (R8).
     /// </summary>
-    private Error WhyEndIsUnknown(in ReplicaStatus status)
+    private Error CheckEndKnown(in ReplicaStatus status)
     {
-        Error why = WhyStartIsUnknown(status);
-        return why.Code == ErrorCode.None && !status.KnowsEnd
+        Error reason = CheckStartKnown(status);
+        return reason.Code == ErrorCode.None && !status.KnowsEnd
             ? new Error(ErrorCode.OffsetNotAvailable, $"the new leader of partition {partition} does not know its high watermark yet")
-            : why;
+            : reason;
     }
 
-    private Error WhyNoReads(in ReplicaStatus status, bool mayFollow)
+    private Error CheckReadable(in ReplicaStatus status, bool mayFollow)
     {
-        Error refused = door.Refusal;
-        bool isServing = mayFollow && status.Role == ReplicaRole.Follower && status.View.Find(cell.Self) is { IsInSync: true };
-        return refused.Code != ErrorCode.None || isServing ? refused : status.WhyNotLeading;
+        Error error = inbox.CloseError;
+        bool isServing = mayFollow && status.Role == ReplicaRole.Follower && status.View.Find(replica.Self) is { IsInSync: true };
+        return error.Code != ErrorCode.None || isServing ? error : status.NotLeaderError;
     }
 
     private FetchResult Read(FetchRequest request)
     {
         for (int attempt = 0; attempt < MaxReadAttempts; attempt++)
         {
-            ReplicaStatus status = cell.Status;
+            ReplicaStatus status = replica.Status;
             FetchResult result = ReadOnce(request, status);
             Interlocked.MemoryBarrier();
-            if (!status.IsBeingCut && cell.Status.Cuts == status.Cuts)
+            if (!status.IsTruncating && replica.Status.TruncationVersion == status.TruncationVersion)
             {
                 return result;
             }
@@ -156,26 +156,26 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             result.Dispose();
         }
 
-        ReplicaStatus last = cell.Status;
-        return Nothing(new Error(ErrorCode.OffsetNotAvailable,
-            $"the log of partition {partition} is being truncated"), request.From, ToldStart(last), last.ReadableEnd);
+        ReplicaStatus last = replica.Status;
+        return EmptyResult(new Error(ErrorCode.OffsetNotAvailable,
+            $"the log of partition {partition} is being truncated"), request.From, ReportedStart(last), last.ReadableEnd);
     }
 
     /// <summary>
     /// Returns the log start offset to report to readers. A leader that has not established it returns None, because its predecessor may
     /// have reported a higher one. A follower returns the last value received.
     /// </summary>
-    private static Offset ToldStart(in ReplicaStatus status) => status.Role == ReplicaRole.Leader && !status.KnowsStart ? Offset.None : status.LogStart;
+    private static Offset ReportedStart(in ReplicaStatus status) => status.Role == ReplicaRole.Leader && !status.KnowsStart ? Offset.None : status.LogStart;
 
     private FetchResult ReadOnce(in FetchRequest request, in ReplicaStatus status)
     {
         Offset start = status.LogStart;
-        Offset told = ToldStart(status);
+        Offset told = ReportedStart(status);
         Offset end = status.ReadableEnd;
-        Error why = WhyNoReads(status, request.MayReadFromFollower);
-        if (why.Code != ErrorCode.None)
+        Error reason = CheckReadable(status, request.MayReadFromFollower);
+        if (reason.Code != ErrorCode.None)
         {
-            return Nothing(why, request.From, told, end);
+            return EmptyResult(reason, request.From, told, end);
         }
 
         if (CheckEpochs(request, told, end) is { } stale)
@@ -186,7 +186,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         bool leads = status.Role == ReplicaRole.Leader;
         if ((request.From > end && !status.KnowsEnd) || (request.From < start && !leads))
         {
-            return Nothing(new Error(ErrorCode.OffsetNotAvailable, leads || request.From > end
+            return EmptyResult(new Error(ErrorCode.OffsetNotAvailable, leads || request.From > end
                 ? $"this node does not know yet whether offset {request.From} of partition {partition.Partition} is committed"
                 : $"this follower has partition {partition.Partition} only from offset {start}; fetch offset "
                     + $"{request.From} from the leader"), request.From, told, end);
@@ -195,19 +195,19 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         if (request.From < start || request.From > end)
         {
             string detail = $"offset {request.From} of partition {request.Partition.Partition} is outside [{start}, {end}]";
-            return Nothing(new Error(ErrorCode.OffsetOutOfRange, detail), request.From, told, end);
+            return EmptyResult(new Error(ErrorCode.OffsetOutOfRange, detail), request.From, told, end);
         }
 
         Offset upTo = request.MayReadUncommitted ? end : status.StableEnd;
         if (request.From >= upTo)
         {
-            return Nothing(default, request.From, told, end, EpochBefore(request.From));
+            return EmptyResult(default, request.From, told, end, EpochBefore(request.From));
         }
 
         LogRead read = log.Read(request.From, upTo, request.MaxBytes);
         if (read.Error is { } error)
         {
-            return Nothing(error, request.From, told, end);
+            return EmptyResult(error, request.From, told, end);
         }
 
         environment.Metrics.Fetched(read.Slices);
@@ -232,7 +232,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             return null;
         }
 
-        ErrorCode code = cell.ValidateReader(request.KnownEpoch ?? LeaderEpoch.None, request.From, request.LastEpoch ?? LeaderEpoch.None, out EpochEnd parting);
+        ErrorCode code = replica.ValidateReader(request.KnownEpoch ?? LeaderEpoch.None, request.From, request.LastEpoch ?? LeaderEpoch.None, out EpochEnd parting);
         if (code == ErrorCode.None)
         {
             return null;
@@ -248,9 +248,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
                 + $"{request.From}; fetch from the leader",
             _ =>
                 $"the reader of partition {partition} knows leader epoch {request.KnownEpoch} and has read a record of epoch "
-                + $"{request.LastEpoch}, but this replica is at epoch {cell.Status.Epoch}",
+                + $"{request.LastEpoch}, but this replica is at epoch {replica.Status.Epoch}",
         };
-        return Nothing(new Error(code, detail), parting.EndOffset, start, end, parting.Epoch);
+        return EmptyResult(new Error(code, detail), parting.EndOffset, start, end, parting.Epoch);
     }
 
     /// <summary>
@@ -258,7 +258,7 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     /// </summary>
     private LeaderEpoch EpochBefore(Offset next) => next > log.StartOffset ? log.Epochs.EpochAt(new Offset(next.Value - 1)) : LeaderEpoch.None;
 
-    private static FetchResult Nothing(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) => new()
+    private static FetchResult EmptyResult(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) => new()
     {
         Error = error,
         Slices = [],

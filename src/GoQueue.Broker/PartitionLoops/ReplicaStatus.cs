@@ -12,7 +12,7 @@ internal readonly record struct ReplicaStatus
     public required PartitionView View { get; init; }
 
     /// <summary>The error for publishes and leader-only reads; None on the leader.</summary>
-    public required Error WhyNotLeading { get; init; }
+    public required Error NotLeaderError { get; init; }
 
     /// <summary>The log end offset, including data that is not yet durable. Followers may fetch up to here.</summary>
     public required Offset LogEnd { get; init; }
@@ -49,7 +49,7 @@ internal readonly record struct ReplicaStatus
     public required Offset DuePromise { get; init; }
 
     /// <summary>Odd during truncation, when a read may mix old and new records and the epochs may not match the log end.</summary>
-    public required int Cuts { get; init; }
+    public required int TruncationVersion { get; init; }
 
     /// <summary>The current leader epoch, in either role.</summary>
     public LeaderEpoch Epoch => View.LeaderEpoch;
@@ -60,5 +60,5 @@ internal readonly record struct ReplicaStatus
     /// <summary>Null while this replica does not follow.</summary>
     public LeaderEpoch? FollowedEpoch => Role == ReplicaRole.Follower ? Epoch : null;
 
-    public bool IsBeingCut => Cuts % 2 != 0;
+    public bool IsTruncating => TruncationVersion % 2 != 0;
 }

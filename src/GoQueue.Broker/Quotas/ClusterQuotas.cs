@@ -24,14 +24,14 @@ public sealed class ClusterQuotas : IQuotas
     private readonly IPeerTransport? peers;
     private readonly TimeProvider time;
     private readonly PartitionTable partitions;
-    private readonly FullTopics full;
+    private readonly OverQuotaTopics full;
     private readonly QuotaMetrics metrics;
     private readonly RateBuckets buckets;
-    private readonly ReportedStocks stocks;
+    private readonly ReportedUsage reportedUsage;
     private volatile FrozenDictionary<(QuotaSubject, QuotaResource), long> used = FrozenDictionary<(QuotaSubject, QuotaResource), long>.Empty;
     private Func<IReadOnlyDictionary<QuotaSubject, int>> connections = static () => FrozenDictionary<QuotaSubject, int>.Empty;
 
-    internal ClusterQuotas(NodeId self, IMetadataLog metadata, IPeerTransport? peers, TimeProvider time, PartitionTable partitions, FullTopics full, QuotaMetrics metrics)
+    internal ClusterQuotas(NodeId self, IMetadataLog metadata, IPeerTransport? peers, TimeProvider time, PartitionTable partitions, OverQuotaTopics full, QuotaMetrics metrics)
     {
         this.self = self;
         this.metadata = metadata;
@@ -41,8 +41,8 @@ public sealed class ClusterQuotas : IQuotas
         this.full = full;
         this.metrics = metrics;
         buckets = new RateBuckets(time);
-        stocks = new ReportedStocks(time);
-        peers?.OnCall(PeerMessageKind.QuotaUse, AnswerAsync);
+        reportedUsage = new ReportedUsage(time);
+        peers?.OnCall(PeerMessageKind.QuotaUse, HandleAsync);
     }
 
     public async ValueTask<Result<TimeSpan>> TakeAsync(IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ public sealed class ClusterQuotas : IQuotas
             TimeSpan wait = await CountAsync(QuotaCallKind.Take, image, new QuotaUse(subject, rate, amount), limit, cancellationToken);
             if (wait > IQuotas.MaxWait)
             {
-                metrics.Refused(rate);
+                metrics.Rejected(rate);
                 return new Error(ErrorCode.Overloaded,
                     $"{subject} has exceeded its quota of {limit} {rate.Name()}: retry in {Math.Ceiling(wait.TotalSeconds)} s, or ask "
                     + "an admin to raise the quota (goqueue tenant set-quota)");
@@ -100,10 +100,10 @@ public sealed class ClusterQuotas : IQuotas
             if (image.Quotas.Of(subject).LimitOf(QuotaResource.Connections) is > 0 and long limit)
             {
                 QuotaUse use = new(subject, QuotaResource.Connections, connections().GetValueOrDefault(subject));
-                long all = await AskAsync(QuotaCallKind.Report, HomeOf(image, subject), [use], cancellationToken) is [long total] ? total : use.Amount;
+                long all = await CallHomeAsync(QuotaCallKind.Report, HomeOf(image, subject), [use], cancellationToken) is [long total] ? total : use.Amount;
                 if (all > limit)
                 {
-                    metrics.Refused(QuotaResource.Connections);
+                    metrics.Rejected(QuotaResource.Connections);
                     return Quota.Exceeded(subject, QuotaResource.Connections, limit, all - 1);
                 }
             }
@@ -142,7 +142,7 @@ public sealed class ClusterQuotas : IQuotas
         foreach (IGrouping<NodeId, QuotaUse> counted in ListUses(image).GroupBy(use => HomeOf(image, use.Subject)))
         {
             QuotaUse[] uses = [.. counted];
-            long[]? all = await AskAsync(QuotaCallKind.Report, counted.Key, uses, cancellationToken);
+            long[]? all = await CallHomeAsync(QuotaCallKind.Report, counted.Key, uses, cancellationToken);
             for (int i = 0; i < uses.Length; i++)
             {
                 heard[(uses[i].Subject, uses[i].Resource)] = all?[i] ?? Math.Max(uses[i].Amount, UsedBy(uses[i].Subject, uses[i].Resource));
@@ -151,7 +151,7 @@ public sealed class ClusterQuotas : IQuotas
 
         used = heard.ToFrozenDictionary();
         full.Update(image, UsedBy);
-        stocks.Keep(image.Quotas);
+        reportedUsage.Keep(image.Quotas);
     }
 
     /// <summary>Lists the local usage of quota-limited resources that the metadata does not count.</summary>
@@ -199,7 +199,7 @@ public sealed class ClusterQuotas : IQuotas
     private async ValueTask<TimeSpan> CountAsync(QuotaCallKind kind, MetadataImage image, QuotaUse use, long limit, CancellationToken cancellationToken)
     {
         NodeId home = HomeOf(image, use.Subject);
-        return home != self && await AskAsync(kind, home, [use], cancellationToken) is [long ticks] ? new TimeSpan(ticks)
+        return home != self && await CallHomeAsync(kind, home, [use], cancellationToken) is [long ticks] ? new TimeSpan(ticks)
             : Count(kind, use, home == self ? limit : Math.Max(1, limit / Math.Max(1, image.Brokers.Count)));
     }
 
@@ -207,23 +207,23 @@ public sealed class ClusterQuotas : IQuotas
         kind == QuotaCallKind.Take ? buckets.Take(use.Subject, use.Resource, limit, use.Amount) : buckets.Spend(use.Subject, use.Resource, limit, use.Amount);
 
     /// <summary>Calls the home node. Returns one value per usage entry, or null if the node does not respond.</summary>
-    private async ValueTask<long[]?> AskAsync(QuotaCallKind kind, NodeId home, IReadOnlyList<QuotaUse> uses, CancellationToken cancellationToken)
+    private async ValueTask<long[]?> CallHomeAsync(QuotaCallKind kind, NodeId home, IReadOnlyList<QuotaUse> uses, CancellationToken cancellationToken)
     {
         QuotaCall call = new(kind, uses);
         if (home == self || peers is null)
         {
-            return [.. Answer(self, call)];
+            return [.. Handle(self, call)];
         }
 
         Result<SharedBuffer> reply = await peers.CallAsync(home, PeerMessageKind.QuotaUse, PeerChannel.Request, call.Write(), CallTimeout, cancellationToken);
-        if (!reply.TryGet(out SharedBuffer? answer, out _))
+        if (!reply.TryGet(out SharedBuffer? response, out _))
         {
             return null;
         }
 
-        using (answer)
+        using (response)
         {
-            return call.ReadAnswer(answer.Span);
+            return call.ReadResponse(response.Span);
         }
     }
 
@@ -243,10 +243,10 @@ public sealed class ClusterQuotas : IQuotas
         return home;
     }
 
-    private ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        new(QuotaCall.Read(message.Payload.Span) is { } call ? new PeerReply(QuotaCall.WriteAnswer(Answer(message.From, call))) : new Error(ErrorCode.MalformedRequest, "the quota usage report is malformed"));
+    private ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
+        new(QuotaCall.Read(message.Payload.Span) is { } call ? new PeerReply(QuotaCall.WriteResponse(Handle(message.From, call))) : new Error(ErrorCode.MalformedRequest, "the quota usage report is malformed"));
 
-    private IEnumerable<long> Answer(NodeId from, QuotaCall call)
+    private IEnumerable<long> Handle(NodeId from, QuotaCall call)
     {
         QuotaRegistry quotas = metadata.Image.Quotas;
         foreach (QuotaUse use in call.Uses)
@@ -255,7 +255,7 @@ public sealed class ClusterQuotas : IQuotas
             yield return limit == 0 ? call.Kind == QuotaCallKind.Report ? use.Amount : 0
                 : call.Kind != QuotaCallKind.Report ? Count(call.Kind, use, limit).Ticks
                 : use.Resource.IsRate() ? buckets.UsedBy(use.Subject, use.Resource)
-                : stocks.Report(from, use.Subject, use.Resource, use.Amount);
+                : reportedUsage.Report(from, use.Subject, use.Resource, use.Amount);
         }
     }
 }

@@ -62,7 +62,7 @@ internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Use
         return from.IsAtEnd && Enum.IsDefined(kind) && uses.All(static use => Enum.IsDefined(use.Subject.Kind) && Enum.IsDefined(use.Resource)) ? new QuotaCall(kind, uses) : null;
     }
 
-    public static SharedBuffer WriteAnswer(IEnumerable<long> numbers)
+    public static SharedBuffer WriteResponse(IEnumerable<long> numbers)
     {
         ArrayBufferWriter<byte> to = new();
         foreach (long number in numbers)
@@ -74,7 +74,7 @@ internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Use
     }
 
     /// <summary>Parses the response. Returns null if it does not match this request.</summary>
-    public long[]? ReadAnswer(ReadOnlySpan<byte> bytes)
+    public long[]? ReadResponse(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
         long[] numbers = new long[Uses.Count];

@@ -8,20 +8,20 @@ internal sealed class QuotaMetrics : IDisposable
 {
     private readonly Meter meter;
     private readonly Counter<double> waits;
-    private readonly Counter<long> refusals;
+    private readonly Counter<long> rejections;
 
     public QuotaMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Quotas");
         waits = meter.CreateCounter<double>("goqueue.quotas.wait.time", "s",
             "Throttle time imposed on requests, by the quota that they exceeded.");
-        refusals = meter.CreateCounter<long>("goqueue.quotas.refusals", null,
+        rejections = meter.CreateCounter<long>("goqueue.quotas.refusals", null,
             "Rejected requests and connections, by the quota that they exceeded.");
     }
 
     public void Waits(QuotaResource resource, TimeSpan wait) => waits.Add(wait.TotalSeconds, Label(resource));
 
-    public void Refused(QuotaResource resource) => refusals.Add(1, Label(resource));
+    public void Rejected(QuotaResource resource) => rejections.Add(1, Label(resource));
 
     public void Dispose() => meter.Dispose();
 

@@ -7,7 +7,7 @@ namespace GoQueue.Broker.Quotas;
 public sealed class WritingTenants(TimeProvider time)
 {
     /// <summary>How long the disk counts as shared after a different tenant has written.</summary>
-    public static readonly TimeSpan Memory = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SharedWindow = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The chunk size. Its fsync is barely slower than a single message's; eight times this size takes four times as long.
@@ -21,13 +21,13 @@ public sealed class WritingTenants(TimeProvider time)
 
     /// <summary>Records that a tenant is about to write.</summary>
     /// <returns>How many bytes it may write between two flushes.</returns>
-    public int Note(string writing)
+    public int RecordWrite(string writing)
     {
         if (latest != writing)
         {
             if (latest is not null)
             {
-                Volatile.Write(ref severalUntil, time.GetTimestamp() + (long)(Memory.TotalSeconds * time.TimestampFrequency));
+                Volatile.Write(ref severalUntil, time.GetTimestamp() + (long)(SharedWindow.TotalSeconds * time.TimestampFrequency));
             }
 
             latest = writing;

@@ -11,17 +11,17 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>
 /// Plans redrives and changes their state. All redrive state is in the metadata, so any node can serve requests or run the job.
 /// </summary>
-internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLog metadata, ITopicRequests topics, LetterScan scan) : IRedriveRequests
+internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLog metadata, ITopicRequests topics, DeadLetterScan scan) : IRedriveRequests
 {
     /// <summary>Limits the planning scan, because a caller is waiting. Unscanned messages are left for a later plan.</summary>
-    private static readonly TimeSpan LongestLook = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxScanTime = TimeSpan.FromSeconds(10);
 
     private const int MaxTries = 20;
     private const int LongestText = 1000;
 
     public async ValueTask<Result<Redrive>> PlanAsync(string topic, RedriveChoice choice, string user, Func<string, bool> mayPublish, CancellationToken cancellationToken)
     {
-        if (!topics.Describe(topic).TryGet(out TopicImage? letters, out Error error) || (error = MistakeOf(letters, choice)).Code != ErrorCode.None)
+        if (!topics.Describe(topic).TryGet(out TopicImage? deadLetters, out Error error) || (error = Validate(deadLetters, choice)).Code != ErrorCode.None)
         {
             return error;
         }
@@ -31,8 +31,8 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return error;
         }
 
-        LetterSorter sorter = new(topics, letters, choice, mayPublish);
-        if (!(await scan.ReadAsync(letters, choice.Ends, LongestLook, sorter.Count, cancellationToken)).TryGet(out LettersRead? read, out error))
+        DeadLetterSorter sorter = new(topics, deadLetters, choice, mayPublish);
+        if (!(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(out DeadLettersRead? read, out error))
         {
             return error;
         }
@@ -40,8 +40,8 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         long now = UnixMillis.From(environment.Time).Value;
         return await DecideAsync(new Redrive
         {
-            TopicId = letters.Id.Value,
-            Topic = letters.Name,
+            TopicId = deadLetters.Id.Value,
+            Topic = deadLetters.Name,
             Choice = choice with { Ends = read.Ends },
             Targets = [.. sorter.Counts.OrderBy(static target => target.Key, StringComparer.Ordinal).Select(static target => new RedriveTarget(target.Key, target.Value))],
             Left = sorter.Left,
@@ -101,13 +101,13 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     /// <summary>Counts the messages that match the plan and have not been redriven. Errors: those of a fetch.</summary>
     public async ValueTask<Result<long>> CountAsync(Redrive redrive, CancellationToken cancellationToken)
     {
-        if (!metadata.Image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? letters))
+        if (!metadata.Image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? deadLetters))
         {
             return new Error(ErrorCode.UnknownTopic, $"the topic {redrive.Topic} is deleted");
         }
 
-        LetterSorter sorter = new(topics, letters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
-        Result<LettersRead> read = await scan.ReadAsync(letters, redrive.Choice.Ends, TimeSpan.MaxValue, sorter.Count, cancellationToken);
+        DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
+        Result<DeadLettersRead> read = await scan.ReadAsync(deadLetters, redrive.Choice.Ends, TimeSpan.MaxValue, sorter.Count, cancellationToken);
         return read.IsOk ? sorter.Found : read.Error;
     }
 
@@ -137,16 +137,16 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
     private async ValueTask<Result<Redrive>> ChangeAsync(long id, string verb, Func<RedriveState, bool> mayChange, RedriveState to, CancellationToken cancellationToken)
     {
-        Error refused = default;
+        Error error = default;
         Result<Redrive> changed = await ChangeAsync(
             id,
             redrive =>
             {
-                refused = redrive.State == to || mayChange(redrive.State) ? default : new Error(ErrorCode.PreconditionFailed, $"redrive {id} is {redrive.State.ToString().ToLowerInvariant()}: there is nothing to {verb}");
-                return refused.Code != ErrorCode.None || redrive.State == to ? null : redrive with { State = to, Error = null };
+                error = redrive.State == to || mayChange(redrive.State) ? default : new Error(ErrorCode.PreconditionFailed, $"redrive {id} is {redrive.State.ToString().ToLowerInvariant()}: there is nothing to {verb}");
+                return error.Code != ErrorCode.None || redrive.State == to ? null : redrive with { State = to, Error = null };
             },
             cancellationToken);
-        return refused.Code == ErrorCode.None ? changed : refused;
+        return error.Code == ErrorCode.None ? changed : error;
     }
 
     private Redrive? Find(long id) => metadata.Image.Jobs.TryGetValue(id, out JobImage? job) ? Redrive.Of(job) : null;
@@ -162,16 +162,16 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         return decided.IsOk ? Redrive.Of(((MetadataOutcome.JobAltered)decided.Value).Job)! : decided.Error;
     }
 
-    private static Error MistakeOf(TopicImage letters, RedriveChoice choice) =>
-        !DeadLetterTopic.IsOne(letters.Name) ? Wrong($"{letters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(letters.Name)}")
-        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6) ? Wrong($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
-        : choice.Max < 1 ? Wrong("the maximum number of messages must be at least 1")
-        : choice.IsDiscard && choice.To is not null ? Wrong("a target topic cannot be specified when messages are discarded")
-        : choice.MaxRedrives < 1 ? Wrong("the maximum number of redrives per message must be at least 1")
-        : choice.Letters?.Count > RedriveChoice.MaxLetters ? Wrong($"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxLetters}; filter by reason, group or key instead")
-        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText) ? Wrong($"a filter text must have at most {LongestText} characters")
-        : choice.Ends is { } ends && ends.Count != letters.Partitions.Count ? new Error(ErrorCode.PreconditionFailed, $"{letters.Name} has {letters.Partitions.Count} partitions, but {ends.Count} end offsets were given; list the dead-lettered messages again")
+    private static Error Validate(TopicImage deadLetters, RedriveChoice choice) =>
+        !DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name) ? Invalid($"{deadLetters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(deadLetters.Name)}")
+        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6) ? Invalid($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
+        : choice.Max < 1 ? Invalid("the maximum number of messages must be at least 1")
+        : choice.IsDiscard && choice.To is not null ? Invalid("a target topic cannot be specified when messages are discarded")
+        : choice.MaxRedrives < 1 ? Invalid("the maximum number of redrives per message must be at least 1")
+        : choice.Letters?.Count > RedriveChoice.MaxDeadLetters ? Invalid($"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxDeadLetters}; filter by reason, group or key instead")
+        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText) ? Invalid($"a filter text must have at most {LongestText} characters")
+        : choice.Ends is { } ends && ends.Count != deadLetters.Partitions.Count ? new Error(ErrorCode.PreconditionFailed, $"{deadLetters.Name} has {deadLetters.Partitions.Count} partitions, but {ends.Count} end offsets were given; list the dead-lettered messages again")
         : default;
 
-    private static Error Wrong(string detail) => new(ErrorCode.InvalidArgument, detail);
+    private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
 }

@@ -11,15 +11,15 @@ namespace GoQueue.Broker.Redriving;
 /// Executes a redrive until it finishes, is paused or moves to another node. Skipped messages stay leased meanwhile so that they are not
 /// redelivered. Progress is derived from the remaining messages, so another node can resume without local state.
 /// </summary>
-internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, LetterMover mover, TimeProvider time)
+internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, DeadLetterMover mover, TimeProvider time)
 {
     /// <summary>Maximum messages per transaction.</summary>
-    private const int MaxTogether = 500;
+    private const int MaxBatchSize = 500;
 
     private const int MaxBytes = 4 << 20;
 
     /// <summary>Skipped messages held per consumer name, to stay below the per-consumer in-flight limit.</summary>
-    private const int HeldByOne = 400;
+    private const int HeldPerConsumer = 400;
 
     /// <summary>The lease time of messages being moved, and thus their redelivery delay if this node fails.</summary>
     private static readonly TimeSpan Visibility = TimeSpan.FromSeconds(30);
@@ -27,13 +27,13 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
     /// <summary>The lease time of skipped messages. In a longer run they are redelivered and evaluated again.</summary>
     private static readonly TimeSpan HeldFor = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollWait = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly LetterSorter sorter = new(topics, letters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
+    private readonly DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
     private readonly Dictionary<(PartitionIndex, Offset), Receipt> held = [];
     private readonly long started = time.GetTimestamp();
-    private long told;
+    private long progressSavedAt;
     private long sent;
     private long sentHere;
     private bool isCounted; // whether the remaining messages have been counted
@@ -44,7 +44,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
     {
         try
         {
-            while (!stopping.IsCancellationRequested && await GoesOnAsync(stopping))
+            while (!stopping.IsCancellationRequested && await ShouldContinueAsync(stopping))
             {
                 if (!isCounted)
                 {
@@ -57,7 +57,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
                 {
                     await EndAsync(RedriveState.Done, null);
                 }
-                else if (Early() is { Ticks: > 0 } early)
+                else if (RateLimitDelay() is { Ticks: > 0 } early)
                 {
                     await Task.Delay(early < Pause ? early : Pause, time, stopping);
                 }
@@ -73,36 +73,36 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
         finally
         {
-            await KeepAsync([.. held.Values], TimeSpan.Zero); // release without counting a failure
+            await ExtendLeasesAsync([.. held.Values], TimeSpan.Zero); // release without counting a failure
         }
     }
 
     /// <summary>Returns whether this node should continue the redrive. Periodically saves the progress.</summary>
-    private async ValueTask<bool> GoesOnAsync(CancellationToken stopping)
+    private async ValueTask<bool> ShouldContinueAsync(CancellationToken stopping)
     {
         if (!(await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _))
         {
             return false;
         }
 
-        bool goesOn = now.State == RedriveState.Running && partitions.LeadsHere(new TopicPartition(letters.Id, new PartitionIndex(0)));
+        bool goesOn = now.State == RedriveState.Running && partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0)));
         bool isNews = now.Sent != sent || (goesOn && now.Error != waitsFor);
-        if (isCounted && isNews && (!goesOn || time.GetElapsedTime(told) >= Pause))
+        if (isCounted && isNews && (!goesOn || time.GetElapsedTime(progressSavedAt) >= Pause))
         {
-            told = time.GetTimestamp();
+            progressSavedAt = time.GetTimestamp();
             await requests.ChangeAsync(redrive.Id, seen => seen with { Sent = sent, Error = seen.State == RedriveState.Running ? waitsFor : seen.Error }, stopping);
         }
 
         return goesOn;
     }
 
-    private TimeSpan Early() => redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
+    private TimeSpan RateLimitDelay() => redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
 
     /// <summary>Moves one batch of messages. Returns false if the remaining messages must be recounted.</summary>
     private async ValueTask<bool> StepAsync(CancellationToken stopping)
     {
-        int together = isSingly ? 1 : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxTogether) : MaxTogether;
-        PollRequest poll = new(letters.Name, [letters.Name], (int)Math.Min(together, redrive.Letters - sent), MaxBytes, Quiet, Visibility) { Consumer = $"redrive {redrive.Id}/{held.Count / HeldByOne}" };
+        int together = isSingly ? 1 : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize) : MaxBatchSize;
+        PollRequest poll = new(deadLetters.Name, [deadLetters.Name], (int)Math.Min(together, redrive.Letters - sent), MaxBytes, PollWait, Visibility) { Consumer = $"redrive {redrive.Id}/{held.Count / HeldPerConsumer}" };
         Result<PollResult> polled = await groups.PollAsync(poll, stopping);
         if (!polled.TryGet(out PollResult? found, out Error error))
         {
@@ -112,26 +112,26 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
 
         using (found)
         {
-            List<LetterToSend> chosen = [];
+            List<DeadLetterToSend> chosen = [];
             List<Receipt> stay = [];
             foreach (PolledPartition partition in found.Partitions)
             {
                 Sort(partition, chosen, stay);
             }
 
-            await KeepAsync(stay, HeldFor);
+            await ExtendLeasesAsync(stay, HeldFor);
             if (chosen.Count == 0)
             {
                 bool isMore = found.MessageCount > 0;
                 if (!isMore)
                 {
-                    await LookAgainAsync(stopping);
+                    await HandleEmptyPollAsync(stopping);
                 }
 
                 return isMore;
             }
 
-            error = await mover.MoveAsync(letters.Name, chosen);
+            error = await mover.MoveAsync(deadLetters.Name, chosen);
             if (error.Code == ErrorCode.None)
             {
                 sent += chosen.Count;
@@ -141,7 +141,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
             }
 
             // release those not settled in the transaction
-            await KeepAsync([.. chosen.Select(static letter => letter.Letter)], TimeSpan.Zero);
+            await ExtendLeasesAsync([.. chosen.Select(static deadLetter => deadLetter.Letter)], TimeSpan.Zero);
             if (!IsFinal(error))
             {
                 await WaitForAsync(error, stopping);
@@ -150,7 +150,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
 
             if (chosen.Count == 1)
             {
-                LetterToSend letter = chosen[0];
+                DeadLetterToSend letter = chosen[0];
                 await EndAsync(RedriveState.Failed,
                     $"the message at offset {letter.Letter.First} of partition {letter.Letter.Partition.Partition} cannot be written "
                     + $"to {letter.Topic.Name} and remains in the dead-letter topic: {error.Detail}");
@@ -161,7 +161,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         }
     }
 
-    private void Sort(PolledPartition polled, List<LetterToSend> chosen, List<Receipt> stay)
+    private void Sort(PolledPartition polled, List<DeadLetterToSend> chosen, List<Receipt> stay)
     {
         LeaseCursor leases = new(polled.Leases);
         foreach (BufferSlice slice in polled.Slices)
@@ -170,17 +170,17 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
             {
                 RecordBatchHeader header = new(batch);
                 using RecordBatchReader reader = RecordBatchReader.Open(header.IsControl ? [] : batch, RecordReadLimits.Default, out _);
-                foreach (Record letter in reader)
+                foreach (Record deadLetter in reader)
                 {
-                    if (!leases.Covers(letter.Offset))
+                    if (!leases.Covers(deadLetter.Offset))
                     {
                         continue;
                     }
 
-                    Receipt receipt = new(polled.Partition, letter.Offset, 1, leases.Current.Delivery);
-                    if (sorter.Sort(letter, polled.Partition.Partition, out TopicImage? to) == LetterFate.Sent)
+                    Receipt receipt = new(polled.Partition, deadLetter.Offset, 1, leases.Current.Delivery);
+                    if (sorter.Sort(deadLetter, polled.Partition.Partition, out TopicImage? to) == DeadLetterDisposition.Sent)
                     {
-                        chosen.Add(LetterToSend.Of(letter, header.Lane, receipt, letters, to!, isBack: redrive.Choice.To is null));
+                        chosen.Add(DeadLetterToSend.Of(deadLetter, header.Lane, receipt, deadLetters, to!, isBack: redrive.Choice.To is null));
                     }
                     else
                     {
@@ -193,7 +193,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
     }
 
     /// <summary>Handles an empty poll: finishes the redrive, or waits if other consumers hold the remaining messages.</summary>
-    private async ValueTask LookAgainAsync(CancellationToken stopping)
+    private async ValueTask HandleEmptyPollAsync(CancellationToken stopping)
     {
         Result<long> left = await requests.CountAsync(redrive, stopping);
         if (left is { IsOk: true, Value: 0 })
@@ -203,7 +203,7 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
         else
         {
             await WaitForAsync(left.IsOk ? new Error(ErrorCode.Overloaded,
-                $"the remaining {left.Value} messages are leased to other consumers of group {letters.Name}, or the group is "
+                $"the remaining {left.Value} messages are leased to other consumers of group {deadLetters.Name}, or the group is "
                 + "paused") : left.Error, stopping);
         }
     }
@@ -220,11 +220,11 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage letters, RedriveReq
     private ValueTask<Result<Redrive>> EndAsync(RedriveState state, string? error) => requests.ChangeAsync(
         redrive.Id, seen => seen with { Sent = sent, State = seen.State == RedriveState.Running ? state : seen.State, Error = error }, CancellationToken.None);
 
-    private async ValueTask KeepAsync(IReadOnlyList<Receipt> some, TimeSpan time)
+    private async ValueTask ExtendLeasesAsync(IReadOnlyList<Receipt> some, TimeSpan time)
     {
         foreach (Receipt[] receipts in some.Chunk(10_000))
         {
-            await groups.SettleAsync(new SettleRequest(letters.Name, Settlement.Extend, [.. receipts.Select(static letter => (Receipt?)letter)], time), CancellationToken.None);
+            await groups.SettleAsync(new SettleRequest(deadLetters.Name, Settlement.Extend, [.. receipts.Select(static deadLetter => (Receipt?)deadLetter)], time), CancellationToken.None);
         }
     }
 

@@ -11,29 +11,29 @@ public sealed class AgreedTime
     /// <summary>The tolerated skew. Exceeds normal clock synchronisation error and response latency.</summary>
     private const long MaxSkewMillis = 5000;
 
-    private const long NotHeard = long.MinValue;
-    private const long OwnCounts = long.MaxValue;
+    private const long NotReported = long.MinValue;
+    private const long LocalClock = long.MaxValue;
 
-    private long ahead = NotHeard; // offset from the monotonic clock, in ms
+    private long ahead = NotReported; // offset from the monotonic clock, in ms
 
     /// <summary>False until the controller has reported a time to this process.</summary>
-    public bool IsKnown => Volatile.Read(ref ahead) != NotHeard;
+    public bool IsKnown => Volatile.Read(ref ahead) != NotReported;
 
     /// <summary>Supplies the time that this node reports. Null uses the system clock.</summary>
     internal Func<UnixMillis>? Own { get; set; }
 
     /// <summary>Trusts the local clock. Used when there is a single voter and so nothing to compare with.</summary>
-    public void GoByOwn() => Volatile.Write(ref ahead, OwnCounts);
+    public void UseLocalClock() => Volatile.Write(ref ahead, LocalClock);
 
     /// <param name="time">The time that a majority of the voters' clocks have reached.</param>
     /// <param name="elapsed">The monotonic time when that value was received.</param>
-    public void Hear(UnixMillis time, TimeSpan elapsed) => Volatile.Write(ref ahead, time.Value - (long)elapsed.TotalMilliseconds);
+    public void Update(UnixMillis time, TimeSpan elapsed) => Volatile.Write(ref ahead, time.Value - (long)elapsed.TotalMilliseconds);
 
     /// <summary>Returns the local time, or the agreed time if they differ by more than the tolerated skew.</summary>
     public UnixMillis Correct(UnixMillis own, TimeSpan elapsed)
     {
         long known = Volatile.Read(ref ahead);
-        if (known is NotHeard or OwnCounts)
+        if (known is NotReported or LocalClock)
         {
             return own;
         }

@@ -82,8 +82,8 @@ internal sealed class BrokerRegistration(
         {
             await TaskWaiting.EitherAsync(mayStop.Task, Task.Delay(options.HeartbeatInterval, environment.Time, CancellationToken.None));
             lastController = quorum.Status.Leader is null ? lastController : environment.Time.GetTimestamp();
-            bool isAlone = environment.Time.GetElapsedTime(lastController) > options.StopPatienceWithoutController;
-            if (!mayStop.Task.IsCompleted && (isAlone || environment.Time.GetElapsedTime(started) > options.StopPatience))
+            bool isAlone = environment.Time.GetElapsedTime(lastController) > options.StopTimeoutWithoutController;
+            if (!mayStop.Task.IsCompleted && (isAlone || environment.Time.GetElapsedTime(started) > options.StopTimeout))
             {
                 Log.StopNotConfirmed(environment.Logger, self, (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
                 return false;
@@ -152,11 +152,11 @@ internal sealed class BrokerRegistration(
         {
             woken.Reset();
             Heartbeat beat = new(current, metadata.Image.Version, wantsToStop, environment.Agreed.Own?.Invoke() ?? UnixMillis.From(environment.Time));
-            Result<HeartbeatAnswer> answered = await SendAsync(beat, cancellationToken);
-            if (answered.TryGet(out HeartbeatAnswer answer, out Error error))
+            Result<ControllerHeartbeatReply> answered = await SendAsync(beat, cancellationToken);
+            if (answered.TryGet(out ControllerHeartbeatReply ack, out Error error))
             {
-                answer.Clock.TellTo(environment.Agreed, environment.Time.GetElapsedTime(0));
-                if (answer.MayStop && beat.WantsToStop)
+                ack.Clock.ApplyTo(environment.Agreed, environment.Time.GetElapsedTime(0));
+                if (ack.MayStop && beat.WantsToStop)
                 {
                     mayStop.TrySetResult();
                 }
@@ -167,11 +167,11 @@ internal sealed class BrokerRegistration(
                 return;
             }
 
-            await woken.WaitAsync(options.HeartbeatInterval, environment.Rounds, cancellationToken);
+            await woken.WaitAsync(options.HeartbeatInterval, environment.LoopTimers, cancellationToken);
         }
     }
 
-    private async Task<Result<HeartbeatAnswer>> SendAsync(Heartbeat beat, CancellationToken cancellationToken)
+    private async Task<Result<ControllerHeartbeatReply>> SendAsync(Heartbeat beat, CancellationToken cancellationToken)
     {
         NodeId? leader = quorum.Status.Leader;
         if (leader is null)
@@ -193,7 +193,7 @@ internal sealed class BrokerRegistration(
 
         using (buffer)
         {
-            return HeartbeatAnswer.Decode(buffer.Span);
+            return ControllerHeartbeatReply.Decode(buffer.Span);
         }
     }
 }

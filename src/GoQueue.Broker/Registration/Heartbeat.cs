@@ -47,7 +47,7 @@ internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool 
 /// <summary>The controller's response to a heartbeat.</summary>
 /// <param name="MayStop">True when the broker has no leadership left that can be transferred.</param>
 /// <param name="Clock">The cluster time. None is omitted on the wire.</param>
-internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
+internal readonly record struct ControllerHeartbeatReply(bool MayStop, ClockResponse Clock)
 {
     private const byte Version = 1;
     private const int SizeWithoutClock = 1 + 1;
@@ -55,10 +55,10 @@ internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
 
     public SharedBuffer Encode()
     {
-        SharedBuffer buffer = SharedBuffer.Rent(Clock == ClockAnswer.None ? SizeWithoutClock : Size);
+        SharedBuffer buffer = SharedBuffer.Rent(Clock == ClockResponse.None ? SizeWithoutClock : Size);
         buffer.Span[0] = Version;
         buffer.Span[1] = MayStop ? (byte)1 : (byte)0;
-        if (Clock != ClockAnswer.None)
+        if (Clock != ClockResponse.None)
         {
             BinaryPrimitives.WriteInt64BigEndian(buffer.Span[SizeWithoutClock..], Clock.Value);
         }
@@ -67,11 +67,11 @@ internal readonly record struct HeartbeatAnswer(bool MayStop, ClockAnswer Clock)
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<HeartbeatAnswer> Decode(ReadOnlySpan<byte> bytes)
+    public static Result<ControllerHeartbeatReply> Decode(ReadOnlySpan<byte> bytes)
     {
-        ClockAnswer clock = bytes.Length == Size ? new ClockAnswer(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockAnswer.None;
+        ClockResponse clock = bytes.Length == Size ? new ClockResponse(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockResponse.None;
         return bytes.Length is Size or SizeWithoutClock && bytes[0] == Version && bytes[1] <= 1 && clock.Value is >= -1 and <= Heartbeat.LatestClock
-            ? new HeartbeatAnswer(bytes[1] == 1, clock)
+            ? new ControllerHeartbeatReply(bytes[1] == 1, clock)
             : new Error(ErrorCode.MalformedRequest, $"expected a heartbeat response of {Size} bytes and version {Version}; received {bytes.Length} bytes");
     }
 }

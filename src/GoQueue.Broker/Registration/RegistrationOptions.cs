@@ -25,10 +25,10 @@ public sealed record RegistrationOptions
     /// <summary>
     /// How long shutdown waits for leadership to move. Default 10 s. The broker then stops anyway, and failure detection takes over.
     /// </summary>
-    public TimeSpan StopPatience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long shutdown waits while there is no controller. Default 2 s. The last nodes of a full cluster shutdown have none.
     /// </summary>
-    public TimeSpan StopPatienceWithoutController { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan StopTimeoutWithoutController { get; init; } = TimeSpan.FromSeconds(2);
 }

@@ -23,8 +23,8 @@ internal sealed class BrokerReplication
     private readonly CancellationTokenSource stopping = new();
     private PartitionTable? partitions;
     private FetchServer? server;
-    private CatchUps? catchUps;
-    private Shipments? shipments;
+    private SnapshotTransfers? snapshotTransfers;
+    private SegmentTransfers? segmentTransfers;
     private Task ticking = Task.CompletedTask;
 
     public BrokerReplication(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata)
@@ -54,8 +54,8 @@ internal sealed class BrokerReplication
         {
             server = new FetchServer(options.Replication, environment, table, peers, Throttle);
             _ = new StateServer(table, new SegmentServer(table, Throttle), new PendingServer(table, Throttle, environment.Readers), peers);
-            catchUps = new CatchUps(options.Replication, environment, peers, table, new PendingFetch(options.Replication, environment, peers, Throttle), this);
-            shipments = new Shipments(options.Replication, environment, peers, Throttle, this);
+            snapshotTransfers = new SnapshotTransfers(options.Replication, environment, peers, table, new PendingFetch(options.Replication, environment, peers, Throttle), this);
+            segmentTransfers = new SegmentTransfers(options.Replication, environment, peers, Throttle, this);
             ticking = TickAsync(table, stopping.Token);
         }
     }
@@ -69,7 +69,7 @@ internal sealed class BrokerReplication
     public void RetryLater(PartitionLoop loop) => fetchers?.RetryLater(loop);
 
     /// <summary>Reports that a local replica truncated its log to match the leader's.</summary>
-    public void Cut(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) => losses.Cut(loop.Partition, range, lastEpoch);
+    public void ReportTruncation(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) => losses.ReportTruncation(loop.Partition, range, lastEpoch);
 
     public void Proposes(PartitionLoop loop) => proposals.Add(loop);
 
@@ -82,17 +82,17 @@ internal sealed class BrokerReplication
         FailureReceiver?.Invoke(loop.Partition);
         if (loop.MustReopen)
         {
-            partitions?.LookAfterDirectories();
+            partitions?.RequestDirectoryCheck();
         }
     }
 
     /// <summary>Starts a snapshot transfer for a follower whose next offset the leader has already deleted.</summary>
-    public void CatchUp(PartitionLoop loop) => catchUps?.Add(loop);
+    public void CatchUp(PartitionLoop loop) => snapshotTransfers?.Add(loop);
 
     /// <summary>
     /// Starts a segment transfer for a follower that lags far and is at the start of one of the leader's sealed segments.
     /// </summary>
-    public void Ship(PartitionLoop loop) => shipments?.Add(loop);
+    public void Ship(PartitionLoop loop) => segmentTransfers?.Add(loop);
 
     /// <summary>Skips the fetchers' backoff after a registration or link change.</summary>
     public void RetryNow() => fetchers?.RetryNow();
@@ -107,14 +107,14 @@ internal sealed class BrokerReplication
             await fetchers.StopAsync();
         }
 
-        if (catchUps is not null)
+        if (snapshotTransfers is not null)
         {
-            await catchUps.StopAsync();
+            await snapshotTransfers.StopAsync();
         }
 
-        if (shipments is not null)
+        if (segmentTransfers is not null)
         {
-            await shipments.StopAsync();
+            await segmentTransfers.StopAsync();
         }
 
         await proposals.StopAsync();
@@ -127,7 +127,7 @@ internal sealed class BrokerReplication
 
     private async Task TickAsync(PartitionTable table, CancellationToken cancellationToken)
     {
-        using PeriodicTimer timer = new(options.Replication.TickInterval, environment.Rounds);
+        using PeriodicTimer timer = new(options.Replication.TickInterval, environment.LoopTimers);
         try
         {
             while (await timer.WaitForNextTickAsync(cancellationToken))
@@ -139,7 +139,7 @@ internal sealed class BrokerReplication
                 }
 
                 table.TryStarvedAgain();
-                damaged.Look(table, watched);
+                damaged.Tick(table, watched);
                 if (FailureReceiver is { } receiver)
                 {
                     foreach (TopicPartition unusable in table.TakeUnusableToReport())

@@ -26,10 +26,10 @@ internal sealed class CatchUpRequests : ICatchUpRequests
         this.table = table;
         this.metadata = metadata;
         this.peers = peers;
-        peers?.OnCall(PeerMessageKind.CatchUp, (message, _) => new(Answer(message)));
+        peers?.OnCall(PeerMessageKind.CatchUp, (message, _) => new(Handle(message)));
     }
 
-    public async ValueTask<ReassignmentProgress> AskLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken)
+    public async ValueTask<ReassignmentProgress> QueryLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
         SortedDictionary<NodeId, List<TopicPartition>> byLeader = [];
@@ -43,10 +43,10 @@ internal sealed class CatchUpRequests : ICatchUpRequests
         }
 
         SortedDictionary<TopicPartition, List<ArrivingReplica>> known = [];
-        List<Task<IReadOnlyList<CatchUpReport>?>> asked = [.. byLeader.Select(each => AskAsync(each.Key, each.Value, cancellationToken))];
-        foreach ((List<TopicPartition> partitions, Task<IReadOnlyList<CatchUpReport>?> answer) in byLeader.Values.Zip(asked))
+        List<Task<IReadOnlyList<CatchUpReport>?>> asked = [.. byLeader.Select(each => QueryAsync(each.Key, each.Value, cancellationToken))];
+        foreach ((List<TopicPartition> partitions, Task<IReadOnlyList<CatchUpReport>?> response) in byLeader.Values.Zip(asked))
         {
-            if (await answer is { } reports)
+            if (await response is { } reports)
             {
                 partitions.ForEach(partition => known[partition] = []);
                 foreach (CatchUpReport report in reports)
@@ -74,7 +74,7 @@ internal sealed class CatchUpRequests : ICatchUpRequests
             : null;
     }
 
-    private async Task<IReadOnlyList<CatchUpReport>?> AskAsync(NodeId leader, List<TopicPartition> partitions, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<CatchUpReport>?> QueryAsync(NodeId leader, List<TopicPartition> partitions, CancellationToken cancellationToken)
     {
         if (leader == self)
         {
@@ -86,8 +86,8 @@ internal sealed class CatchUpRequests : ICatchUpRequests
             return null;
         }
 
-        Result<SharedBuffer> answer = await peers.CallAsync(leader, PeerMessageKind.CatchUp, PeerChannel.Request, CatchUpCodec.Encode(partitions), CallTimeout, cancellationToken);
-        if (!answer.TryGet(out SharedBuffer? bytes, out _))
+        Result<SharedBuffer> response = await peers.CallAsync(leader, PeerMessageKind.CatchUp, PeerChannel.Request, CatchUpCodec.Encode(partitions), CallTimeout, cancellationToken);
+        if (!response.TryGet(out SharedBuffer? bytes, out _))
         {
             return null;
         }
@@ -98,7 +98,7 @@ internal sealed class CatchUpRequests : ICatchUpRequests
         }
     }
 
-    private Result<PeerReply> Answer(in PeerMessage message) =>
+    private Result<PeerReply> Handle(in PeerMessage message) =>
         CatchUpCodec.DecodeRequest(message.Payload.Span).TryGet(out IReadOnlyList<TopicPartition>? partitions, out Error error)
             ? new PeerReply(CatchUpCodec.Encode(ReportsOf(partitions)))
             : error;

@@ -26,7 +26,7 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
     private Task working = Task.CompletedTask;
 
     /// <summary>Reports corrupt replicas and rebuilds them one at a time. Called on every tick.</summary>
-    public void Look(PartitionTable table, IReadOnlyList<PartitionLoop> watched)
+    public void Tick(PartitionTable table, IReadOnlyList<PartitionLoop> watched)
     {
         MetadataImage image = metadata.Image;
         foreach (PartitionLoop loop in watched)
@@ -35,15 +35,15 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
             {
                 positioned(loop);
             }
-            else if (working.IsCompleted && !stopping.IsCancellationRequested && loop is { IsDamaged: true, Cell.HasReportedDamage: true } && IsLeftTo(image, loop.Partition, self, out _))
+            else if (working.IsCompleted && !stopping.IsCancellationRequested && loop is { IsDamaged: true, Synchronized.HasReportedDamage: true } && CanRebuild(image, loop.Partition, self, out _))
             {
-                working = BeginAnewAsync(table, loop);
+                working = RebuildAsync(table, loop);
             }
         }
     }
 
     /// <summary>Returns whether another node leads and this node's replica is in neither the ISR nor the ELR.</summary>
-    public static bool IsLeftTo(MetadataImage image, TopicPartition id, NodeId self, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionImage? partition) =>
+    public static bool CanRebuild(MetadataImage image, TopicPartition id, NodeId self, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionImage? partition) =>
         image.TryGetPartition(id, out partition) && partition.Replicas.Contains(self) && partition.Leader is { } leader && leader != self
         && !partition.InSync.Contains(self) && !partition.EligibleLeaders.Contains(self);
 
@@ -55,13 +55,13 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
 
     public void Dispose() => stopping.Dispose();
 
-    private async Task BeginAnewAsync(PartitionTable table, PartitionLoop loop)
+    private async Task RebuildAsync(PartitionTable table, PartitionLoop loop)
     {
         try
         {
-            if (IsLeftTo(metadata.Image, loop.Partition, self, out PartitionImage? partition) && await IsDecidedAsync(loop.Partition, partition))
+            if (CanRebuild(metadata.Image, loop.Partition, self, out PartitionImage? partition) && await IsDecidedAsync(loop.Partition, partition))
             {
-                table.BeginAnew(loop.Partition);
+                table.RequestRebuild(loop.Partition);
             }
 
             await Task.Delay(options.ProposalTimeout, environment.Time, stopping.Token); // back off in case the rebuild did not start
@@ -86,7 +86,7 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
         {
             Task<Result<MetadataOutcome>> proposed = metadata.ProposeAsync(new AlterPartitionsCommand([change]), stopping.Token).AsTask();
             return (await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token)).TryGet(out MetadataOutcome? outcome, out _)
-                && outcome is MetadataOutcome.PartitionsAltered { Refusals.Count: 0 };
+                && outcome is MetadataOutcome.PartitionsAltered { Rejections.Count: 0 };
         }
         catch (TimeoutException)
         {

@@ -10,12 +10,12 @@ namespace GoQueue.Broker.Replication;
 /// <summary>Submits local leaders' ISR changes to the metadata quorum with bounded concurrency, and reports every outcome.</summary>
 internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
 {
-    private const int MaxUnderWay = 32;
+    private const int MaxInFlight = 32;
 
     private readonly Lock gate = new();
     private readonly Queue<PartitionLoop> waiting = new();
     private readonly HashSet<TopicPartition> queued = [];
-    private readonly QueueWorkers underWay = new(MaxUnderWay);
+    private readonly QueueWorkers workers = new(MaxInFlight);
     private readonly CancellationTokenSource stopping = new();
     private bool isStopped;
 
@@ -30,7 +30,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
             }
 
             waiting.Enqueue(loop);
-            underWay.StartIfBelowLimit(WorkAsync);
+            workers.StartIfBelowLimit(WorkAsync);
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         {
             isStopped = true;
             waiting.Clear();
-            all = underWay.ListTasks();
+            all = workers.ListTasks();
         }
 
         stopping.Cancel();
@@ -54,7 +54,7 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
         await Task.Yield(); // do not run inline on the partition loop
         while (Next(worker) is { } loop)
         {
-            if (loop.Cell.TakeProposal() is { } proposal)
+            if (loop.Synchronized.TakeProposal() is { } proposal)
             {
                 loop.ProposalEnded(proposal, await ProposeAsync(loop.Partition, proposal));
             }

@@ -15,7 +15,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
 {
     private readonly Lock gate = new();
     private readonly CancellationTokenSource stopping = new();
-    private List<Question> waiting = [];
+    private List<LeadershipQuery> waiting = [];
     private Task reading = Task.CompletedTask;
     private bool isReading;
     private bool isStopped;
@@ -27,13 +27,13 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
     /// Checks that this node led the partition in the epoch at some time after the call. The callback always runs, asynchronously unless
     /// the node has stopped, and gets false if leadership cannot be confirmed.
     /// </summary>
-    public void Ask(TopicPartition partition, LeaderEpoch epoch, Action<bool> answer)
+    public void Confirm(TopicPartition partition, LeaderEpoch epoch, Action<bool> answer)
     {
         lock (gate)
         {
             if (!isStopped)
             {
-                waiting.Add(new Question(partition, epoch, answer));
+                waiting.Add(new LeadershipQuery(partition, epoch, answer));
                 if (!isReading)
                 {
                     isReading = true;
@@ -47,12 +47,12 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
         answer(false);
     }
 
-    /// <inheritdoc cref="Ask"/>
-    public Task<bool> AskAsync(TopicPartition partition, LeaderEpoch epoch)
+    /// <inheritdoc cref="Confirm"/>
+    public Task<bool> ConfirmAsync(TopicPartition partition, LeaderEpoch epoch)
     {
-        TaskCompletionSource<bool> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Ask(partition, epoch, proved => answer.TrySetResult(proved));
-        return answer.Task;
+        TaskCompletionSource<bool> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Confirm(partition, epoch, proved => response.TrySetResult(proved));
+        return response.Task;
     }
 
     /// <summary>Returns the NotLeader error for unconfirmed leadership, which makes the client find the leader and retry.</summary>
@@ -78,17 +78,17 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
     private async Task ReadAsync()
     {
         await Task.Yield(); // do not run inline on the partition loop
-        while (Next() is { } questions)
+        while (Next() is { } queries)
         {
             bool isCurrent = await IsCurrentAsync();
-            foreach (Question question in questions)
+            foreach (LeadershipQuery query in queries)
             {
-                question.Answer(isCurrent && metadata.Image.TryGetPartition(question.Partition, out PartitionImage? image) && image.LeaderEpoch == question.Epoch);
+                query.Callback(isCurrent && metadata.Image.TryGetPartition(query.Partition, out PartitionImage? image) && image.LeaderEpoch == query.Epoch);
             }
         }
     }
 
-    private List<Question>? Next()
+    private List<LeadershipQuery>? Next()
     {
         lock (gate)
         {
@@ -98,7 +98,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
                 return null;
             }
 
-            List<Question> next = waiting;
+            List<LeadershipQuery> next = waiting;
             waiting = [];
             return next;
         }
@@ -118,5 +118,5 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
         }
     }
 
-    private readonly record struct Question(TopicPartition Partition, LeaderEpoch Epoch, Action<bool> Answer);
+    private readonly record struct LeadershipQuery(TopicPartition Partition, LeaderEpoch Epoch, Action<bool> Callback);
 }

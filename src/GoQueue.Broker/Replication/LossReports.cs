@@ -26,7 +26,7 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
     /// Thread-safe.
     /// </summary>
     /// <param name="lastEpoch">The epoch of the newest truncated record.</param>
-    public void Cut(TopicPartition partition, OffsetRange range, LeaderEpoch lastEpoch)
+    public void ReportTruncation(TopicPartition partition, OffsetRange range, LeaderEpoch lastEpoch)
     {
         ClusterEvent? cause = null;
         foreach (ClusterEvent happened in metadata.Image.Events)

@@ -36,7 +36,7 @@ public sealed record ReplicationOptions
     public int ShipPartBytes { get; init; } = 1 << 20;
 
     /// <summary>In-flight chunks per segment transfer. Default 4, or 4 MiB at the default chunk size.</summary>
-    public int ShipPartsUnderWay { get; init; } = 4;
+    public int ShipPartsInFlight { get; init; } = 4;
 
     /// <summary>Maximum concurrent incoming segment transfers; others are queued. Default 2.</summary>
     public int MaxShipments { get; init; } = 2;
@@ -47,7 +47,7 @@ public sealed record ReplicationOptions
     public long ReassignmentBytesPerSecond { get; init; }
 
     /// <summary>Backoff after an unreachable leader or a partition error. Default 50 ms.</summary>
-    public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(50);
+    public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Interval of the checks for followers that fell behind. Default 500 ms.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);

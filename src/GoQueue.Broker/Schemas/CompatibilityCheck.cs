@@ -39,8 +39,8 @@ internal static class CompatibilityCheck
         bool isForward = level is not (CompatibilityLevel.Backward or CompatibilityLevel.BackwardTransitive);
         return
         [
-            .. isBackward ? candidate.WhyCannotRead(earlier).Select(reason => $"the new schema cannot read all data of version {version}: {reason}") : [],
-            .. isForward ? earlier.WhyCannotRead(candidate).Select(reason => $"version {version} cannot read all data of the new schema: {reason}") : [],
+            .. isBackward ? candidate.CheckCompatibility(earlier).Select(reason => $"the new schema cannot read all data of version {version}: {reason}") : [],
+            .. isForward ? earlier.CheckCompatibility(candidate).Select(reason => $"version {version} cannot read all data of the new schema: {reason}") : [],
         ];
     }
 }

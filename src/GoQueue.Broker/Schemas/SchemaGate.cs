@@ -35,7 +35,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     /// Normally completes synchronously, to preserve publish order. Only a batch without a producer id, which has no ordering guarantee,
     /// waits for the lookup of an unknown schema. An idempotent producer gets a retriable error instead.
     /// </remarks>
-    public async ValueTask<Result<SharedBuffer>> PassAsync(TopicId topicId, TopicSettings topic, SharedBuffer batch)
+    public async ValueTask<Result<SharedBuffer>> ValidateAsync(TopicId topicId, TopicSettings topic, SharedBuffer batch)
     {
         Result<SharedBuffer?> passed = Check(topicId, topic, batch.Span);
         if (!passed.IsOk && passed.Error.Code == ErrorCode.MetadataUnavailable && new RecordBatchHeader(batch.Span).ProducerId.IsNone)
@@ -44,10 +44,10 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             passed = Check(topicId, topic, batch.Span);
         }
 
-        if (!passed.TryGet(out SharedBuffer? marked, out Error refused))
+        if (!passed.TryGet(out SharedBuffer? marked, out Error error))
         {
             batch.Release();
-            return refused;
+            return error;
         }
 
         if (marked is null)
@@ -80,21 +80,21 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         int index = 0;
         foreach (Record record in reader)
         {
-            Error why = record.ValueIsNull ? default : WhyNot(record, target, ref opened);
-            if (why.Code == ErrorCode.MetadataUnavailable)
+            Error reason = record.ValueIsNull ? default : CheckRecord(record, target, ref opened);
+            if (reason.Code == ErrorCode.MetadataUnavailable)
             {
-                return why;
+                return reason;
             }
 
-            if (why.Code != ErrorCode.None && topic.SchemaValidation == SchemaValidation.Enforce)
+            if (reason.Code != ErrorCode.None && topic.SchemaValidation == SchemaValidation.Enforce)
             {
                 environment.Metrics.Schemas.Mismatched(1, isRefused: true);
-                return new Error(why.Code, reader.Header.RecordCount == 1 ? why.Detail : $"message {index + 1} of {reader.Header.RecordCount} is invalid, so the whole batch was rejected: {why.Detail}");
+                return new Error(reason.Code, reader.Header.RecordCount == 1 ? reason.Detail : $"message {index + 1} of {reader.Header.RecordCount} is invalid, so the whole batch was rejected: {reason.Detail}");
             }
 
-            if (why.Code != ErrorCode.None)
+            if (reason.Code != ErrorCode.None)
             {
-                (notes ??= []).Add(index, Encoding.UTF8.GetBytes(why.Detail));
+                (notes ??= []).Add(index, Encoding.UTF8.GetBytes(reason.Detail));
             }
 
             index++;
@@ -110,7 +110,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         return RecordBatchNotes.Add(batch, notes, "goqueue-schema-mismatch"u8, topic.MaxMessageBytes);
     }
 
-    private Error WhyNot(in Record record, in Target target, ref OpenedSchema opened)
+    private Error CheckRecord(in Record record, in Target target, ref OpenedSchema opened)
     {
         ReadOnlySpan<byte> value = record.Value;
         bool isNamed = record.Headers.TryGetLast("schema-id"u8, out RecordHeaderView header);
@@ -156,7 +156,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             }
         }
 
-        return document.WhyNot(value, isFramed: !isNamed) is { } check ? Mismatch($"{check.Path}: {check.Reason} (schema {id})") : default;
+        return document.Validate(value, isFramed: !isNamed) is { } check ? Mismatch($"{check.Path}: {check.Reason} (schema {id})") : default;
     }
 
     private Error? CheckSubject(in SubjectMembership.Query query)
@@ -194,7 +194,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken)
                 ? document
                 : Mismatch($"schema {id} cannot be used: {broken.Detail}")
-            : IsNews(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node cannot yet determine whether schema {id} exists; retry")
+            : MayBeNewerThanImage(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node cannot yet determine whether schema {id} exists; retry")
             : Mismatch($"no schema has the id {id}");
     }
 
@@ -202,7 +202,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     /// Returns whether an unknown id may be newer than the local metadata. Ids are sequential, so that applies only to high ids. Starts one
     /// quorum read per id.
     /// </summary>
-    private bool IsNews(SchemaRegistry registry, int id) =>
+    private bool MayBeNewerThanImage(SchemaRegistry registry, int id) =>
         (id >= registry.NextId || registry.IsIdCounterExhausted) && !HasCaughtUp((id, null));
 
     /// <summary>Starts one metadata catch-up for the key, and returns whether it has succeeded.</summary>

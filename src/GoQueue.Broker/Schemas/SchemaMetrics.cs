@@ -15,7 +15,7 @@ internal sealed class SchemaMetrics : IDisposable
         checkedMessages = meter.CreateCounter<long>("goqueue.schemas.checked.messages", null, "Messages validated against a schema.");
         mismatches = meter.CreateCounter<long>("goqueue.schemas.mismatched.messages", null,
             "Messages that failed schema validation, by outcome.");
-        BrokerMetrics.ShowFromZero(checkedMessages);
+        BrokerMetrics.InitializeToZero(checkedMessages);
     }
 
     public void Checked(int messages) => checkedMessages.Add(messages);

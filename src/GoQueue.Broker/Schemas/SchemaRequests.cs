@@ -127,7 +127,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
     public Result<string> Decode(SchemaImage schema, byte[] payload, bool isFramed) =>
         !documents.Open(metadata.Image.Schemas, schema).TryGet(out SchemaDocument? document, out Error error) ? error
-        : document.WhyNot(payload, isFramed) is { } why ? new Error(ErrorCode.SchemaMismatch, $"{why.Path}: {why.Reason} (schema {schema.Id})")
+        : document.Validate(payload, isFramed) is { } reason ? new Error(ErrorCode.SchemaMismatch, $"{reason.Path}: {reason.Reason} (schema {schema.Id})")
         : document.ToJson(payload, isFramed);
 
     /// <summary>An import with the id of an identical schema shares that schema: in a backup, two tenants may have the same id.</summary>

@@ -54,7 +54,7 @@ internal sealed class SubjectMembership
     internal readonly record struct Query(string Topic, SchemaSubject Setting, int SchemaId, string? RecordName)
     {
         /// <summary>The required subject without a tenant prefix. Null if it depends on a record name that is missing.</summary>
-        public string? Subject => Setting.Resolve(TenantName.Own(Topic), RecordName);
+        public string? Subject => Setting.Resolve(TenantName.Unqualified(Topic), RecordName);
     }
 
     private sealed record Cache(SchemaRegistry Registry, ConcurrentDictionary<Query, bool> Matches);

@@ -41,9 +41,9 @@ internal sealed class DeadLetterTopicQuotas(BrokerEnvironment environment)
 
     private static bool NeedsCheck(MetadataImage image, MetadataCommand command) => image.Quotas.Count > 0 && command switch
     {
-        CreateTopicCommand create => DeadLetterTopic.IsOne(create.Name),
-        RestoreTopicCommand restore => DeadLetterTopic.IsOne(restore.Name),
-        AddPartitionsCommand add => image.TryGetTopic(add.Topic, out TopicImage? topic) && DeadLetterTopic.IsOne(topic.Name),
+        CreateTopicCommand create => DeadLetterTopic.IsDeadLetterTopic(create.Name),
+        RestoreTopicCommand restore => DeadLetterTopic.IsDeadLetterTopic(restore.Name),
+        AddPartitionsCommand add => image.TryGetTopic(add.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name),
         _ => false,
     };
 }

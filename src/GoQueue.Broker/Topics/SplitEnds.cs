@@ -18,7 +18,7 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long publishes wait for a leaderless parent before failing. Matches the wait for a partition's own leader.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ParentTimeout = TimeSpan.FromSeconds(5);
 
     private readonly SortedSet<TopicId> splitting = [];
     private readonly Dictionary<TopicPartition, Parent> parents = [];
@@ -84,7 +84,7 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
             {
                 if (partitions.TryGet(new TopicPartition(id, added.Index), out PartitionLoop? loop, out _) && loop.LeadingEpoch != LeaderEpoch.None)
                 {
-                    loop.RefuseEarly(Patience);
+                    loop.RejectEarly(ParentTimeout);
                     isLeft = true;
                 }
             }
@@ -120,8 +120,8 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
     /// <summary>Waits for a metadata change or the retry interval, and returns the latest version seen.</summary>
     private async Task<long> WaitForChangeAsync(long version, bool isLeft, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = new(isLeft ? Interval : Timeout.InfiniteTimeSpan, environment.Time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using CancellationTokenSource timeout = new(isLeft ? Interval : Timeout.InfiniteTimeSpan, environment.Time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             return (await metadata.WaitForChangeAsync(version, either.Token)).Version;

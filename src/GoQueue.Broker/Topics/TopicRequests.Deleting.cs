@@ -30,7 +30,7 @@ internal sealed partial class TopicRequests
             // The topic was already deleted. Retry, because a new topic may have its name.
         }
 
-        return TooManyOthers(name);
+        return TooManyConflicts(name);
     }
 
     public async ValueTask<Error?> EraseAsync(string name, CancellationToken cancellationToken)

@@ -28,12 +28,12 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     {
         int count = request.Partitions ?? options.DefaultPartitions;
         MetadataImage image = metadata.Image;
-        if ((image.ValidateTopicName(request.Name) ?? ValidateCount(count)) is { } refused)
+        if ((image.ValidateTopicName(request.Name) ?? ValidateCount(count)) is { } error)
         {
-            return refused;
+            return error;
         }
 
-        TopicSettings settings = Replicated(request.Settings.ApplyTo(Usual()), request.Settings, image);
+        TopicSettings settings = Replicated(request.Settings.ApplyTo(DefaultSettings()), request.Settings, image);
         if (settings.Validate() is { } wrong)
         {
             return wrong;
@@ -84,7 +84,7 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         return image.TryGetTopic(name, out TopicImage? topic) ? topic : image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
     }
 
-    public TopicSettings Defaults => Replicated(Usual(), TopicSettingsPatch.Nothing, metadata.Image);
+    public TopicSettings Defaults => Replicated(DefaultSettings(), TopicSettingsPatch.Nothing, metadata.Image);
 
     public IReadOnlyList<TopicImage> List() => [.. metadata.Image.Topics];
 
@@ -125,9 +125,9 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
                 continue;
             }
 
-            if (!change(topic).TryGet(out MetadataCommand? command, out Error refused))
+            if (!change(topic).TryGet(out MetadataCommand? command, out Error error))
             {
-                return refused;
+                return error;
             }
 
             // The proposal completes after it is applied locally, so a retry sees the newer version.
@@ -139,21 +139,21 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
             }
         }
 
-        return TooManyOthers(name);
+        return TooManyConflicts(name);
     }
 
     private static Result<MetadataCommand> Alteration(TopicImage topic, TopicSettingsPatch patch)
     {
         TopicSettings settings = patch.ApplyTo(topic.Settings);
-        return settings.Validate() is { } refused ? refused : new AlterTopicCommand(topic.Id, settings, topic.Version);
+        return settings.Validate() is { } error ? error : new AlterTopicCommand(topic.Id, settings, topic.Version);
     }
 
     private Result<MetadataCommand> Addition(TopicImage topic, int total)
     {
         int added = total - topic.Partitions.Count;
-        if (ValidateCount(total) is { } refused)
+        if (ValidateCount(total) is { } error)
         {
-            return refused;
+            return error;
         }
 
         if (added <= 0)
@@ -174,7 +174,7 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     /// survives the loss of one. Quorum members count before they register as brokers, so that a newly formed cluster does not default to
     /// one replica.
     /// </remarks>
-    private TopicSettings Usual() => TopicSettings.Default with
+    private TopicSettings DefaultSettings() => TopicSettings.Default with
     {
         RetentionMillis = (long)options.DefaultRetention.TotalMilliseconds,
         RetentionBytes = options.DefaultRetentionBytes is > 0 and long bytes ? bytes : TopicSettings.Default.RetentionBytes,
@@ -263,7 +263,7 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         };
     }
 
-    private static Error TooManyOthers(string name) => new(ErrorCode.Overloaded,
+    private static Error TooManyConflicts(string name) => new(ErrorCode.Overloaded,
         $"topic {name} was modified concurrently {MaxTries} times; retry");
 
     private static Error? ValidateCount(int count) =>

@@ -43,7 +43,7 @@ internal readonly ref struct MessageFacts
     }
 
     /// <summary>Copies the details from a single-message batch.</summary>
-    public static KeptFacts? Keep(ReadOnlySpan<byte> batch)
+    public static CachedMessageFacts? Keep(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
@@ -55,11 +55,11 @@ internal readonly ref struct MessageFacts
     }
 
     /// <summary>Copies the details so that they outlive the batch.</summary>
-    public KeptFacts Keep() => new(Published, Key.ToArray(), Context, Source.ToArray());
+    public CachedMessageFacts Keep() => new(Published, Key.ToArray(), Context, Source.ToArray());
 }
 
 /// <summary>A copy of <see cref="MessageFacts"/> that owns its bytes.</summary>
-internal sealed record KeptFacts(UnixMillis Published, byte[] Key, TraceContext? Context, byte[] Source)
+internal sealed record CachedMessageFacts(UnixMillis Published, byte[] Key, TraceContext? Context, byte[] Source)
 {
     public MessageFacts Facts => new() { Published = Published, Key = Key, Context = Context, Source = Source };
 }

@@ -7,37 +7,37 @@ namespace GoQueue.Broker.Tracing;
 /// <summary>Matches trace lines against a query. Cheap byte checks come first, because most lines do not match.</summary>
 internal sealed class TraceFilter
 {
-    private readonly TraceQuestion question;
-    private readonly Dictionary<TraceLogId, List<long>>? places;
+    private readonly TraceQuery query;
+    private readonly Dictionary<TraceLogId, List<long>>? locations;
     private readonly List<byte[]> texts = []; // a line must contain all of these
     private readonly HashSet<string>? sources;
 
-    public TraceFilter(TraceQuestion question)
+    public TraceFilter(TraceQuery query)
     {
-        this.question = question;
-        AddText(question.TraceId);
-        AddText(question.Topic);
-        AddText(question.Key);
-        if (question.Places is null)
+        this.query = query;
+        AddText(query.TraceId);
+        AddText(query.Topic);
+        AddText(query.Key);
+        if (query.Places is null)
         {
             return;
         }
 
-        places = [];
-        sources = [.. question.Places];
-        foreach (string place in question.Places)
+        locations = [];
+        sources = [.. query.Places];
+        foreach (string place in query.Places)
         {
             if (TraceLogId.TryParse(place, out TraceLogId log, out Offset offset))
             {
-                places.TryAdd(log, []);
-                places[log].Add(offset.Value);
+                locations.TryAdd(log, []);
+                locations[log].Add(offset.Value);
             }
         }
     }
 
     public bool Matches(ReadOnlySpan<byte> line)
     {
-        if (!TraceLine.TryReadPlace(line, out TraceRange range))
+        if (!TraceLine.TryReadRange(line, out TraceRange range))
         {
             return false;
         }
@@ -50,7 +50,7 @@ internal sealed class TraceFilter
             }
         }
 
-        bool isThere = places is null || (places.TryGetValue(range.Log, out List<long>? offsets) && offsets.Exists(range.Contains));
+        bool isThere = locations is null || (locations.TryGetValue(range.Log, out List<long>? offsets) && offsets.Exists(range.Contains));
         if (!isThere && line.IndexOf("\"from\":\""u8) < 0)
         {
             return false;
@@ -60,12 +60,12 @@ internal sealed class TraceFilter
     }
 
     private bool Matches(TraceLine step, bool isThere) =>
-        step.Time >= question.From
-        && (question.Until == 0 || step.Time < question.Until)
-        && (question.Steps is null || question.Steps.Contains(step.Step))
-        && (question.Topic is null || step.Topic == question.Topic)
-        && (question.Key is null || step.Messages.Any(message => message.Key == question.Key))
-        && (question.TraceId is null || step.Messages.Any(message => message.TraceId == question.TraceId))
+        step.Time >= query.From
+        && (query.Until == 0 || step.Time < query.Until)
+        && (query.Steps is null || query.Steps.Contains(step.Step))
+        && (query.Topic is null || step.Topic == query.Topic)
+        && (query.Key is null || step.Messages.Any(message => message.Key == query.Key))
+        && (query.TraceId is null || step.Messages.Any(message => message.TraceId == query.TraceId))
         && (isThere || step.Messages.Any(message => message.From is { } from && sources!.Contains(from)));
 
     /// <summary>Adds a required text, escaped as in the trace files.</summary>

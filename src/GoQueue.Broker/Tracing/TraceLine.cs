@@ -74,7 +74,7 @@ public sealed record TraceLine
     }
 
     /// <summary>Parses only the log id and offset range, so that searches can skip most lines cheaply.</summary>
-    internal static bool TryReadPlace(ReadOnlySpan<byte> line, out TraceRange place)
+    internal static bool TryReadRange(ReadOnlySpan<byte> line, out TraceRange place)
     {
         place = default;
         int at = Beginning.Length;
@@ -134,6 +134,6 @@ internal readonly record struct TraceRange(TraceLogId Log, long First, long Coun
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, RespectNullableAnnotations = true, AllowDuplicateProperties = false)]
 [JsonSerializable(typeof(TraceLine))]
-[JsonSerializable(typeof(TraceQuestion))]
-[JsonSerializable(typeof(TraceNodeFigures))]
+[JsonSerializable(typeof(TraceQuery))]
+[JsonSerializable(typeof(TraceNodeStats))]
 internal sealed partial class TraceJson : JsonSerializerContext;

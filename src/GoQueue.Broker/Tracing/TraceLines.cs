@@ -36,68 +36,68 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     /// <summary>
     /// Returns whether the messages must be read to get their trace context. Events such as acknowledgements are linked by offset alone.
     /// </summary>
-    public static bool NeedsMessages(TraceNote note, TraceSampling sampling) =>
-        note.Message is null && (note.Step is TraceStep.Replicated or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.Expired or TraceStep.DeadLettered or TraceStep.Discarded || (sampling.IsFlagged && !note.IsForced));
+    public static bool NeedsMessages(PendingTraceEvent pendingTraceEvent, TraceSampling sampling) =>
+        pendingTraceEvent.Message is null && (pendingTraceEvent.Step is TraceStep.Replicated or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.Expired or TraceStep.DeadLettered or TraceStep.Discarded || (sampling.IsFlagged && !pendingTraceEvent.IsForced));
 
     /// <param name="batches">The batches with the messages, if they were needed and readable.</param>
-    public void Add(TraceNote note, TopicImage topic, string? group, IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    public void Add(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         topicName = topic.Name;
         TraceSampling sampling = topic.Settings.Tracing;
-        bool isEverything = note.IsForced || sampling.Millionths == TraceSampling.All;
-        if (note.Message is { } message)
+        bool isEverything = pendingTraceEvent.IsForced || sampling.Millionths == TraceSampling.All;
+        if (pendingTraceEvent.Message is { } message)
         {
-            if (isEverything || IsChosen(sampling, note.First, message.Context))
+            if (isEverything || IsChosen(sampling, pendingTraceEvent.First, message.Context))
             {
-                AddOne(note, topic, group, note.First, message.Facts);
+                AddOne(pendingTraceEvent, topic, group, pendingTraceEvent.First, message.Facts);
             }
         }
         else if (isEverything)
         {
-            Begin(note, topic, group, note.First, note.Count);
-            AddMessages(note, batches);
-            End(note.Count);
+            Begin(pendingTraceEvent, topic, group, pendingTraceEvent.First, pendingTraceEvent.Count);
+            AddMessages(pendingTraceEvent, batches);
+            End(pendingTraceEvent.Count);
         }
         else if (batches.Count == 0)
         {
-            for (int i = sampling.NextPicked(note.First, 0, note.Count); i >= 0; i = sampling.NextPicked(note.First, i + 1, note.Count))
+            for (int i = sampling.NextPicked(pendingTraceEvent.First, 0, pendingTraceEvent.Count); i >= 0; i = sampling.NextPicked(pendingTraceEvent.First, i + 1, pendingTraceEvent.Count))
             {
-                Begin(note, topic, group, note.First + i, 1);
+                Begin(pendingTraceEvent, topic, group, pendingTraceEvent.First + i, 1);
                 End(1);
             }
         }
         else
         {
-            AddPicked(note, topic, group, sampling, batches);
+            AddPicked(pendingTraceEvent, topic, group, sampling, batches);
         }
     }
 
     /// <summary>Adds an event whose messages were read beforehand.</summary>
-    public void AddKnown(TraceNote note, TopicImage topic, string? group, Dictionary<(TopicPartition, Offset), KeptFacts> messages)
+    public void AddKnown(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, Dictionary<(TopicPartition, Offset), CachedMessageFacts> messages)
     {
         topicName = topic.Name;
         TraceSampling sampling = topic.Settings.Tracing;
-        bool isEverything = note.IsForced || sampling.Millionths == TraceSampling.All;
+        bool isEverything = pendingTraceEvent.IsForced || sampling.Millionths == TraceSampling.All;
         if (isEverything)
         {
-            Begin(note, topic, group, note.First, note.Count);
+            Begin(pendingTraceEvent, topic, group, pendingTraceEvent.First, pendingTraceEvent.Count);
             json.WriteStartArray("messages"u8);
         }
 
-        for (Offset offset = note.First; offset < note.First + note.Count; offset = offset.Next)
+        for (Offset offset = pendingTraceEvent.First; offset < pendingTraceEvent.First + pendingTraceEvent.Count; offset = offset.Next)
         {
-            KeptFacts? message = messages.GetValueOrDefault((note.Partition, offset));
+            CachedMessageFacts? message = messages.GetValueOrDefault((pendingTraceEvent.Partition, offset));
             if (message is not null && isEverything)
             {
-                AddMessage(note, offset, message.Facts);
+                AddMessage(pendingTraceEvent, offset, message.Facts);
             }
             else if (message is not null && IsChosen(sampling, offset, message.Context))
             {
-                AddOne(note, topic, group, offset, message.Facts);
+                AddOne(pendingTraceEvent, topic, group, offset, message.Facts);
             }
             else if (!isEverything && sampling.Picks(offset))
             {
-                Begin(note, topic, group, offset, 1);
+                Begin(pendingTraceEvent, topic, group, offset, 1);
                 End(1);
             }
         }
@@ -105,19 +105,19 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         if (isEverything)
         {
             json.WriteEndArray();
-            End(note.Count);
+            End(pendingTraceEvent.Count);
         }
     }
 
     public void Dispose() => json.Dispose();
 
-    private void AddPicked(TraceNote note, TopicImage topic, string? group, TraceSampling sampling, IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    private void AddPicked(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, TraceSampling sampling, IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         foreach (ReadOnlyMemory<byte> run in batches)
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(run.Span))
             {
-                if (!HasMessagesOf(note, new RecordBatchHeader(batch)))
+                if (!HasMessagesOf(pendingTraceEvent, new RecordBatchHeader(batch)))
                 {
                     continue;
                 }
@@ -125,7 +125,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
                 using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
                 foreach (Record record in reader)
                 {
-                    if (record.Offset < note.First || record.Offset >= note.First + note.Count || !(sampling.IsFlagged || sampling.Picks(record.Offset)))
+                    if (record.Offset < pendingTraceEvent.First || record.Offset >= pendingTraceEvent.First + pendingTraceEvent.Count || !(sampling.IsFlagged || sampling.Picks(record.Offset)))
                     {
                         continue;
                     }
@@ -133,14 +133,14 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
                     MessageFacts message = MessageFacts.Of(record);
                     if (IsChosen(sampling, record.Offset, message.Context))
                     {
-                        AddOne(note, topic, group, record.Offset, message);
+                        AddOne(pendingTraceEvent, topic, group, record.Offset, message);
                     }
                 }
             }
         }
     }
 
-    private void AddMessages(TraceNote note, IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    private void AddMessages(PendingTraceEvent pendingTraceEvent, IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         if (batches.Count == 0)
         {
@@ -152,7 +152,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(run.Span))
             {
-                if (!HasMessagesOf(note, new RecordBatchHeader(batch)))
+                if (!HasMessagesOf(pendingTraceEvent, new RecordBatchHeader(batch)))
                 {
                     continue;
                 }
@@ -160,9 +160,9 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
                 using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
                 foreach (Record record in reader)
                 {
-                    if (record.Offset >= note.First && record.Offset < note.First + note.Count)
+                    if (record.Offset >= pendingTraceEvent.First && record.Offset < pendingTraceEvent.First + pendingTraceEvent.Count)
                     {
-                        AddMessage(note, record.Offset, MessageFacts.Of(record));
+                        AddMessage(pendingTraceEvent, record.Offset, MessageFacts.Of(record));
                     }
                 }
             }
@@ -171,52 +171,52 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         json.WriteEndArray();
     }
 
-    private static bool HasMessagesOf(TraceNote note, RecordBatchHeader header) =>
-        !header.IsControl && header.BaseOffset < note.First + note.Count && header.NextOffset > note.First;
+    private static bool HasMessagesOf(PendingTraceEvent pendingTraceEvent, RecordBatchHeader header) =>
+        !header.IsControl && header.BaseOffset < pendingTraceEvent.First + pendingTraceEvent.Count && header.NextOffset > pendingTraceEvent.First;
 
     private static bool IsChosen(TraceSampling sampling, Offset offset, TraceContext? context) => sampling.Picks(offset) || (sampling.IsFlagged && context is { IsSampled: true });
 
-    private void AddOne(TraceNote note, TopicImage topic, string? group, Offset offset, in MessageFacts message)
+    private void AddOne(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, Offset offset, in MessageFacts message)
     {
-        Begin(note, topic, group, offset, 1);
+        Begin(pendingTraceEvent, topic, group, offset, 1);
         json.WriteStartArray("messages"u8);
-        AddMessage(note, offset, message);
+        AddMessage(pendingTraceEvent, offset, message);
         json.WriteEndArray();
         End(1);
     }
 
-    private void Begin(TraceNote note, TopicImage topic, string? group, Offset first, int count)
+    private void Begin(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, Offset first, int count)
     {
         json.Reset(lines);
         json.WriteStartObject();
-        json.WriteString("log"u8, TraceLogId.Of(note.Partition).ToString()); // searches rely on these three fields coming first
+        json.WriteString("log"u8, TraceLogId.Of(pendingTraceEvent.Partition).ToString()); // searches rely on these three fields coming first
         json.WriteNumber("offset"u8, first.Value);
         json.WriteNumber("count"u8, count);
-        json.WriteNumber("time"u8, note.Time.Value);
-        json.WriteString("step"u8, Steps[(int)note.Step]);
+        json.WriteNumber("time"u8, pendingTraceEvent.Time.Value);
+        json.WriteString("step"u8, Steps[(int)pendingTraceEvent.Step]);
         json.WriteString("topic"u8, topic.Name);
-        json.WriteNumber("partition"u8, note.Partition.Partition.Value);
+        json.WriteNumber("partition"u8, pendingTraceEvent.Partition.Partition.Value);
         json.WriteString("node"u8, node);
         AddText("group"u8, group);
-        if (note.Step is TraceStep.Skipped or TraceStep.Rewound)
+        if (pendingTraceEvent.Step is TraceStep.Skipped or TraceStep.Rewound)
         {
-            AddText("groupId"u8, note.Group?.ToString());
-            AddText("by"u8, note.By);
+            AddText("groupId"u8, pendingTraceEvent.Group?.ToString());
+            AddText("by"u8, pendingTraceEvent.By);
         }
 
-        AddText("consumer"u8, note.Consumer);
-        if (note.Attempt > 0)
+        AddText("consumer"u8, pendingTraceEvent.Consumer);
+        if (pendingTraceEvent.Attempt > 0)
         {
-            json.WriteNumber("attempt"u8, note.Attempt);
+            json.WriteNumber("attempt"u8, pendingTraceEvent.Attempt);
         }
 
-        AddText("reason"u8, note.Reason);
-        AddTime("until"u8, note.Until);
-        AddTime("received"u8, note.Received);
-        AddTime("stored"u8, note.Stored);
-        if (!note.Next.IsNone)
+        AddText("reason"u8, pendingTraceEvent.Reason);
+        AddTime("until"u8, pendingTraceEvent.Until);
+        AddTime("received"u8, pendingTraceEvent.Received);
+        AddTime("stored"u8, pendingTraceEvent.Stored);
+        if (!pendingTraceEvent.Next.IsNone)
         {
-            json.WriteNumber("next"u8, note.Next.Value + (first - note.First));
+            json.WriteNumber("next"u8, pendingTraceEvent.Next.Value + (first - pendingTraceEvent.First));
         }
     }
 
@@ -245,9 +245,9 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     }
 
     /// <summary>Writes a message's details, unless it has none.</summary>
-    private void AddMessage(TraceNote note, Offset offset, in MessageFacts message)
+    private void AddMessage(PendingTraceEvent pendingTraceEvent, Offset offset, in MessageFacts message)
     {
-        bool isNew = note.Step is TraceStep.Replicated or TraceStep.Scheduled;
+        bool isNew = pendingTraceEvent.Step is TraceStep.Replicated or TraceStep.Scheduled;
         if (message.Context is null && message.Key.IsEmpty && message.Source.IsEmpty && isNew)
         {
             return;
@@ -270,7 +270,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
             json.WriteNumber("published"u8, message.Published.Value);
         }
 
-        if (!message.Source.IsEmpty && PlaceOf(message.Source) is { } from)
+        if (!message.Source.IsEmpty && LocationIdOf(message.Source) is { } from)
         {
             json.WriteString("from"u8, from);
         }
@@ -279,7 +279,7 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     }
 
     /// <summary>Converts a location such as <c>orders/2/4711</c> to a trace id.</summary>
-    private string? PlaceOf(ReadOnlySpan<byte> source)
+    private string? LocationIdOf(ReadOnlySpan<byte> source)
     {
         string[] parts = Encoding.UTF8.GetString(source).Split('/');
         return parts.Length == 3 && int.TryParse(parts[1], out int partition) && long.TryParse(parts[2], out long offset) && offset >= 0 && logOf(TenantName.PrefixOf(TenantName.Of(topicName) ?? TenantName.Default) + parts[0], partition) is { } log

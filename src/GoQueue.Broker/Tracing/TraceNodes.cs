@@ -22,28 +22,28 @@ internal sealed class TraceNodes
         this.writer = writer;
         this.metadata = metadata;
         this.peers = peers;
-        peers?.OnCall(PeerMessageKind.TraceQuestion, AnswerAsync);
+        peers?.OnCall(PeerMessageKind.TraceQuestion, HandleAsync);
     }
 
     /// <summary>Queries all nodes and returns the responses by node name, with null for a node that did not respond.</summary>
-    public async ValueTask<IReadOnlyList<(NodeId Node, TraceNodeAnswer? Answer)>> AskAsync(TraceQuestion question, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<(NodeId Node, TraceNodeResponse? Answer)>> QueryAsync(TraceQuery query, CancellationToken cancellationToken)
     {
         NodeId[] nodes = [.. metadata.Image.Brokers.Select(static broker => broker.Node).Append(self).Distinct().Order()];
-        List<Task<TraceNodeAnswer?>> asked = [.. nodes.Select(node => AskAsync(node, question, cancellationToken))]; // concurrently
-        List<(NodeId, TraceNodeAnswer?)> answers = [];
+        List<Task<TraceNodeResponse?>> asked = [.. nodes.Select(node => QueryAsync(node, query, cancellationToken))]; // concurrently
+        List<(NodeId, TraceNodeResponse?)> responses = [];
         for (int i = 0; i < nodes.Length; i++)
         {
-            answers.Add((nodes[i], await asked[i]));
+            responses.Add((nodes[i], await asked[i]));
         }
 
-        return answers;
+        return responses;
     }
 
-    private async Task<TraceNodeAnswer?> AskAsync(NodeId node, TraceQuestion question, CancellationToken cancellationToken)
+    private async Task<TraceNodeResponse?> QueryAsync(NodeId node, TraceQuery query, CancellationToken cancellationToken)
     {
         if (node == self)
         {
-            return writer is null ? TraceNodeAnswer.Nothing : TraceNodeAnswer.Read(await writer.AnswerAsync(question));
+            return writer is null ? TraceNodeResponse.Nothing : TraceNodeResponse.Read(await writer.QueryAsync(query));
         }
 
         if (peers is null)
@@ -51,7 +51,7 @@ internal sealed class TraceNodes
             return null;
         }
 
-        Result<SharedBuffer> reply = await peers.CallAsync(node, PeerMessageKind.TraceQuestion, PeerChannel.Bulk, SharedBuffer.CopyOf(question.Write()), CallTimeout, cancellationToken);
+        Result<SharedBuffer> reply = await peers.CallAsync(node, PeerMessageKind.TraceQuestion, PeerChannel.Bulk, SharedBuffer.CopyOf(query.Write()), CallTimeout, cancellationToken);
         if (!reply.TryGet(out SharedBuffer? bytes, out _))
         {
             return null;
@@ -59,11 +59,11 @@ internal sealed class TraceNodes
 
         using (bytes)
         {
-            return TraceNodeAnswer.Read(bytes.Span);
+            return TraceNodeResponse.Read(bytes.Span);
         }
     }
 
-    private async ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        TraceQuestion.Read(message.Payload.Span) is not { } question ? new Error(ErrorCode.MalformedRequest, "this trace request is not supported by this node")
-        : new PeerReply(SharedBuffer.CopyOf(writer is null ? "{}\n"u8 : await writer.AnswerAsync(question)));
+    private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
+        TraceQuery.Read(message.Payload.Span) is not { } query ? new Error(ErrorCode.MalformedRequest, "this trace request is not supported by this node")
+        : new PeerReply(SharedBuffer.CopyOf(writer is null ? "{}\n"u8 : await writer.QueryAsync(query)));
 }

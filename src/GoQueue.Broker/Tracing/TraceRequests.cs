@@ -8,39 +8,39 @@ namespace GoQueue.Broker.Tracing;
 internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : ITraceRequests
 {
     /// <summary>Maximum search passes. Each goes further back in time when too few candidates matched.</summary>
-    private const int MaxLooks = 8;
+    private const int MaxSearchPasses = 8;
 
     /// <summary>Extra candidates per pass, beyond the requested limit.</summary>
     private const int MoreCandidates = 100;
 
-    public async ValueTask<TraceAnswer> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken)
+    public async ValueTask<TraceQueryResult> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken)
     {
-        TraceSurvey survey = new(nodes, cancellationToken);
-        survey.Expect(traceId);
-        foreach (TraceLine step in await survey.AskAsync(new TraceQuestion { TraceId = traceId }))
+        TraceAssembler assembler = new(nodes, cancellationToken);
+        assembler.Expect(traceId);
+        foreach (TraceLine step in await assembler.QueryAsync(new TraceQuery { TraceId = traceId }))
         {
             foreach (TracedMessage message in step.Messages.Where(message => message.TraceId == traceId))
             {
-                survey.Expect(PlaceOf(step, message.Offset));
+                assembler.Expect(LocationIdOf(step, message.Offset));
             }
         }
 
-        IReadOnlyList<MessageTrace> lives = await survey.FollowAsync();
-        return new TraceAnswer([.. lives.Select(life => Shown(life, maySee)).OfType<MessageTrace>().OrderBy(static life => life.Started).ThenBy(static life => life.Place.Offset)], [.. survey.Silent.Order()]);
+        IReadOnlyList<MessageTrace> lives = await assembler.FollowAsync();
+        return new TraceQueryResult([.. lives.Select(life => FilterVisible(life, maySee)).OfType<MessageTrace>().OrderBy(static life => life.Started).ThenBy(static life => life.Place.Offset)], [.. assembler.Silent.Order()]);
     }
 
-    public async ValueTask<TraceAnswer> SearchAsync(TraceSearch search, CancellationToken cancellationToken)
+    public async ValueTask<TraceQueryResult> SearchAsync(TraceSearch search, CancellationToken cancellationToken)
     {
         List<MessageTrace> found = [];
         HashSet<NodeId> silent = [];
-        HashSet<TracePlace> known = [];
+        HashSet<TraceLocation> known = [];
         long until = search.To?.Value ?? 0;
-        for (int looks = 0; looks < MaxLooks && found.Count < search.Limit; looks++)
+        for (int looks = 0; looks < MaxSearchPasses && found.Count < search.Limit; looks++)
         {
-            TraceSurvey survey = new(nodes, cancellationToken);
-            long oldest = await ExpectAsync(survey, search, until);
-            found.AddRange((await survey.FollowAsync()).Select(life => Shown(life, search.MaySee)).OfType<MessageTrace>().Where(life => Fits(life, search) && known.Add(life.Place)));
-            silent.UnionWith(survey.Silent);
+            TraceAssembler assembler = new(nodes, cancellationToken);
+            long oldest = await ExpectAsync(assembler, search, until);
+            found.AddRange((await assembler.FollowAsync()).Select(life => FilterVisible(life, search.MaySee)).OfType<MessageTrace>().Where(life => Fits(life, search) && known.Add(life.Place)));
+            silent.UnionWith(assembler.Silent);
             if (oldest == 0 || oldest == until)
             {
                 break;
@@ -49,12 +49,12 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
             until = oldest;
         }
 
-        return new TraceAnswer([.. found.OrderByDescending(static life => life.Events[^1].Time).Take(search.Limit)], [.. silent.Order()]);
+        return new TraceQueryResult([.. found.OrderByDescending(static life => life.Events[^1].Time).Take(search.Limit)], [.. silent.Order()]);
     }
 
     public async ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
     {
-        IReadOnlyList<TraceLine> resets = await new TraceSurvey(nodes, cancellationToken).AskForResetsAsync(TraceLogId.Of(partition).IdOf(offset));
+        IReadOnlyList<TraceLine> resets = await new TraceAssembler(nodes, cancellationToken).QueryResetsAsync(TraceLogId.Of(partition).IdOf(offset));
         MetadataImage image = metadata.Image;
         return
         [
@@ -65,35 +65,35 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         ];
     }
 
-    public async ValueTask<IReadOnlyList<TraceFigures>> DescribeAsync(CancellationToken cancellationToken) =>
+    public async ValueTask<IReadOnlyList<TraceStats>> DescribeAsync(CancellationToken cancellationToken) =>
     [
-        .. (await nodes.AskAsync(new TraceQuestion(), cancellationToken)).Select(static told => told.Answer?.Figures is not { } figures ? new TraceFigures(told.Node, IsKnown: false)
-            : new TraceFigures(told.Node, IsKnown: true)
+        .. (await nodes.QueryAsync(new TraceQuery(), cancellationToken)).Select(static told => told.Answer?.Stats is not { } stats ? new TraceStats(told.Node, IsKnown: false)
+            : new TraceStats(told.Node, IsKnown: true)
             {
-                Bytes = figures.Bytes,
-                MaxBytes = figures.MaxBytes,
-                Recorded = figures.Recorded,
-                Dropped = figures.Dropped,
-                Oldest = figures.Oldest == 0 ? UnixMillis.None : new UnixMillis(figures.Oldest),
+                Bytes = stats.Bytes,
+                MaxBytes = stats.MaxBytes,
+                Recorded = stats.Recorded,
+                Dropped = stats.Dropped,
+                Oldest = stats.Oldest == 0 ? UnixMillis.None : new UnixMillis(stats.Oldest),
             }),
     ];
 
     /// <summary>Collects candidate messages. Returns the upper time bound for the next pass, or 0 if there are no more.</summary>
-    private async ValueTask<long> ExpectAsync(TraceSurvey survey, TraceSearch search, long until)
+    private async ValueTask<long> ExpectAsync(TraceAssembler assembler, TraceSearch search, long until)
     {
         if (search is { Topic: { } name, Partition: { } partition, Offset: { } place })
         {
             if (metadata.Image.TryGetTopic(name, out TopicImage? topic))
             {
-                survey.Expect(TraceLogId.Of(new TopicPartition(topic.Id, partition)).IdOf(place));
+                assembler.Expect(TraceLogId.Of(new TopicPartition(topic.Id, partition)).IdOf(place));
             }
 
             return 0;
         }
 
-        TraceQuestion question = new() { Topic = search.Topic, Key = search.Key, From = search.From?.Value ?? 0, Until = until, Steps = StepsBehind(search.Status) };
+        TraceQuery query = new() { Topic = search.Topic, Key = search.Key, From = search.From?.Value ?? 0, Until = until, Steps = EventsLeadingTo(search.Status) };
         int left = search.Limit + MoreCandidates;
-        foreach (TraceLine step in await survey.AskAsync(question))
+        foreach (TraceLine step in await assembler.QueryAsync(query))
         {
             if (search.Partition is { } only && step.Partition != only.Value)
             {
@@ -105,7 +105,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
                 : step.Messages.Where(message => message.Key == search.Key).Select(static message => message.Offset);
             foreach (long offset in offsets.Take(left))
             {
-                survey.Expect(PlaceOf(step, offset));
+                assembler.Expect(LocationIdOf(step, offset));
                 left--;
             }
 
@@ -119,7 +119,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
     }
 
     /// <summary>Returns the event kinds that lead to a status, or null if any can.</summary>
-    private static TraceStep[]? StepsBehind(MessageStatus? status) => status switch
+    private static TraceStep[]? EventsLeadingTo(MessageStatus? status) => status switch
     {
         MessageStatus.Scheduled => [TraceStep.Scheduled, TraceStep.Moved],
         MessageStatus.InWork => [TraceStep.Leased, TraceStep.Extended],
@@ -139,7 +139,7 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
             && (search.Topic is null || one.Place.Topic == search.Topic) && (search.Partition is null || one.Place.Partition == search.Partition));
 
     /// <summary>Removes events in topics that the caller may not see. Returns null if none remains.</summary>
-    private static MessageTrace? Shown(MessageTrace life, Func<string, bool>? maySee)
+    private static MessageTrace? FilterVisible(MessageTrace life, Func<string, bool>? maySee)
     {
         if (maySee is null || life.Events.All(one => maySee(one.Place.Topic)))
         {
@@ -150,5 +150,5 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         return events.Length == 0 ? null : life with { Events = events, Place = events[0].Place };
     }
 
-    private static string PlaceOf(TraceLine step, long offset) => step.Log + offset.ToString("x16");
+    private static string LocationIdOf(TraceLine step, long offset) => step.Log + offset.ToString("x16");
 }

@@ -14,9 +14,9 @@ internal delegate bool TraceLineVisitor(ReadOnlySpan<byte> line);
 internal sealed class TraceStore
 {
     /// <summary>The number of files that share the size limit. Deleting the oldest drops that fraction of the history.</summary>
-    private const int FilesInRoom = 8;
+    private const int FileCount = 8;
 
-    private const int LookBytes = 64 << 10;
+    private const int HeadBytes = 64 << 10;
 
     private const string Extension = ".jsonl";
 
@@ -61,7 +61,7 @@ internal sealed class TraceStore
             lines = (byte[])[(byte)'\n', .. lines]; // terminate any line torn by a crash
         }
 
-        if (newest is null || length >= maxBytes / FilesInRoom)
+        if (newest is null || length >= maxBytes / FileCount)
         {
             newest?.Dispose();
             newest = null;
@@ -99,7 +99,7 @@ internal sealed class TraceStore
     /// <summary>Time of the first line that is kept; 0 without one.</summary>
     public long FindOldest()
     {
-        Span<byte> beginning = new byte[LookBytes];
+        Span<byte> beginning = new byte[HeadBytes];
         lock (gate)
         {
             if (lengths.Count == 0)

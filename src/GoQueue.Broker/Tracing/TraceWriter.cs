@@ -20,7 +20,7 @@ internal sealed class TraceWriter : IDisposable
     /// How long events are batched, since one write per event would dominate the cost. Short enough that their messages are still cached at
     /// full throughput.
     /// </summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Bytes of lines in one write.</summary>
     private const int WriteBytes = 1 << 20;
@@ -34,26 +34,26 @@ internal sealed class TraceWriter : IDisposable
     /// <summary>How long a shutdown keeps writing the backlog. The rest is dropped and counted.</summary>
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(1);
 
-    private const int MaxAnswerBytes = 4 << 20;
+    private const int MaxResponseBytes = 4 << 20;
 
     private readonly TraceOptions options;
-    private readonly TraceNotes notes;
+    private readonly TraceBuffer buffer;
     private readonly TraceStore store;
     private readonly TraceLines lines;
     private readonly TracedMessageReader messages;
     private readonly IMetadataLog metadata;
     private readonly BrokerEnvironment environment;
     private readonly ITurnScheduler disk;
-    private readonly SemaphoreSlim turn = new(1, 1); // held by the loop, or by a query that flushes recent events
+    private readonly SemaphoreSlim writeLock = new(1, 1); // held by the loop, or by a query that flushes recent events
     private volatile Func<bool>? isStopOver;
     private long recorded;
     private long droppedAtStop;
     private bool hasFailed;
 
-    public TraceWriter(NodeId self, TraceOptions options, TraceNotes notes, ILogDirectory directory, PartitionTable partitions, IMetadataLog metadata, BrokerEnvironment environment)
+    public TraceWriter(NodeId self, TraceOptions options, TraceBuffer buffer, ILogDirectory directory, PartitionTable partitions, IMetadataLog metadata, BrokerEnvironment environment)
     {
         this.options = options;
-        this.notes = notes;
+        this.buffer = buffer;
         messages = new TracedMessageReader(partitions, IsOutOfTime);
         this.metadata = metadata;
         this.environment = environment;
@@ -63,7 +63,7 @@ internal sealed class TraceWriter : IDisposable
         environment.Metrics.Observe("goqueue.tracing.size.bytes", "By", "Disk space used by trace events on this node.", () => store.Bytes);
         environment.Metrics.ObserveCount("goqueue.tracing.steps", "Trace events recorded by this node.", () => Volatile.Read(ref recorded));
         environment.Metrics.ObserveCount("goqueue.tracing.dropped.steps",
-            "Trace events dropped because the backlog was full or the write failed.", () => notes.Dropped);
+            "Trace events dropped because the backlog was full or the write failed.", () => buffer.Dropped);
     }
 
     /// <summary>Limits the time for the remaining backlog. Call before <see cref="RunAsync"/> is cancelled.</summary>
@@ -79,10 +79,10 @@ internal sealed class TraceWriter : IDisposable
     {
         try
         {
-            while (await notes.Reader.WaitToReadAsync(cancellationToken))
+            while (await buffer.Reader.WaitToReadAsync(cancellationToken))
             {
                 await WriteWaitingAsync();
-                await Task.Delay(Pause, environment.Time, cancellationToken);
+                await Task.Delay(BatchInterval, environment.Time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -106,25 +106,25 @@ internal sealed class TraceWriter : IDisposable
     /// <summary>
     /// Serves a query, including all events that preceded it. Returns one line of node statistics, then the events, newest first.
     /// </summary>
-    public async ValueTask<byte[]> AnswerAsync(TraceQuestion question)
+    public async ValueTask<byte[]> QueryAsync(TraceQuery query)
     {
         await WriteWaitingAsync();
-        return await disk.RunAsync(() => Find(question));
+        return await disk.RunAsync(() => Find(query));
     }
 
     public void Dispose()
     {
-        turn.Dispose();
+        writeLock.Dispose();
         lines.Dispose();
     }
 
     private async ValueTask WriteWaitingAsync()
     {
-        await turn.WaitAsync();
+        await writeLock.WaitAsync();
         try
         {
             // Events that arrive meanwhile are left for the next pass; otherwise a query could wait forever.
-            for (int left = notes.Reader.Count; TakeSlice(left) is { Count: > 0 } slice; left -= slice.Count)
+            for (int left = buffer.Reader.Count; TakeSlice(left) is { Count: > 0 } slice; left -= slice.Count)
             {
                 await AddAsync(slice);
             }
@@ -133,43 +133,43 @@ internal sealed class TraceWriter : IDisposable
         }
         finally
         {
-            turn.Release();
+            writeLock.Release();
         }
     }
 
     private bool IsOutOfTime() => isStopOver?.Invoke() == true;
 
-    private List<TraceNote> TakeSlice(int maxNotes)
+    private List<PendingTraceEvent> TakeSlice(int maxNotes)
     {
-        List<TraceNote> slice = [];
-        for (long count = 0; slice.Count < maxNotes && count < SliceMessages && notes.Reader.TryRead(out TraceNote? note);)
+        List<PendingTraceEvent> slice = [];
+        for (long count = 0; slice.Count < maxNotes && count < SliceMessages && buffer.Reader.TryRead(out PendingTraceEvent? pendingTraceEvent);)
         {
-            slice.Add(note);
-            count += Math.Min(note.Count, MaxSharedCount);
+            slice.Add(pendingTraceEvent);
+            count += Math.Min(pendingTraceEvent.Count, MaxSharedCount);
         }
 
         return slice;
     }
 
-    private async ValueTask AddAsync(List<TraceNote> slice)
+    private async ValueTask AddAsync(List<PendingTraceEvent> slice)
     {
         MetadataImage image = metadata.Image;
-        List<(TraceNote Note, TopicImage Topic)> events = [];
-        foreach (TraceNote note in slice)
+        List<(PendingTraceEvent Note, TopicImage Topic)> events = [];
+        foreach (PendingTraceEvent pendingTraceEvent in slice)
         {
-            if (image.TryGetTopic(note.Partition.Topic, out TopicImage? topic)) // otherwise it was deleted
+            if (image.TryGetTopic(pendingTraceEvent.Partition.Topic, out TopicImage? topic)) // otherwise it was deleted
             {
-                events.Add((Classified(note, topic, GroupOf(note, image)), topic));
+                events.Add((Classified(pendingTraceEvent, topic, GroupOf(pendingTraceEvent, image)), topic));
             }
         }
 
-        Dictionary<(TopicPartition, Offset), KeptFacts> facts = await messages.ReadFactsAsync(
+        Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts = await messages.ReadFactsAsync(
             events.Where(one => NeedsMessages(one.Note, one.Topic) && SharesReads(one.Note)).Select(static one => one.Note));
-        foreach ((TraceNote note, TopicImage topic) in events)
+        foreach ((PendingTraceEvent note, TopicImage topic) in events)
         {
             if (IsOutOfTime())
             {
-                notes.Drop(note.Count);
+                buffer.Drop(note.Count);
                 droppedAtStop += note.Count;
             }
             else if (!NeedsMessages(note, topic))
@@ -192,27 +192,27 @@ internal sealed class TraceWriter : IDisposable
         }
     }
 
-    private static string? GroupOf(TraceNote note, MetadataImage image) =>
-        note.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
+    private static string? GroupOf(PendingTraceEvent pendingTraceEvent, MetadataImage image) =>
+        pendingTraceEvent.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
 
     /// <summary>The group named after a dead-letter topic acknowledges to redrive (in a transaction) or to discard.</summary>
-    private static TraceNote Classified(TraceNote note, TopicImage topic, string? group) =>
-        note.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsOne(topic.Name)
-            ? note with { Step = note.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded }
-            : note;
+    private static PendingTraceEvent Classified(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group) =>
+        pendingTraceEvent.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
+            ? pendingTraceEvent with { Step = pendingTraceEvent.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded }
+            : pendingTraceEvent;
 
     /// <summary>Exporters need the trace context with every lease, because another leader may have stored the message.</summary>
-    private bool NeedsMessages(TraceNote note, TopicImage topic) =>
-        (options.Exporters.Count > 0 && note.Step == TraceStep.Leased) || TraceLines.NeedsMessages(note, topic.Settings.Tracing);
+    private bool NeedsMessages(PendingTraceEvent pendingTraceEvent, TopicImage topic) =>
+        (options.Exporters.Count > 0 && pendingTraceEvent.Step == TraceStep.Leased) || TraceLines.NeedsMessages(pendingTraceEvent, topic.Settings.Tracing);
 
-    private static bool SharesReads(TraceNote note) => note.Count <= MaxSharedCount && note.Bytes == 0;
+    private static bool SharesReads(PendingTraceEvent pendingTraceEvent) => pendingTraceEvent.Count <= MaxSharedCount && pendingTraceEvent.Bytes == 0;
 
-    private async ValueTask AddFromLogAsync(TraceNote note, TopicImage topic, string? group)
+    private async ValueTask AddFromLogAsync(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group)
     {
-        List<FetchResult> reads = await messages.ReadBatchesAsync(note);
+        List<FetchResult> reads = await messages.ReadBatchesAsync(pendingTraceEvent);
         try
         {
-            lines.Add(note, topic, group, [.. reads.SelectMany(static read => read.Slices).Select(static slice => slice.Memory)]);
+            lines.Add(pendingTraceEvent, topic, group, [.. reads.SelectMany(static read => read.Slices).Select(static slice => slice.Memory)]);
         }
         finally
         {
@@ -239,7 +239,7 @@ internal sealed class TraceWriter : IDisposable
         }
         else
         {
-            notes.Drop(lines.Count);
+            buffer.Drop(lines.Count);
             if (!hasFailed)
             {
                 Log.TracesNotWritten(environment.Logger, failure);
@@ -264,11 +264,11 @@ internal sealed class TraceWriter : IDisposable
         }
     }
 
-    private byte[] Find(TraceQuestion question)
+    private byte[] Find(TraceQuery query)
     {
-        TraceFilter filter = new(question);
+        TraceFilter filter = new(query);
         using MemoryStream found = new();
-        int left = question.MaxLines;
+        int left = query.MaxLines;
         if (left > 0)
         {
             store.Visit(line =>
@@ -280,12 +280,12 @@ internal sealed class TraceWriter : IDisposable
                     left--;
                 }
 
-                return left > 0 && found.Length < MaxAnswerBytes;
+                return left > 0 && found.Length < MaxResponseBytes;
             });
         }
 
-        TraceNodeFigures figures = new() { Bytes = store.Bytes, MaxBytes = options.MaxBytes, Recorded = Volatile.Read(ref recorded), Dropped = notes.Dropped, Oldest = question.MaxLines > 0 ? 0 : store.FindOldest() };
-        return [.. JsonSerializer.SerializeToUtf8Bytes(figures, TraceJson.Default.TraceNodeFigures), (byte)'\n', .. found.GetBuffer().AsSpan(0, (int)found.Length)];
+        TraceNodeStats stats = new() { Bytes = store.Bytes, MaxBytes = options.MaxBytes, Recorded = Volatile.Read(ref recorded), Dropped = buffer.Dropped, Oldest = query.MaxLines > 0 ? 0 : store.FindOldest() };
+        return [.. JsonSerializer.SerializeToUtf8Bytes(stats, TraceJson.Default.TraceNodeStats), (byte)'\n', .. found.GetBuffer().AsSpan(0, (int)found.Length)];
     }
 
     private TraceLogId? LogOf(string topic, int partition) =>

@@ -17,12 +17,12 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     private const int SmallReadBytes = 32 << 10;
 
     /// <summary>The batches that hold the messages of one event. The caller disposes them.</summary>
-    public async ValueTask<List<FetchResult>> ReadBatchesAsync(TraceNote note)
+    public async ValueTask<List<FetchResult>> ReadBatchesAsync(PendingTraceEvent pendingTraceEvent)
     {
         List<FetchResult> reads = [];
-        Offset next = note.First;
-        while (next < note.First + note.Count && reads.Count < MaxReads
-            && await FetchAsync(note.Partition, next, note.Bytes > 0 ? note.Bytes : ReadBytes) is { } read)
+        Offset next = pendingTraceEvent.First;
+        while (next < pendingTraceEvent.First + pendingTraceEvent.Count && reads.Count < MaxReads
+            && await FetchAsync(pendingTraceEvent.Partition, next, pendingTraceEvent.Bytes > 0 ? pendingTraceEvent.Bytes : ReadBytes) is { } read)
         {
             reads.Add(read);
             next = read.NextOffset;
@@ -32,10 +32,10 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     }
 
     /// <summary>The messages of many events. Each batch is read and decoded once, however many events refer to it.</summary>
-    public async ValueTask<Dictionary<(TopicPartition, Offset), KeptFacts>> ReadFactsAsync(IEnumerable<TraceNote> notes)
+    public async ValueTask<Dictionary<(TopicPartition, Offset), CachedMessageFacts>> ReadFactsAsync(IEnumerable<PendingTraceEvent> notes)
     {
-        Dictionary<(TopicPartition, Offset), KeptFacts> facts = [];
-        foreach (IGrouping<TopicPartition, TraceNote> partition in notes.GroupBy(static note => note.Partition))
+        Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts = [];
+        foreach (IGrouping<TopicPartition, PendingTraceEvent> partition in notes.GroupBy(static pendingTraceEvent => pendingTraceEvent.Partition))
         {
             HashSet<Offset> wanted = [.. partition.SelectMany(static note => Enumerable.Range(0, note.Count).Select(i => note.First + i))];
             Offset next = Offset.Zero;
@@ -56,7 +56,7 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     }
 
     private static void Collect(
-        TopicPartition partition, FetchResult read, HashSet<Offset> wanted, Dictionary<(TopicPartition, Offset), KeptFacts> facts)
+        TopicPartition partition, FetchResult read, HashSet<Offset> wanted, Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts)
     {
         foreach (BufferSlice slice in read.Slices)
         {

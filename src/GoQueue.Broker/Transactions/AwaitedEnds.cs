@@ -12,8 +12,8 @@ namespace GoQueue.Broker.Transactions;
 /// </summary>
 internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<ProducerId, TaskCompletionSource> awaited = new();
 
@@ -21,7 +21,7 @@ internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
     public async Task<bool> WaitAsync(ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
-        for (TimeSpan pause = FirstPause; time.GetElapsedTime(started) < atMost; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (TimeSpan pause = InitialBackoff; time.GetElapsedTime(started) < atMost; pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff)
         {
             // register before checking, so that no wake-up is missed
             TaskCompletionSource woken = awaited.GetOrAdd(producer, static _ => new(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -17,7 +17,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
     private readonly Queue<(PublishRequest Request, TaskCompletionSource<PublishReceipt> Answer)> waiting = new();
     private readonly TaskCompletionSource<Error> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SortedSet<GroupId> groups = [];
-    private Error refusal; // written before isDone
+    private Error rejection; // written before isDone
     private volatile bool isDone;
 
     public LeaderEpoch Leadership => leadership;
@@ -56,7 +56,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
     public bool IsOf(ProducerIdentity other, LeaderEpoch epoch) => transaction == other && leadership == epoch;
 
     /// <summary>Returns whether this transaction is newer than the given one, whose write arrived late.</summary>
-    public bool IsBehind(ProducerIdentity other, LeaderEpoch epoch) => transaction.Epoch > other.Epoch && leadership == epoch;
+    public bool IsNewerThan(ProducerIdentity other, LeaderEpoch epoch) => transaction.Epoch > other.Epoch && leadership == epoch;
 
     public ValueTask<PublishReceipt> PublishAsync(PartitionLoop partition, in PublishRequest request)
     {
@@ -73,9 +73,9 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
 
                 if (!isDone)
                 {
-                    TaskCompletionSource<PublishReceipt> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                    waiting.Enqueue((request, answer));
-                    return request.Acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : new(answer.Task);
+                    TaskCompletionSource<PublishReceipt> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    waiting.Enqueue((request, response));
+                    return request.Acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : new(response.Task);
                 }
             }
         }
@@ -84,25 +84,25 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
     }
 
     /// <summary>Applies the coordinator's response by publishing or rejecting the queued batches.</summary>
-    public void End(PartitionLoop partition, Error refused)
+    public void End(PartitionLoop partition, Error error)
     {
         lock (gate)
         {
-            refusal = refused;
+            rejection = error;
             while (waiting.TryDequeue(out (PublishRequest Request, TaskCompletionSource<PublishReceipt> Answer) one))
             {
-                _ = AnswerAsync(PublishNow(partition, one.Request), one.Answer);
+                _ = CompleteAsync(PublishNow(partition, one.Request), one.Answer);
             }
 
             isDone = true;
         }
 
-        outcome.SetResult(refused);
+        outcome.SetResult(error);
     }
 
     private ValueTask<PublishReceipt> PublishNow(PartitionLoop partition, in PublishRequest request)
     {
-        Error error = refusal.Code == ErrorCode.None ? quota.Check(request.Partition.Topic, transaction.Id) : refusal;
+        Error error = rejection.Code == ErrorCode.None ? quota.Check(request.Partition.Topic, transaction.Id) : rejection;
         if (error.Code == ErrorCode.None)
         {
             return partition.Publish(request.Batch, request.Acks, leadership, request.Since, request.KnownPartitions);
@@ -112,5 +112,5 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
         return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
     }
 
-    private static async Task AnswerAsync(ValueTask<PublishReceipt> published, TaskCompletionSource<PublishReceipt> answer) => answer.SetResult(await published);
+    private static async Task CompleteAsync(ValueTask<PublishReceipt> published, TaskCompletionSource<PublishReceipt> response) => response.SetResult(await published);
 }

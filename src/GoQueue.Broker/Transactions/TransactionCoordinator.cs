@@ -55,10 +55,10 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             return wrong;
         }
 
-        if (request.IsOwn != request.TransactionalId.StartsWith(TransactionName.OwnPrefix, StringComparison.Ordinal))
+        if (request.IsOwn != request.TransactionalId.StartsWith(TransactionName.InternalPrefix, StringComparison.Ordinal))
         {
             return new Error(ErrorCode.InvalidArgument,
-                $"transactional ids that begin with {TransactionName.OwnPrefix} are reserved for the brokers; use another id");
+                $"transactional ids that begin with {TransactionName.InternalPrefix} are reserved for the brokers; use another id");
         }
 
         if (timeout is < TransactionImage.MinTimeoutMillis or > TransactionImage.MaxTimeoutMillis)
@@ -68,7 +68,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
                 + $"{timeout}");
         }
 
-        TransactionChange.Begin begin = new(request.TransactionalId, (int)timeout, request.IsOpened, Shown(request.ClientHost))
+        TransactionChange.Begin begin = new(request.TransactionalId, (int)timeout, request.IsOpened, SanitizeHost(request.ClientHost))
         {
             Exchanges = request.Exchanges is { } known ? IdOf(known) : TransactionId.None,
             Creator = request.Creator,
@@ -98,7 +98,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     {
         TransactionId id = IdOf(transaction.Producer);
         TransactionEnd how = isCommit ? TransactionEnd.Committed : TransactionEnd.Aborted;
-        TransactionChange.End end = new(id, how) { GoesOn = transaction.GoesOn, KeepsIdentity = transaction.KeepsIdentity };
+        TransactionChange.End end = new(id, how) { KeepsPartitions = transaction.GoesOn, KeepsIdentity = transaction.KeepsIdentity };
         Result<TransactionImage> ended = await VerifyNameAsync(transaction, cancellationToken) is { } foreign
             ? foreign
             : await EndAsync(end, cancellationToken);
@@ -109,7 +109,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         // After a producer id's last transaction, a new id replaces it. Only the transactional id then finds the outcome.
         return ended.Error.Code == ErrorCode.UnknownTransaction && log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) && known.Ended == id
-            ? isCommit == (known.EndedAs == TransactionEnd.Committed) ? IdentityOf(known.Current) : known.RefuseUse(id) ?? ended.Error
+            ? isCommit == (known.EndedAs == TransactionEnd.Committed) ? IdentityOf(known.Current) : known.CheckUse(id) ?? ended.Error
             : ended.Error;
     }
 
@@ -174,12 +174,12 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         // Persist heartbeats only a few times per session timeout, however often the client sends them.
         UnixMillis now = UnixMillis.From(Time);
-        if (known.Current == IdOf(producer) && (known.State != TransactionState.Ongoing || now.Value - known.HeardAt.Value < options.SessionTimeout.TotalMilliseconds / 10))
+        if (known.Current == IdOf(producer) && (known.State != TransactionState.Ongoing || now.Value - known.LastHeartbeat.Value < options.SessionTimeout.TotalMilliseconds / 10))
         {
             return known;
         }
 
-        Result<TransactionImage> heard = await log.ApplyAsync(new TransactionChange.Hear(IdOf(producer))).UnlessCancelledAsync(cancellationToken);
+        Result<TransactionImage> heard = await log.ApplyAsync(new TransactionChange.RecordHeartbeat(IdOf(producer))).UnlessCancelledAsync(cancellationToken);
         return heard.IsOk ? heard.Value : heard.Error;
     }
 
@@ -256,10 +256,10 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
     private Error Check(TransactionReference transaction) =>
         !log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) ? Unknown(transaction.TransactionalId)
-        : RefuseName(transaction) ?? known.RefuseUse(IdOf(transaction.Producer)) ?? default;
+        : CheckName(transaction) ?? known.CheckUse(IdOf(transaction.Producer)) ?? default;
 
     /// <summary>Returns an error if the transactional id is invalid or the producer belongs to another one.</summary>
-    private Error? RefuseName(TransactionReference transaction) =>
+    private Error? CheckName(TransactionReference transaction) =>
         TransactionName.Validate(transaction.TransactionalId) is { } wrong ? wrong
         : log.Newest.TryGet(transaction.Producer.Id, out TransactionImage? known) && known.Name != transaction.TransactionalId
             ? WrongProducer(transaction)
@@ -276,7 +276,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             return unsure;
         }
 
-        return log.Newest.TryGet(transaction.Producer.Id, out _) ? RefuseName(transaction)
+        return log.Newest.TryGet(transaction.Producer.Id, out _) ? CheckName(transaction)
             : TransactionName.Validate(transaction.TransactionalId) ?? WrongProducer(transaction);
     }
 
@@ -292,5 +292,5 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
 
-    private static string Shown(string host) => host.Length <= TransactionImage.MaxHostLength && Ascii.IsValid(host) && !host.Any(char.IsControl) ? host : string.Empty;
+    private static string SanitizeHost(string host) => host.Length <= TransactionImage.MaxHostLength && Ascii.IsValid(host) && !host.Any(char.IsControl) ? host : string.Empty;
 }

@@ -14,14 +14,14 @@ namespace GoQueue.Broker.Transactions;
 internal sealed class TransactionKeeper(NodeId self, TransactionOptions options, BrokerEnvironment environment, IMetadataLog metadata, TransactionLog log, TransactionMarkers markers)
 {
     /// <summary>Checks for idle ids per retention period, and the maximum number expired per check.</summary>
-    private const int LooksPerRetention = 1000;
+    private const int ChecksPerRetention = 1000;
     private const int MaxForgotten = 1000;
 
     private readonly Coordinators coordinators = new(self);
     private readonly HashSet<TransactionId> ending = [];
     private Dictionary<(TransactionId, TransactionState), Seen> seen = [];
-    private TimeSpan? looked;
-    private TimeSpan idleLook;
+    private TimeSpan? lastTick;
+    private TimeSpan lastIdleCheck;
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
@@ -30,10 +30,10 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     {
         try
         {
-            using PeriodicTimer timer = new(options.TickInterval, environment.Rounds);
+            using PeriodicTimer timer = new(options.TickInterval, environment.LoopTimers);
             while (await timer.WaitForNextTickAsync(cancellationToken))
             {
-                Look(metadata.Image);
+                Tick(metadata.Image);
             }
         }
         catch (OperationCanceledException)
@@ -42,7 +42,7 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
         }
     }
 
-    private void Look(MetadataImage image)
+    private void Tick(MetadataImage image)
     {
         Dictionary<(TransactionId, TransactionState), Seen> now = [];
         TransactionRegistry known = image.Transactions;
@@ -58,10 +58,10 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
 
         markers.CatchUp(image, topic => coordinators.Of(image, topic) == self);
         seen = now;
-        looked = Now;
-        if (Now - idleLook > options.IdleRetention / LooksPerRetention)
+        lastTick = Now;
+        if (Now - lastIdleCheck > options.IdleRetention / ChecksPerRetention)
         {
-            idleLook = Now;
+            lastIdleCheck = Now;
             ForgetIdle(image, UnixMillis.From(environment.Time));
         }
     }
@@ -74,21 +74,21 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     {
         if (seen.TryGetValue((transaction.Current, transaction.State), out Seen known))
         {
-            return known.HeardAt == transaction.HeardAt ? known : known with { HeardAt = transaction.HeardAt, Heard = Since(transaction.HeardAt) };
+            return known.HeartbeatTimestamp == transaction.LastHeartbeat ? known : known with { HeartbeatTimestamp = transaction.LastHeartbeat, LastHeartbeat = Since(transaction.LastHeartbeat) };
         }
 
-        return new Seen(Since(transaction.State == TransactionState.Ongoing ? transaction.StartedAt : transaction.LastUsed), transaction.HeardAt, Since(transaction.HeardAt));
+        return new Seen(Since(transaction.State == TransactionState.Ongoing ? transaction.StartedAt : transaction.LastUsed), transaction.LastHeartbeat, Since(transaction.LastHeartbeat));
     }
 
     private TimeSpan Since(UnixMillis at)
     {
-        double longest = looked is { } last ? (Now - last).TotalMilliseconds : TransactionImage.MaxTimeoutMillis;
+        double longest = lastTick is { } last ? (Now - last).TotalMilliseconds : TransactionImage.MaxTimeoutMillis;
         return Now - TimeSpan.FromMilliseconds(Math.Clamp(UnixMillis.From(environment.Time).Value - at.Value, 0, longest));
     }
 
     private bool IsDue(TransactionImage transaction, Seen since) => transaction.State switch
     {
-        TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis) || (!transaction.HeardAt.IsNone && Now - since.Heard >= options.SessionTimeout),
+        TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis) || (!transaction.LastHeartbeat.IsNone && Now - since.LastHeartbeat >= options.SessionTimeout),
         // the client may have begun it without writing yet
         TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis),
         _ => Now - since.Began >= options.TakeOverDelay,
@@ -140,7 +140,7 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     }
 
     /// <param name="Began">The monotonic time at which the transaction entered its state.</param>
-    /// <param name="HeardAt">The heartbeat timestamp in the metadata, used to detect a new heartbeat.</param>
-    /// <param name="Heard">The monotonic time of that heartbeat.</param>
-    private readonly record struct Seen(TimeSpan Began, UnixMillis HeardAt, TimeSpan Heard);
+    /// <param name="HeartbeatTimestamp">The heartbeat timestamp in the metadata, used to detect a new heartbeat.</param>
+    /// <param name="LastHeartbeat">The monotonic time of that heartbeat.</param>
+    private readonly record struct Seen(TimeSpan Began, UnixMillis HeartbeatTimestamp, TimeSpan LastHeartbeat);
 }

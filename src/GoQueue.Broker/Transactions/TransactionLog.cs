@@ -16,14 +16,14 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
     private const int MaxWaiting = 50_000;
 
     /// <summary>How long a deferrable change waits to share a command.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxDeferral = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock gate = new();
     private readonly Queue<Waiting> waiting = new();
     private TaskCompletionSource? gathered; // completed to end the proposer's lingering
     private int enough; // the number of changes that ends lingering
     private bool isProposing;
-    private int patient; // the number of queued deferrable changes
+    private int deferrableCount; // the number of queued deferrable changes
     private bool isLate; // a deferrable change has waited long enough
 
     public TransactionRegistry Newest => metadata.Image.Transactions;
@@ -49,8 +49,8 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             }
 
             waiting.Enqueue(mine);
-            patient += isPatient ? 1 : 0;
-            if (isPatient && patient == 1)
+            deferrableCount += isPatient ? 1 : 0;
+            if (isPatient && deferrableCount == 1)
             {
                 _ = ProposeLateAsync();
             }
@@ -58,23 +58,23 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             EndLingeringIfEnough();
             if (isProposing || isPatient)
             {
-                return mine.Answer.Task;
+                return mine.Completion.Task;
             }
 
             isProposing = true;
         }
 
         _ = ProposeAllAsync();
-        return mine.Answer.Task;
+        return mine.Completion.Task;
     }
 
     /// <summary>Proposes the deferrable changes after their delay. Never throws.</summary>
     private async Task ProposeLateAsync()
     {
-        await Task.Delay(Patience, time);
+        await Task.Delay(MaxDeferral, time);
         lock (gate)
         {
-            isLate = patient > 0;
+            isLate = deferrableCount > 0;
             if (!isLate || isProposing)
             {
                 return; // already proposed, or about to be
@@ -103,14 +103,14 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             }
 
             IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results : null;
-            Error refused = !decided.IsOk ? decided.Error : decided.Value.Error ?? new Error(ErrorCode.Internal,
+            Error error = !decided.IsOk ? decided.Error : decided.Value.Error ?? new Error(ErrorCode.Internal,
                 "the metadata log returned an unexpected response to a transaction change");
             for (int i = 0; i < group.Count; i++)
             {
-                group[i].Answer.SetResult(results is null ? refused : results[i]);
+                group[i].Completion.SetResult(results is null ? error : results[i]);
             }
 
-            if (Lingering.Pays(group.Count(static one => !one.IsPatient), isMachineBusy))
+            if (Lingering.IsWorthwhile(group.Count(static one => !one.IsDeferrable), isMachineBusy))
             {
                 await LingerAsync();
             }
@@ -132,7 +132,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
     /// <summary>The caller holds <c>gate</c>.</summary>
     private void EndLingeringIfEnough()
     {
-        if (waiting.Count - patient >= enough)
+        if (waiting.Count - deferrableCount >= enough)
         {
             gathered?.TrySetResult();
         }
@@ -145,7 +145,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         int partitions = 0;
         lock (gate)
         {
-            bool isWorthIt = isLate || waiting.Count > patient;
+            bool isWorthIt = isLate || waiting.Count > deferrableCount;
             while (isWorthIt && group.Count < AlterTransactionsCommand.MaxChanges && waiting.TryPeek(out Waiting next))
             {
                 partitions += next.Change is TransactionChange.Register register ? register.Partitions.Count : 0;
@@ -155,15 +155,15 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
                 }
 
                 group.Add(waiting.Dequeue());
-                patient -= next.IsPatient ? 1 : 0;
+                deferrableCount -= next.IsDeferrable ? 1 : 0;
             }
 
-            isLate &= patient > 0;
+            isLate &= deferrableCount > 0;
             isProposing = group.Count > 0;
         }
 
         return group;
     }
 
-    private readonly record struct Waiting(TransactionChange Change, TaskCompletionSource<Result<TransactionImage>> Answer, bool IsPatient);
+    private readonly record struct Waiting(TransactionChange Change, TaskCompletionSource<Result<TransactionImage>> Completion, bool IsDeferrable);
 }

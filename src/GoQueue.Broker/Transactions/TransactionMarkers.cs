@@ -19,26 +19,26 @@ namespace GoQueue.Broker.Transactions;
 internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog log, IPartitionRoutes routes, TimeProvider time, CancellationToken stopping)
 {
     /// <summary>Maximum concurrent marker requests per transaction.</summary>
-    private const int MaxAsked = 64;
+    private const int MaxConcurrentPartitions = 64;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(250);
 
-    private readonly ConcurrentDictionary<TransactionId, Task> underWay = new();
-    private readonly PrunedMap<TopicPartition, MarkerLane> lanes = new((id, lane) => !metadata.Image.TryGetPartition(id, out _));
+    private readonly ConcurrentDictionary<TransactionId, Task> inFlight = new();
+    private readonly PrunedMap<TopicPartition, MarkerBatcher> batchers = new((id, batcher) => !metadata.Image.TryGetPartition(id, out _));
     private readonly ConcurrentDictionary<TopicId, bool> restored = new(); // restored topics whose missed markers are being written
 
     /// <summary>Completes when every partition has its marker or this node stops. Never throws.</summary>
     public Task WriteAsync(TransactionImage ending)
     {
         TransactionId markers = new(ending.ProducerId, ending.Epoch);
-        if (underWay.TryGetValue(markers, out Task? known))
+        if (inFlight.TryGetValue(markers, out Task? known))
         {
             return known;
         }
 
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task first = underWay.GetOrAdd(markers, done.Task);
+        Task first = inFlight.GetOrAdd(markers, done.Task);
         if (ReferenceEquals(first, done.Task))
         {
             _ = WriteAllAsync(ending, markers, done);
@@ -67,10 +67,10 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         bool areWritten = true;
         foreach (MissedMarker marker in missed)
         {
-            EndOrder order = new(new ProducerIdentity(marker.Markers.Producer, marker.Markers.Epoch), marker.IsCommit, marker.KeepsSequence);
-            Error refused = await new MarkerLane(marker.Partition, routes, stopping).SendAsync(order);
+            EndOperation operation = new(new ProducerIdentity(marker.Markers.Producer, marker.Markers.Epoch), marker.IsCommit, marker.KeepsSequence);
+            Error error = await new MarkerBatcher(marker.Partition, routes, stopping).SendAsync(operation);
             // InvalidProducerEpoch: a newer epoch is already there
-            areWritten &= refused.Code is ErrorCode.None or ErrorCode.InvalidProducerEpoch;
+            areWritten &= error.Code is ErrorCode.None or ErrorCode.InvalidProducerEpoch;
         }
 
         if (areWritten && !stopping.IsCancellationRequested)
@@ -83,21 +83,21 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
 
     private async Task WriteAllAsync(TransactionImage ending, TransactionId markers, TaskCompletionSource done)
     {
-        EndOrder order = new(new ProducerIdentity(markers.Producer, markers.Epoch), ending.State == TransactionState.Committing, ending.KeptAs == KeptIdentity.Valid);
+        EndOperation operation = new(new ProducerIdentity(markers.Producer, markers.Epoch), ending.State == TransactionState.Committing, ending.KeptAs == KeptIdentity.Valid);
         int next = -1;
         try
         {
-            await TaskWaiting.AllAsync(Enumerable.Range(0, Math.Min(MaxAsked, ending.Partitions.Count)).Select(async _ =>
+            await TaskWaiting.AllAsync(Enumerable.Range(0, Math.Min(MaxConcurrentPartitions, ending.Partitions.Count)).Select(async _ =>
             {
                 while (Interlocked.Increment(ref next) is var at && at < ending.Partitions.Count)
                 {
-                    await WriteAsync(ending.Partitions[at], order, ending);
+                    await WriteAsync(ending.Partitions[at], operation, ending);
                 }
             }));
 
             // Consumers now see the outcome. The next transaction waits for this last step unless it reuses the same partitions. The
             // coordinator retries the step if it fails.
-            Task completing = log.ApplyAsync(new TransactionChange.Complete(markers), isPatient: ending.GoesOn);
+            Task completing = log.ApplyAsync(new TransactionChange.Complete(markers), isPatient: ending.KeepsPartitions);
             done.SetResult();
             await completing;
             log.Ends.Wake(markers.Producer);
@@ -109,30 +109,30 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         finally
         {
             done.TrySetResult();
-            underWay.TryRemove(markers, out _);
+            inFlight.TryRemove(markers, out _);
         }
     }
 
-    private async Task WriteAsync(TopicPartition partition, EndOrder order, TransactionImage ending)
+    private async Task WriteAsync(TopicPartition partition, EndOperation operation, TransactionImage ending)
     {
-        TimeSpan pause = FirstPause;
+        TimeSpan pause = InitialBackoff;
         while (true)
         {
-            MarkerLane lane = lanes.GetOrAdd(partition, static (id, way) => new MarkerLane(id, way.routes, way.stopping), (routes, stopping));
-            Error refused = await lane.SendAsync(order);
-            if (!metadata.Image.TryGetPartition(partition, out _) && refused.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)
+            MarkerBatcher batcher = batchers.GetOrAdd(partition, static (id, way) => new MarkerBatcher(id, way.routes, way.stopping), (routes, stopping));
+            Error error = await batcher.SendAsync(operation);
+            if (!metadata.Image.TryGetPartition(partition, out _) && error.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)
             {
-                lanes.Remove(partition);
+                batchers.Remove(partition);
                 return;
             }
 
-            if (refused.Code == ErrorCode.None || IsComplete(ending))
+            if (error.Code == ErrorCode.None || IsComplete(ending))
             {
                 return;
             }
 
             await Task.Delay(pause, time, stopping);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff;
         }
     }
 

@@ -39,12 +39,12 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None || transaction.Id.IsNone || transaction.Epoch < 0)
         {
-            Error why = leadership == LeaderEpoch.None
-                ? partition.Status.WhyNotLeading
+            Error reason = leadership == LeaderEpoch.None
+                ? partition.Status.NotLeaderError
                 : new Error(ErrorCode.InvalidArgument,
                     "a transactional batch (attributes bit 4) requires a producer id and epoch; begin a transaction to get them");
             request.Batch.Release();
-            return new(new PublishReceipt(why, Offset.None, UnixMillis.None, 0, Flushed: false));
+            return new(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
         return Register(partition, transaction, leadership).PublishAsync(partition, request);
@@ -70,7 +70,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
 
     public void AddOperations(OperationTable operations)
     {
-        operations.Add(OperationKind.EndTransaction, call => EndOrder.Read(call.Body) is { } orders
+        operations.Add(OperationKind.EndTransaction, call => EndOperation.Read(call.Body) is { } orders
             ? EndAllAsync(call.Partition, orders)
             : call.RejectAsync());
         operations.Add(OperationKind.Enlist, call => Enlistment.Read(call.Operation) is { } enlistment
@@ -79,7 +79,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     }
 
     /// <summary>Appends several markers with one write and one fsync.</summary>
-    private async ValueTask<OperationReply> EndAllAsync(PartitionLoop partition, EndOrder[] orders)
+    private async ValueTask<OperationReply> EndAllAsync(PartitionLoop partition, EndOperation[] orders)
     {
         if (options.Has(DeliberateBugs.LoseMarker) && partition.Partition.Partition.Value == 0)
         {
@@ -87,8 +87,8 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
 
         UnixMillis now = UnixMillis.From(environment.Time);
-        ValueTask<PublishReceipt>[] markers = partition.AppendStates([.. orders.Select(order => TransactionRecords.Marker(order.Producer.Id, order.Producer.Epoch, order.IsCommit, now, order.KeepsSequence))], partition.LeadingEpoch);
-        Task<Error>[] ending = [.. orders.Select((order, i) => EndAsync(partition, order, markers[i]).AsTask())];
+        ValueTask<PublishReceipt>[] markers = partition.AppendStates([.. orders.Select(operation => TransactionRecords.Marker(operation.Producer.Id, operation.Producer.Epoch, operation.IsCommit, now, operation.KeepsSequence))], partition.LeadingEpoch);
+        Task<Error>[] ending = [.. orders.Select((endOperation, i) => EndAsync(partition, endOperation, markers[i]).AsTask())];
         Error refused = default;
         foreach (Task<Error> one in ending)
         {
@@ -99,7 +99,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     }
 
     /// <summary>Completes when the marker is committed, after which the coordinator is finished with this partition.</summary>
-    private async ValueTask<Error> EndAsync(PartitionLoop partition, EndOrder order, ValueTask<PublishReceipt> marker)
+    private async ValueTask<Error> EndAsync(PartitionLoop partition, EndOperation operation, ValueTask<PublishReceipt> marker)
     {
         PublishReceipt ended = await marker;
         if (!ended.IsOk)
@@ -108,8 +108,8 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
 
         schedules.TransactionEnded(partition);
-        (TopicPartition, ProducerId) key = (partition.Partition, order.Producer.Id);
-        if (registrations.TryGetValue(key, out Registration? registration) && registration.Transaction.Epoch < order.Producer.Epoch && registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>(key, registration)))
+        (TopicPartition, ProducerId) key = (partition.Partition, operation.Producer.Id);
+        if (registrations.TryGetValue(key, out Registration? registration) && registration.Transaction.Epoch < operation.Producer.Epoch && registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>(key, registration)))
         {
             await TaskWaiting.AllAsync(registration.Groups.Select(group => deliveries.DecideAsync(partition.Partition, group)));
         }
@@ -124,20 +124,20 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
         {
-            return OperationReply.Refused(partition.Status.WhyNotLeading);
+            return OperationReply.Refused(partition.Status.NotLeaderError);
         }
 
         Registration registration = Register(partition, enlistment.Transaction, leadership);
-        Error refused = await registration.Outcome;
-        if (refused.Code != ErrorCode.None)
+        Error error = await registration.Outcome;
+        if (error.Code != ErrorCode.None)
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
         switch (enlistment.Operation.Kind)
         {
             case OperationKind.SettleMessages or OperationKind.CommitPosition:
-                registration.Add(GroupQuestion.GroupOf(enlistment.Operation.Body.Span));
+                registration.Add(GroupQuery.GroupOf(enlistment.Operation.Body.Span));
                 return await operations.HandleAsync(enlisted);
             case OperationKind.ScheduleMessages or OperationKind.ChangeScheduled:
                 return await operations.HandleAsync(enlisted);
@@ -155,7 +155,7 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
 
         Registration fresh = new(transaction, leadership, Now, quota);
-        Registration used = registrations.AddOrUpdate(key, fresh, (_, other) => other.IsOf(transaction, leadership) || other.IsBehind(transaction, leadership) ? other : fresh);
+        Registration used = registrations.AddOrUpdate(key, fresh, (_, other) => other.IsOf(transaction, leadership) || other.IsNewerThan(transaction, leadership) ? other : fresh);
         if (used.IsOf(transaction, leadership) && !ReferenceEquals(used, fresh))
         {
             return used;
@@ -171,13 +171,13 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     /// <summary>Registers the partition with the coordinator. Never throws.</summary>
     private async Task RegisterAsync(PartitionLoop partition, ProducerIdentity transaction, Registration registration)
     {
-        Error refused = options.Has(DeliberateBugs.SkipPartitionCheck) ? default : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
-        if (refused.Code != ErrorCode.None)
+        Error error = options.Has(DeliberateBugs.SkipPartitionCheck) ? default : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
+        if (error.Code != ErrorCode.None)
         {
             // the next write registers again
             registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration));
         }
 
-        registration.End(partition, refused);
+        registration.End(partition, error);
     }
 }

@@ -135,7 +135,7 @@ internal static class AclCommands
                 session,
                 new RemoveRuleRequest { Id = session.Get(id), Force = session.Get(force) },
                 (request, cancel) => Removal.RunAsync(client.Access.RemoveRuleAsync(request, cancel), "goqueue acl list"),
-                _ => session.Notices.Say($"ACL {session.Get(id)} removed"))));
+                _ => session.Notices.Info($"ACL {session.Get(id)} removed"))));
     }
 
     private static void AddTest(CommandTree tree, Command group)
@@ -172,9 +172,9 @@ internal static class AclCommands
                     request.Tenant = owner;
                 }
 
-                TestRulesResponse answer = await client.Access.TestRulesAsync(request, session.Cancel);
-                session.Results.Write(new CommandResult(ClusterResult.Document(answer), ResultTable.Line(answer.Reason)));
-                return answer.Allowed ? ExitCode.Ok : ExitCode.Refused;
+                TestRulesResponse response = await client.Access.TestRulesAsync(request, session.Cancel);
+                session.Results.Write(new CommandResult(ClusterResult.Document(response), ResultTable.Line(response.Reason)));
+                return response.Allowed ? ExitCode.Ok : ExitCode.Refused;
             }));
     }
 

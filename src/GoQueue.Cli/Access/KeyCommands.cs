@@ -73,7 +73,7 @@ internal static class KeyCommands
                 {
                     request.Certificate = named;
                     ApiKey key = (await client.Access.CreateKeyAsync(request, session.Cancel)).Key;
-                    session.Notices.Say(
+                    session.Notices.Info(
                         $"certificates with common name {named} now authenticate as user {key.User} of tenant {key.Tenant}; revoke them "
                         + $"with `goqueue key revoke {key.Id}`");
                     return ExitCode.Ok;
@@ -120,7 +120,7 @@ internal static class KeyCommands
                 string.Empty, ("goqueue key rotate Ab3dEf9hIj2L --overlap 1h", "give applications one hour to switch to the new key")),
             session => session.WithClientAsync(async client =>
             {
-                RotateKeyRequest request = plans.Ask(session, new RotateKeyRequest { Id = session.Get(id) });
+                RotateKeyRequest request = plans.ApplyTo(session, new RotateKeyRequest { Id = session.Get(id) });
                 if (session.Get(overlap) is { } time)
                 {
                     request.OverlapMs = (long)time.TotalMilliseconds;
@@ -152,20 +152,20 @@ internal static class KeyCommands
                 session,
                 new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) },
                 (request, cancel) => Removal.RunAsync(client.Access.RevokeKeyAsync(request, cancel), "goqueue key list"),
-                _ => session.Notices.Say($"key {session.Get(id)} revoked"))));
+                _ => session.Notices.Info($"key {session.Get(id)} revoked"))));
     }
 
-    private static void Show(Session session, IMessage answer, ApiKey key, string secret, FileStream? target)
+    private static void Show(Session session, IMessage response, ApiKey key, string secret, FileStream? target)
     {
         if (target is null)
         {
-            session.Results.Write(new CommandResult(ClusterResult.Document(answer), ResultTable.Line(secret)));
-            session.Notices.Say($"key {key.Id} for user {key.User}: store it now, because it cannot be shown again");
+            session.Results.Write(new CommandResult(ClusterResult.Document(response), ResultTable.Line(secret)));
+            session.Notices.Info($"key {key.Id} for user {key.User}: store it now, because it cannot be shown again");
             return;
         }
 
         target.Write(System.Text.Encoding.ASCII.GetBytes(secret + "\n"));
-        session.Notices.Say(
+        session.Notices.Info(
             $"key {key.Id} for user {key.User} written to {target.Name}; use it with --key-file or `goqueue context set NAME --key-file "
             + $"{target.Name}`");
     }

@@ -11,7 +11,7 @@ namespace GoQueue.Cli.Bench;
 /// </summary>
 internal sealed class BenchConsumeCommand
 {
-    private const long UsualMessages = 1_000_000;
+    private const long DefaultMessages = 1_000_000;
 
     private readonly BenchOptions options = new();
     private readonly Option<long?> consumers = OptionOf.Whole(
@@ -66,7 +66,7 @@ internal sealed class BenchConsumeCommand
         }
 
         await using BenchTopic topic = await options.OpenTopicAsync(session, client);
-        LoadPlan plan = options.Plan(session, topic, TimeSpan.Zero) with { Messages = session.Get(options.Messages) ?? UsualMessages, Duration = null, WarmUp = session.Get(options.WarmUp) ?? TimeSpan.Zero };
+        LoadPlan plan = options.Plan(session, topic, TimeSpan.Zero) with { Messages = session.Get(options.Messages) ?? DefaultMessages, Duration = null, WarmUp = session.Get(options.WarmUp) ?? TimeSpan.Zero };
         ProducerOptions producerOptions = options.ForProducer(session, usualLinger: TimeSpan.FromMilliseconds(5));
         Dictionary<int, long> ends = await topic.ReadEndsAsync();
         ResourceMeter meter = new((int?)session.Get(options.ServerProcess));

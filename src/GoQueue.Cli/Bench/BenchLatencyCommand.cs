@@ -9,7 +9,7 @@ namespace GoQueue.Cli.Bench;
 /// <summary><c>goqueue bench latency</c>: measures the time from a message's scheduled send until a consumer receives it.</summary>
 internal sealed class BenchLatencyCommand
 {
-    private const double UsualRate = 1000;
+    private const double DefaultRate = 1000;
 
     private readonly BenchOptions options = new();
     private readonly Option<long?> consumers = OptionOf.Whole(
@@ -40,7 +40,7 @@ internal sealed class BenchLatencyCommand
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
     {
         await using BenchTopic topic = await options.OpenTopicAsync(session, client);
-        LoadPlan plan = options.Plan(session, topic, TimeSpan.FromSeconds(10), UsualRate);
+        LoadPlan plan = options.Plan(session, topic, TimeSpan.FromSeconds(10), DefaultRate);
         ProducerOptions producerOptions = options.ForProducer(session, usualLinger: TimeSpan.Zero);
         ResourceMeter meter = new((int?)session.Get(options.ServerProcess));
         Dictionary<int, long> ends = [];

@@ -21,7 +21,7 @@ internal sealed class BenchPrioritiesCommand
     /// </summary>
     private const double Measured = 0.6;
 
-    private static readonly int[] UsualWeights = [50, 25, 15, 7, 3];
+    private static readonly int[] DefaultWeights = [50, 25, 15, 7, 3];
 
     private readonly BenchOptions options = new();
 
@@ -74,7 +74,7 @@ internal sealed class BenchPrioritiesCommand
         double[] shares = [.. taken.Select(count => 100.0 * count / all)];
         BenchReport report = new();
         report.Add("result").Number("messages", all, 0).Number("seconds", seconds, 3).Number("messagesPerSecond", all / seconds, 0)
-            .Number("largestDeviation", shares.Select(static (share, lane) => Math.Abs(share - UsualWeights[lane])).Max(), 2);
+            .Number("largestDeviation", shares.Select(static (share, lane) => Math.Abs(share - DefaultWeights[lane])).Max(), 2);
         BenchReport.Section percent = report.Add("sharesPercent");
         for (int lane = 0; lane < Lanes; lane++)
         {

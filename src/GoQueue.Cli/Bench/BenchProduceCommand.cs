@@ -88,7 +88,7 @@ internal sealed class BenchProduceCommand
     {
         if (session.Interruption.Happened)
         {
-            session.Notices.Say("interrupted; the results cover the messages sent so far");
+            session.Notices.Info("interrupted; the results cover the messages sent so far");
             return ExitCode.Interrupted;
         }
 

@@ -10,12 +10,12 @@ namespace GoQueue.Cli.Bench;
 /// <summary><c>goqueue bench queue</c>: measures how fast a group's workers receive and acknowledge messages.</summary>
 internal sealed class BenchQueueCommand
 {
-    private const long UsualMessages = 500_000;
+    private const long DefaultMessages = 500_000;
 
     /// <summary>Missing messages count as lost once the workers have received nothing for this long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly BenchOptions options = new();
     private readonly Option<long?> workers = OptionOf.Whole(
@@ -51,7 +51,7 @@ internal sealed class BenchQueueCommand
     {
         await using BenchTopic topic = await options.OpenTopicAsync(session, client);
         bool atTail = session.Get(tail);
-        LoadPlan plan = options.Plan(session, topic, TimeSpan.Zero) with { Messages = session.Get(options.Messages) ?? UsualMessages, Duration = null, WarmUp = session.Get(options.WarmUp) ?? TimeSpan.Zero };
+        LoadPlan plan = options.Plan(session, topic, TimeSpan.Zero) with { Messages = session.Get(options.Messages) ?? DefaultMessages, Duration = null, WarmUp = session.Get(options.WarmUp) ?? TimeSpan.Zero };
         ProducerOptions producerOptions = options.ForProducer(session, usualLinger: TimeSpan.FromMilliseconds(5));
         GroupConsumerOptions group = new() { Group = $"bench-{Guid.NewGuid():N}", Topics = [topic.Name], Start = StartPosition.Earliest };
         OnceCheck check = new(topic.Partitions);
@@ -102,14 +102,14 @@ internal sealed class BenchQueueCommand
     private static async Task ReachAsync(OnceCheck check, long wanted, Task working, CancellationToken cancel)
     {
         long seen = -1;
-        for (long since = Stopwatch.GetTimestamp(); check.Distinct < wanted && !working.IsCompleted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < Patience;)
+        for (long since = Stopwatch.GetTimestamp(); check.Distinct < wanted && !working.IsCompleted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < IdleTimeout;)
         {
             if (check.Distinct != seen)
             {
                 (seen, since) = (check.Distinct, Stopwatch.GetTimestamp());
             }
 
-            await Task.Delay(LookAgain, CancellationToken.None);
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed class BenchQueueCommand
         }
         catch (GoQueueException e)
         {
-            session.Notices.Say($"could not delete benchmark group {group}: {e.Detail}");
+            session.Notices.Info($"could not delete benchmark group {group}: {e.Detail}");
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class BenchTopic : IAsyncDisposable
             }
             catch (GoQueueException e) when (e.Code == ErrorCode.UnknownTopic)
             {
-                session.Notices.Say($"creating topic {named}; it is kept after the benchmark");
+                session.Notices.Info($"creating topic {named}; it is kept after the benchmark");
             }
         }
 
@@ -79,7 +79,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         }
         catch (GoQueueException e)
         {
-            session.Notices.Say($"could not delete benchmark topic {Name}: {e.Detail}");
+            session.Notices.Info($"could not delete benchmark topic {Name}: {e.Detail}");
         }
     }
 }

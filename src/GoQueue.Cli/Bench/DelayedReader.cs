@@ -8,9 +8,9 @@ namespace GoQueue.Cli.Bench;
 internal sealed class DelayedReader : IAsyncDisposable
 {
     /// <summary>Due messages count as lost once nothing has arrived for this long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly GoQueueClient client;
     private readonly GoQueueConsumer consumer;
@@ -58,14 +58,14 @@ internal sealed class DelayedReader : IAsyncDisposable
     public async Task ReachAsync(long wanted, DateTimeOffset firstDue, CancellationToken cancel)
     {
         long seen = -1;
-        for (long since = Stopwatch.GetTimestamp(); Distinct < wanted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < Patience;)
+        for (long since = Stopwatch.GetTimestamp(); Distinct < wanted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < IdleTimeout;)
         {
             if (Distinct != seen || DateTimeOffset.UtcNow < firstDue)
             {
                 (seen, since) = (Distinct, Stopwatch.GetTimestamp());
             }
 
-            await Task.Delay(LookAgain, CancellationToken.None);
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
     }
 

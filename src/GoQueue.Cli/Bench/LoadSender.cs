@@ -14,10 +14,10 @@ internal sealed class LoadSender
     public const long Unmeasured = -1;
 
     // Sleep time when the producer's buffer is full. The buffer takes much longer than this to drain.
-    private const long NoRoomPauseNanos = 100_000;
+    private const long BufferFullBackoffNanos = 100_000;
 
     // After this many failed attempts, the sender calls EnqueueAsync, which reports the cause.
-    private const int NoRoomPatience = 20_000;
+    private const int MaxEnqueueAttempts = 20_000;
 
     // Hex digits of the per-partition sequence number in a message ID.
     private const int IdDigits = 10;
@@ -141,7 +141,7 @@ internal sealed class LoadSender
     {
         bool measured = due >= measureFrom;
         ProducerMessage message = Next(partition, due);
-        int refusals = 0;
+        int rejections = 0;
         while (!producer.TryEnqueue(plan.Topic, message, measured ? due : Unmeasured))
         {
             if (cancel.IsCancellationRequested || recorder.Tally.Failed > 0)
@@ -150,13 +150,13 @@ internal sealed class LoadSender
             }
 
             // The first message must wait for topic metadata. The non-blocking path reports failure without a reason.
-            if (accepted && ++refusals < NoRoomPatience)
+            if (accepted && ++rejections < MaxEnqueueAttempts)
             {
-                NativeMethods.Pause(NoRoomPauseNanos);
+                NativeMethods.Pause(BufferFullBackoffNanos);
                 continue;
             }
 
-            WaitForRoom(message, measured ? due : Unmeasured);
+            WaitForBufferSpace(message, measured ? due : Unmeasured);
             break;
         }
 
@@ -165,12 +165,12 @@ internal sealed class LoadSender
     }
 
     // Polling is acceptable because this is a dedicated thread.
-    private void WaitForRoom(in ProducerMessage message, long tag)
+    private void WaitForBufferSpace(in ProducerMessage message, long tag)
     {
         Task waiting = producer.EnqueueAsync(plan.Topic, message, tag, cancel).AsTask();
         while (!waiting.IsCompleted)
         {
-            NativeMethods.Pause(NoRoomPauseNanos);
+            NativeMethods.Pause(BufferFullBackoffNanos);
         }
 
         if (waiting.Exception is { } failure)

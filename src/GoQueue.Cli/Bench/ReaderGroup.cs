@@ -8,9 +8,9 @@ namespace GoQueue.Cli.Bench;
 internal sealed class ReaderGroup : IAsyncDisposable
 {
     // Missing messages count as lost once nothing has arrived for this long.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly BenchReader[] readers;
 
@@ -61,12 +61,12 @@ internal sealed class ReaderGroup : IAsyncDisposable
             {
                 (seen, since) = (Messages, Stopwatch.GetTimestamp());
             }
-            else if (Stopwatch.GetElapsedTime(since) > Patience || cancel.IsCancellationRequested)
+            else if (Stopwatch.GetElapsedTime(since) > IdleTimeout || cancel.IsCancellationRequested)
             {
                 return false;
             }
 
-            await Task.Delay(LookAgain, CancellationToken.None);
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
 
         return true;

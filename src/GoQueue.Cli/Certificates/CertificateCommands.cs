@@ -12,10 +12,10 @@ namespace GoQueue.Cli.Certificates;
 /// <summary><c>goqueue cert</c>: creates a local CA and certificates, for trying out TLS and for clusters without an existing CA.</summary>
 internal sealed class CertificateCommands
 {
-    private const int UsualDays = 365;
+    private const int DefaultDays = 365;
 
     /// <summary>The default host names of a local broker.</summary>
-    private static readonly string[] UsualHosts = ["localhost", "127.0.0.1", "::1"];
+    private static readonly string[] DefaultHosts = ["localhost", "127.0.0.1", "::1"];
 
     private readonly Option<string?> folder = OptionOf.Text(
         "--out", "Output directory, created if necessary. Default: ./goqueue-certificates.", "DIR");
@@ -26,7 +26,7 @@ internal sealed class CertificateCommands
         "NAME");
     private readonly Option<string[]> clients = OptionOf.Texts("--client", [], "Also issue a client certificate with this name.", "NAME");
     private readonly Option<long?> days = OptionOf.Whole(
-        "--days", [], $"Validity of the certificates in days. Default: {UsualDays}. The CAs are valid for ten years.", "DAYS", 1, 3650);
+        "--days", [], $"Validity of the certificates in days. Default: {DefaultDays}. The CAs are valid for ten years.", "DAYS", 1, 3650);
     private readonly Option<bool> overwrite = OptionOf.Flag("--overwrite", "Replace existing certificates. Existing CAs are kept.");
 
     public static void AddTo(CommandTree tree)
@@ -52,7 +52,7 @@ internal sealed class CertificateCommands
     }
 
     /// <summary>Returns the default and additional host names of a server, without duplicates.</summary>
-    public static string[] HostsWith(IEnumerable<string> more) => [.. UsualHosts.Append(Dns.GetHostName()).Concat(more).Distinct(StringComparer.OrdinalIgnoreCase)];
+    public static string[] HostsWith(IEnumerable<string> more) => [.. DefaultHosts.Append(Dns.GetHostName()).Concat(more).Distinct(StringComparer.OrdinalIgnoreCase)];
 
     private Task<ExitCode> CreateAsync(Session session)
     {
@@ -76,7 +76,7 @@ internal sealed class CertificateCommands
         CertificateFolder files = new(session.Get(folder) ?? "goqueue-certificates", session.Get(overwrite), session.Environment.Time);
         bool isAddition = people.Length > 0 && names.Length == 0 && !session.Get(overwrite) && File.Exists(files.File("server.pem"));
         files.CheckIsFree(isAddition ? people : ["server", "node", .. people]);
-        TimeSpan validity = TimeSpan.FromDays(session.Get(days) ?? UsualDays);
+        TimeSpan validity = TimeSpan.FromDays(session.Get(days) ?? DefaultDays);
         ResultTable table = new("FILE", "PURPOSE");
         JsonArray document = [];
         if (!isAddition)
@@ -97,7 +97,7 @@ internal sealed class CertificateCommands
         }
 
         session.Results.Write(new CommandResult(new JsonObject { ["folder"] = files.Path, ["files"] = document }, table));
-        SayNext(session, files, people);
+        PrintNextSteps(session, files, people);
         return Task.FromResult(ExitCode.Ok);
 
         void Say(string file, string purpose)
@@ -107,15 +107,15 @@ internal sealed class CertificateCommands
         }
     }
 
-    private static void SayNext(Session session, CertificateFolder files, string[] people)
+    private static void PrintNextSteps(Session session, CertificateFolder files, string[] people)
     {
         string program = ProgramName.Find(session.Environment);
-        session.Notices.Say("each private key is next to its certificate, in a file that only you can read");
-        session.Notices.Say("next: start a node with");
-        session.Notices.Say($"  goqueue-server {string.Join(' ', ServerArguments(files).Select(ShellText.Quote))}");
-        session.Notices.Say("and connect to it with");
+        session.Notices.Info("each private key is next to its certificate, in a file that only you can read");
+        session.Notices.Info("next: start a node with");
+        session.Notices.Info($"  goqueue-server {string.Join(' ', ServerArguments(files).Select(ShellText.Quote))}");
+        session.Notices.Info("and connect to it with");
         string own = people.Length == 0 ? string.Empty : $" --tls-cert {ShellText.Quote(files.File(people[0] + ".pem"))} --tls-key {ShellText.Quote(files.File(people[0] + ".key"))}";
-        session.Notices.Say($"  {program} topic list --server https://localhost:9000 --tls-ca {ShellText.Quote(files.ClientAuthority)}{own}");
+        session.Notices.Info($"  {program} topic list --server https://localhost:9000 --tls-ca {ShellText.Quote(files.ClientAuthority)}{own}");
     }
 
     /// <summary>Returns the server arguments that enable client and peer TLS with the folder's certificates.</summary>

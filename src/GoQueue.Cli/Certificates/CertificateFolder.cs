@@ -15,7 +15,7 @@ namespace GoQueue.Cli.Certificates;
 internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProvider time)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode EverybodyReads = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const UnixFileMode WorldReadable = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     private static readonly TimeSpan AuthorityValidity = TimeSpan.FromDays(3650);
 
@@ -84,7 +84,7 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         {
             Directory.CreateDirectory(Path);
             Write(File($"{name}.key"), certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem(), OwnerOnly);
-            Write(File($"{name}.pem"), certificate.ExportCertificatePem(), EverybodyReads);
+            Write(File($"{name}.pem"), certificate.ExportCertificatePem(), WorldReadable);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

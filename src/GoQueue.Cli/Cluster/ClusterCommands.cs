@@ -81,7 +81,7 @@ internal static class ClusterCommands
             session.Results.Write(ClusterResult.Of(health));
             foreach (string problem in health.Problems)
             {
-                session.Notices.Say(problem);
+                session.Notices.Info(problem);
             }
 
             return health.Healthy ? ExitCode.Ok : ExitCode.Unhealthy;

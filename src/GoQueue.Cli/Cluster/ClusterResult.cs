@@ -56,8 +56,8 @@ internal static class ClusterResult
     /// <param name="millis">When the problem began; 0 if there is no problem or an older node does not report the time.</param>
     private static string Since(long millis) => millis == 0 ? string.Empty : $", since {InstantText.Format(millis)}";
 
-    public static CommandResult Of(ListBrokersResponse answer) =>
-        new ResultList<Broker>(answer.Brokers)
+    public static CommandResult Of(ListBrokersResponse response) =>
+        new ResultList<Broker>(response.Brokers)
             .Column("NODE", static broker => broker.Node)
             .Column("STATE", static broker => Word(broker.State) + (broker.Draining ? ",draining" : string.Empty))
             .Column("QUORUM", static broker => (broker.HasQuorumRole ? Word(broker.QuorumRole) : "-") + (broker.Controller ? ",controller" : string.Empty))
@@ -83,8 +83,8 @@ internal static class ClusterResult
             .Column("STATE", StateOf)
             .ToResult(Document);
 
-    public static CommandResult Of(ListEventsResponse answer) =>
-        new ResultList<ClusterEvent>(answer.Events)
+    public static CommandResult Of(ListEventsResponse response) =>
+        new ResultList<ClusterEvent>(response.Events)
             .NumberColumn("VERSION", static happened => happened.Version)
             .Column("KIND", static happened => Word(happened.Kind))
             .Column("TOPIC", static happened => happened.Topic)

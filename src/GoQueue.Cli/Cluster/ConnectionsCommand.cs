@@ -32,20 +32,20 @@ internal static class ConnectionsCommand
             session => session.WithClientAsync(async client =>
             {
                 int most = (int)(session.Get(limit) ?? 0);
-                IReadOnlyList<NodeAnswer<ListConnectionsResponse>> answers = session.Get(node) is { } id
+                IReadOnlyList<NodeAnswer<ListConnectionsResponse>> responses = session.Get(node) is { } id
                     ? [new NodeAnswer<ListConnectionsResponse>(id, await client.Nodes.ListConnectionsAsync(id, most, session.Cancel), null)]
                     : await client.Nodes.ListAllConnectionsAsync(most, session.Cancel);
-                session.Results.Write(Result(answers, session.Environment.Time.GetUtcNow()));
-                return answers.NameSilent(session) ? ExitCode.PartlyDone : ExitCode.Ok;
+                session.Results.Write(Result(responses, session.Environment.Time.GetUtcNow()));
+                return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
             }));
     }
 
-    private static CommandResult Result(IReadOnlyList<NodeAnswer<ListConnectionsResponse>> answers, DateTimeOffset now)
+    private static CommandResult Result(IReadOnlyList<NodeAnswer<ListConnectionsResponse>> responses, DateTimeOffset now)
     {
         ResultTable table = new ResultTable(
             "NODE", "ADDRESS", "LISTENER", "CLIENT", "USER", "AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS")
             .AlignRight("AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS");
-        ListConnectionsResponse[] nodes = [.. answers.Select(static answer => answer.Answer).OfType<ListConnectionsResponse>()];
+        ListConnectionsResponse[] nodes = [.. responses.Select(static response => response.Answer).OfType<ListConnectionsResponse>()];
         foreach (ListConnectionsResponse node in nodes)
         {
             foreach (ClientConnection each in node.Connections)

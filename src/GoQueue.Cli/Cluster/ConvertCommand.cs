@@ -56,7 +56,7 @@ internal static class ConvertCommand
             }
 
             converted++;
-            session.Notices.Say(lines.LastOrDefault(line => line != ServerLauncher.LaunchedLine) ?? $"{folder} converted");
+            session.Notices.Info(lines.LastOrDefault(line => line != ServerLauncher.LaunchedLine) ?? $"{folder} converted");
         }
 
         return ExitCode.Ok;

@@ -49,10 +49,10 @@ internal static class LeaderCommands
                     session,
                     request,
                     admin.TransferLeaderAsync,
-                    answer =>
+                    response =>
                     {
-                        PartitionStatus now = answer.Partition;
-                        session.Notices.Say(
+                        PartitionStatus now = response.Partition;
+                        session.Notices.Info(
                             string.Create(
                                 CultureInfo.InvariantCulture,
                                 $"the leader of partition {now.Partition} of {now.Topic} is {(now.HasLeader ? now.Leader : "none")} (epoch "
@@ -73,12 +73,12 @@ internal static class LeaderCommands
             session,
             new BalanceLeadersRequest(),
             admin.BalanceLeadersAsync,
-            answer =>
+            response =>
             {
-                session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{answer.Changed} partition leaders changed"));
+                session.Notices.Info(string.Create(CultureInfo.InvariantCulture, $"{response.Changed} partition leaders changed"));
                 if (session.Format != OutputFormat.Table)
                 {
-                    session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
+                    session.Results.Write(new CommandResult(ClusterResult.Document(response)));
                 }
             })));
     }
@@ -96,12 +96,12 @@ internal static class LeaderCommands
                 session,
                 new TransferControllerRequest { Node = session.Get(node) },
                 admin.TransferControllerAsync,
-                answer =>
+                response =>
                 {
-                    session.Notices.Say($"the controller is {(answer.HasController ? answer.Controller : "not known yet")}");
+                    session.Notices.Info($"the controller is {(response.HasController ? response.Controller : "not known yet")}");
                     if (session.Format != OutputFormat.Table)
                     {
-                        session.Results.Write(new CommandResult(ClusterResult.Document(answer)));
+                        session.Results.Write(new CommandResult(ClusterResult.Document(response)));
                     }
                 })));
     }

@@ -13,7 +13,7 @@ namespace GoQueue.Cli.Cluster;
 /// <summary>Parses replica moves and waits for reassignments to complete.</summary>
 internal static class Moves
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// Parses a move such as <c>orders:0=n1,n2,n3</c>: a partition and its target nodes, with the preferred leader first.
@@ -61,11 +61,11 @@ internal static class Moves
             if (isNews)
             {
                 said = (now.Done, now.BytesLeft);
-                session.Notices.Say(
+                session.Notices.Info(
                     string.Create(CultureInfo.InvariantCulture, $"{now.Done} of {now.Total} partitions reassigned{Left(now)}"));
             }
 
-            await Task.Delay(LookAgain, session.Environment.Time, session.Cancel);
+            await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
             now = (await cluster.GetReassignmentAsync(session.Cancel)).Reassignment;
         }
 

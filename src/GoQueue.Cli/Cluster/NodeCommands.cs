@@ -10,8 +10,8 @@ namespace GoQueue.Cli.Cluster;
 /// <summary>Cluster membership commands: <c>add</c>, <c>drain</c>, <c>undrain</c>, <c>promote</c>, <c>remove</c>.</summary>
 internal static class NodeCommands
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
     public static void AddTo(CommandTree tree, Command cluster)
     {
@@ -46,10 +46,10 @@ internal static class NodeCommands
             session => session.WithClusterAsync(async admin =>
             {
                 string id = session.Get(node);
-                await JoinedAsync(session, admin, id, session.Get(timeout) ?? Patience);
+                await JoinedAsync(session, admin, id, session.Get(timeout) ?? DefaultTimeout);
                 if (session.Get(noMove))
                 {
-                    session.Notices.Say($"node {id} has joined");
+                    session.Notices.Info($"node {id} has joined");
                     return ExitCode.Ok;
                 }
 
@@ -60,7 +60,7 @@ internal static class NodeCommands
                 }
 
                 Reassignment now = (await admin.StartReassignmentAsync(request, session.Cancel)).Reassignment;
-                session.Notices.Say(
+                session.Notices.Info(
                     now.Moving.Count == 0
                         ? $"node {id} has joined; no replicas need to move"
                         : $"node {id} has joined; replicas are moving to it (see `goqueue cluster reassign status`)");
@@ -88,12 +88,12 @@ internal static class NodeCommands
                 session,
                 new DrainBrokerRequest { Node = session.Get(node) },
                 admin.DrainAsync,
-                async answer =>
+                async response =>
                 {
-                    Reassignment now = answer.Reassignment;
+                    Reassignment now = response.Reassignment;
                     now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
                     session.Results.Write(ClusterResult.Of(now));
-                    session.Notices.Say(now.Moving.Count == 0
+                    session.Notices.Info(now.Moving.Count == 0
                         ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
                         : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`");
                 })));
@@ -112,7 +112,7 @@ internal static class NodeCommands
                 session,
                 new UndrainBrokerRequest { Node = session.Get(node) },
                 admin.UndrainAsync,
-                _ => session.Notices.Say(
+                _ => session.Notices.Info(
                     $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`"))));
     }
 
@@ -132,7 +132,7 @@ internal static class NodeCommands
                 session,
                 new PromoteBrokerRequest { Node = session.Get(node) },
                 admin.PromoteAsync,
-                _ => session.Notices.Say($"node {session.Get(node)} is now a voter"))));
+                _ => session.Notices.Info($"node {session.Get(node)} is now a voter"))));
     }
 
     private static void AddRemove(CommandTree tree, Command cluster)
@@ -151,25 +151,25 @@ internal static class NodeCommands
                 session,
                 new RemoveBrokerRequest { Node = session.Get(node) },
                 admin.RemoveAsync,
-                _ => session.Notices.Say($"node {session.Get(node)} removed; you can delete its data directory"))));
+                _ => session.Notices.Info($"node {session.Get(node)} removed; you can delete its data directory"))));
     }
 
-    private static async Task JoinedAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan patience)
+    private static async Task JoinedAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)
     {
         long started = session.Environment.Time.GetTimestamp();
         bool isTold = false;
         while (true)
         {
-            ListBrokersResponse answer = await admin.ListBrokersAsync(session.Cancel);
-            Broker? broker = answer.Brokers.FirstOrDefault(each => each.Node == node);
+            ListBrokersResponse response = await admin.ListBrokersAsync(session.Cancel);
+            Broker? broker = response.Brokers.FirstOrDefault(each => each.Node == node);
             if (broker is { State: BrokerState.Online })
             {
                 return;
             }
 
-            string peers = string.Join(',', answer.Brokers.Where(each => each.Node != node && each.PeerEndpoint.Length > 0).Select(each => $"{each.Node}={each.PeerEndpoint}"));
+            string peers = string.Join(',', response.Brokers.Where(each => each.Node != node && each.PeerEndpoint.Length > 0).Select(each => $"{each.Node}={each.PeerEndpoint}"));
             string how = $"start it with `goqueue-server --node-id {node} --peers {node}=HOST:PORT,{peers} --data DIR`";
-            if (session.Environment.Time.GetElapsedTime(started) >= patience)
+            if (session.Environment.Time.GetElapsedTime(started) >= timeout)
             {
                 throw CommandFailure.Refused(
                     broker is null
@@ -181,10 +181,10 @@ internal static class NodeCommands
             if (!isTold)
             {
                 isTold = true;
-                session.Notices.Say($"waiting for node {node}; {how}");
+                session.Notices.Info($"waiting for node {node}; {how}");
             }
 
-            await Task.Delay(LookAgain, session.Environment.Time, session.Cancel);
+            await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
         }
     }
 }

@@ -26,9 +26,9 @@ internal static class RatesCommand
                 "count the messages published in the last hour, per node")),
         session => session.WithClientAsync(async client =>
         {
-            IReadOnlyList<NodeAnswer<GetRatesResponse>> answers = await client.Nodes.GetAllRatesAsync(session.Cancel);
-            session.Results.Write(Result([.. answers.Select(static answer => answer.Answer).OfType<GetRatesResponse>()]));
-            return answers.NameSilent(session) ? ExitCode.PartlyDone : ExitCode.Ok;
+            IReadOnlyList<NodeAnswer<GetRatesResponse>> responses = await client.Nodes.GetAllRatesAsync(session.Cancel);
+            session.Results.Write(Result([.. responses.Select(static response => response.Answer).OfType<GetRatesResponse>()]));
+            return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
         }));
 
     private static CommandResult Result(GetRatesResponse[] nodes)

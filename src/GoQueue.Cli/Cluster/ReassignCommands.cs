@@ -40,7 +40,7 @@ internal static class ReassignCommands
                 request.Topics.AddRange(session.Get(topics));
                 PlanReassignmentResponse plan = await cluster.PlanReassignmentAsync(request, session.Cancel);
                 session.Results.Write(ClusterResult.Of(plan));
-                session.Notices.Say(
+                session.Notices.Info(
                     plan.Moves.Count == 0 ? "no replicas need to move" : "start the reassignment with `goqueue cluster reassign start`");
                 return ExitCode.Ok;
             }));
@@ -97,9 +97,9 @@ internal static class ReassignCommands
                     session,
                     request,
                     cluster.StartReassignmentAsync,
-                    async answer =>
+                    async response =>
                     {
-                        Reassignment now = answer.Reassignment;
+                        Reassignment now = response.Reassignment;
                         now = session.Get(wait) ? await Moves.WaitAsync(session, cluster, now) : now;
                         session.Results.Write(ClusterResult.Of(now));
                     });
@@ -139,7 +139,7 @@ internal static class ReassignCommands
                     session,
                     request,
                     cluster.CancelReassignmentAsync,
-                    answer => session.Results.Write(ClusterResult.Of(answer.Reassignment)));
+                    response => session.Results.Write(ClusterResult.Of(response.Reassignment)));
             }));
     }
 
@@ -158,7 +158,7 @@ internal static class ReassignCommands
                 session,
                 new AlterReassignmentRequest { BytesPerSecond = session.Get(rate)!.Value },
                 cluster.AlterReassignmentAsync,
-                answer => session.Results.Write(ClusterResult.Of(answer.Reassignment)))));
+                response => session.Results.Write(ClusterResult.Of(response.Reassignment)))));
     }
 
     private static Argument<string[]> Topics() => new("topics")

@@ -10,7 +10,7 @@ namespace GoQueue.Cli.Cluster;
 internal static class SafeToStopCommand
 {
     private const int PageSize = 10_000;
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     public static void AddTo(CommandTree tree, Command cluster)
     {
@@ -34,7 +34,7 @@ internal static class SafeToStopCommand
             }));
     }
 
-    private static async Task<ExitCode> RunAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan patience)
+    private static async Task<ExitCode> RunAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)
     {
         long started = session.Environment.Time.GetTimestamp();
         while (true)
@@ -42,17 +42,17 @@ internal static class SafeToStopCommand
             string? obstacle = await ObstacleAsync(session, admin, node);
             if (obstacle is null)
             {
-                session.Notices.Say($"node {node} is safe to stop");
+                session.Notices.Info($"node {node} is safe to stop");
                 return ExitCode.Ok;
             }
 
-            if (session.Environment.Time.GetElapsedTime(started) >= patience)
+            if (session.Environment.Time.GetElapsedTime(started) >= timeout)
             {
-                session.Notices.Say($"node {node} is not safe to stop: {obstacle}");
+                session.Notices.Info($"node {node} is not safe to stop: {obstacle}");
                 return ExitCode.Unhealthy;
             }
 
-            await Task.Delay(LookAgain, session.Environment.Time, session.Cancel);
+            await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
         }
     }
 
@@ -74,14 +74,14 @@ internal static class SafeToStopCommand
         ListPartitionsRequest page = new() { Node = node, PageSize = PageSize };
         do
         {
-            ListPartitionsResponse answer = await admin.ListPartitionsAsync(page, session.Cancel);
-            foreach (PartitionStatus partition in answer.Partitions.Where(partition => StopSafety.WouldSuffer(partition, node)))
+            ListPartitionsResponse response = await admin.ListPartitionsAsync(page, session.Cancel);
+            foreach (PartitionStatus partition in response.Partitions.Where(partition => StopSafety.WouldBecomeUnavailable(partition, node)))
             {
                 first ??= partition;
                 suffering++;
             }
 
-            page.PageToken = answer.NextPageToken;
+            page.PageToken = response.NextPageToken;
         }
         while (page.PageToken.Length > 0);
         return first is null

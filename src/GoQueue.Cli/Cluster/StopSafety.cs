@@ -9,7 +9,7 @@ internal static class StopSafety
     /// Returns whether the partition would reject writes or have no leader. Ignores single-replica partitions, because waiting cannot help
     /// them.
     /// </summary>
-    public static bool WouldSuffer(PartitionStatus partition, string node)
+    public static bool WouldBecomeUnavailable(PartitionStatus partition, string node)
     {
         int others = partition.InSync.Count(replica => replica != node);
         return partition.Replicas.Count > 1 && partition.Replicas.Contains(node) && others < Math.Max(1, Math.Min(partition.MinInSync, partition.Replicas.Count - 1));

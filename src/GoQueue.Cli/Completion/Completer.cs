@@ -11,7 +11,7 @@ namespace GoQueue.Cli.Completion;
 internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic, Func<IReadOnlyList<string>, ParseResult> parse)
 {
     /// <param name="words">The words after <c>goqueue</c> up to the cursor; the last one is being typed and may be empty.</param>
-    public CompletionAnswer Complete(IReadOnlyList<string> words)
+    public CompletionResult Complete(IReadOnlyList<string> words)
     {
         List<string> before = [.. words.Take(words.Count - 1)];
         string current = words.Count == 0 ? string.Empty : words[^1];
@@ -41,7 +41,7 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
         if (current.StartsWith("--", StringComparison.Ordinal) && equals > 0)
         {
             Option? option = position.Options.FirstOrDefault(candidate => Named(candidate, current[..equals]));
-            return option is null ? CompletionAnswer.Nothing : OfValue(option, current[(equals + 1)..], current[..(equals + 1)], before);
+            return option is null ? CompletionResult.Nothing : OfValue(option, current[(equals + 1)..], current[..(equals + 1)], before);
         }
 
         if (current.StartsWith('-'))
@@ -49,7 +49,7 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
             IEnumerable<CompletionItem> options = position.Options
                 .Where(option => !option.Hidden && option.Name.StartsWith(current, StringComparison.Ordinal))
                 .Select(option => new CompletionItem(option.Name, documentation: option.Description));
-            return new CompletionAnswer([.. options.OrderBy(item => item.Label, StringComparer.Ordinal)], CompletionKind.Words, current);
+            return new CompletionResult([.. options.OrderBy(item => item.Label, StringComparer.Ordinal)], CompletionKind.Words, current);
         }
 
         if (position.Command.Subcommands.Count > 0 && position.ArgumentsTyped == 0)
@@ -57,28 +57,28 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
             IEnumerable<CompletionItem> commands = position.Command.Subcommands
                 .Where(command => !command.Hidden && command.Name.StartsWith(current, StringComparison.Ordinal))
                 .Select(command => new CompletionItem(command.Name, documentation: command.Description));
-            return new CompletionAnswer([.. commands], CompletionKind.Words, current);
+            return new CompletionResult([.. commands], CompletionKind.Words, current);
         }
 
         return OfArguments(position, current, before);
     }
 
-    private CompletionAnswer OfArguments(Position position, string current, List<string> before)
+    private CompletionResult OfArguments(Position position, string current, List<string> before)
     {
         Argument? argument = position.Command.Arguments.ElementAtOrDefault(position.ArgumentsTyped)
             ?? position.Command.Arguments.LastOrDefault(last => last.Arity.MaximumNumberOfValues > 1);
         if (argument is not null && namesTopic(argument))
         {
-            return new CompletionAnswer([], CompletionKind.Topics, current);
+            return new CompletionResult([], CompletionKind.Topics, current);
         }
 
-        return argument is null ? CompletionAnswer.Nothing : OfSources(argument.CompletionSources, current, string.Empty, before, files: false);
+        return argument is null ? CompletionResult.Nothing : OfSources(argument.CompletionSources, current, string.Empty, before, files: false);
     }
 
-    private CompletionAnswer OfValue(Option option, string current, string prefix, List<string> before) =>
+    private CompletionResult OfValue(Option option, string current, string prefix, List<string> before) =>
         OfSources(option.CompletionSources, current, prefix, before, files: option.HelpName is "FILE" or "DIR");
 
-    private CompletionAnswer OfSources(
+    private CompletionResult OfSources(
         List<Func<CompletionContext, IEnumerable<CompletionItem>>> sources,
         string current,
         string prefix,
@@ -87,7 +87,7 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
     {
         if (sources.Count == 0 || files)
         {
-            return new CompletionAnswer([], files ? CompletionKind.Files : CompletionKind.Words, current);
+            return new CompletionResult([], files ? CompletionKind.Files : CompletionKind.Words, current);
         }
 
         CompletionContext context = parse(before).GetCompletionContext();
@@ -95,7 +95,7 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
             .SelectMany(source => source(context))
             .Where(item => item.Label.StartsWith(current, StringComparison.Ordinal))
             .Select(item => new CompletionItem(prefix + item.Label, documentation: item.Documentation));
-        return new CompletionAnswer([.. items], CompletionKind.Words, current);
+        return new CompletionResult([.. items], CompletionKind.Words, current);
     }
 
     private static Position Walk(RootCommand root, List<string> words)
@@ -171,7 +171,7 @@ internal enum CompletionKind
 
 /// <summary>What the shell should offer.</summary>
 /// <param name="Typed">The part of the word that is already typed.</param>
-internal sealed record CompletionAnswer(IReadOnlyList<CompletionItem> Items, CompletionKind Kind, string Typed)
+internal sealed record CompletionResult(IReadOnlyList<CompletionItem> Items, CompletionKind Kind, string Typed)
 {
-    public static readonly CompletionAnswer Nothing = new([], CompletionKind.Words, string.Empty);
+    public static readonly CompletionResult Nothing = new([], CompletionKind.Words, string.Empty);
 }

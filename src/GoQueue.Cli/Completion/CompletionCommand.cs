@@ -37,8 +37,8 @@ internal static class CompletionCommand
         tree.Add(null, new Command("__complete") { words }.Hide(), CommandText.None, async session =>
         {
             Completer completer = new(tree.Root, tree.NamesTopic, before => CommandLine.Parse(tree, before));
-            CompletionAnswer answer = completer.Complete(session.Get(words));
-            switch (answer.Kind)
+            CompletionResult result = completer.Complete(session.Get(words));
+            switch (result.Kind)
             {
                 case CompletionKind.Files:
                     session.Streams.WriteText(":files\n");
@@ -48,12 +48,12 @@ internal static class CompletionCommand
                     Session typed = new(CommandLine.Parse(tree, session.Get(words)), tree.Globals, session.Environment, session.Interruption);
                     foreach (string topic in await TopicNamesAsync(typed))
                     {
-                        session.Streams.WriteText(topic.StartsWith(answer.Typed, StringComparison.Ordinal) ? $"{topic}\ttopic\n" : string.Empty);
+                        session.Streams.WriteText(topic.StartsWith(result.Typed, StringComparison.Ordinal) ? $"{topic}\ttopic\n" : string.Empty);
                     }
 
                     break;
                 default:
-                    foreach (CompletionItem item in answer.Items)
+                    foreach (CompletionItem item in result.Items)
                     {
                         session.Streams.WriteText($"{item.Label}\t{item.Documentation}\n");
                     }

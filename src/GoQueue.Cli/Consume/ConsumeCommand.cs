@@ -93,7 +93,7 @@ internal sealed class ConsumeCommand
         catch (OperationCanceledException) when (session.Interruption.Happened)
         {
             session.Streams.Output.Flush();
-            session.Notices.Say($"interrupted after {printer.Count} {(printer.Count == 1 ? "message" : "messages")}");
+            session.Notices.Info($"interrupted after {printer.Count} {(printer.Count == 1 ? "message" : "messages")}");
             return ExitCode.Interrupted;
         }
 
@@ -111,7 +111,7 @@ internal sealed class ConsumeCommand
     private async Task<bool> ReadAsync(Session session, GoQueueConsumer consumer, MessagePrinter printer)
     {
         long max = session.Get(options.Max) ?? long.MaxValue;
-        TimeSpan quietTime = session.Get(options.QuietTime) ?? Timeout.InfiniteTimeSpan;
+        TimeSpan quietTime = session.Get(options.IdleTimeout) ?? Timeout.InfiniteTimeSpan;
         using CancellationTokenSource silence = CancellationTokenSource.CreateLinkedTokenSource(session.Cancel);
         silence.CancelAfter(quietTime);
         ReaderWatch reader = ReaderWatch.Start(session.Streams, silence);
@@ -155,8 +155,8 @@ internal sealed class ConsumeCommand
             return ExitCode.Ok;
         }
 
-        session.Notices.Say($"goqueue: received {count} of {wanted} messages before the timeout");
-        session.Notices.Say("  next: increase --timeout, or check the available offsets with `goqueue offsets`");
+        session.Notices.Info($"goqueue: received {count} of {wanted} messages before the timeout");
+        session.Notices.Info("  next: increase --timeout, or check the available offsets with `goqueue offsets`");
         return count == 0 ? ExitCode.Refused : ExitCode.PartlyDone;
     }
 }

@@ -36,7 +36,7 @@ internal sealed class ConsumeOptions
     public Option<string[]> Headers { get; } = OptionOf.Texts(
         "--header", ["-H"], "Print only messages with this header and, if given, this value.", "NAME[=VALUE]");
 
-    public Option<TimeSpan?> QuietTime { get; } = OptionOf.Duration("--timeout", "Exit if no message arrives for this long.");
+    public Option<TimeSpan?> IdleTimeout { get; } = OptionOf.Duration("--timeout", "Exit if no message arrives for this long.");
 
     public Option<string?> Rack { get; } = OptionOf.Text(
         "--rack", "Read from in-sync replicas in this rack, if there are any, instead of from the leaders.", "NAME");
@@ -82,7 +82,7 @@ internal sealed class ConsumeOptions
         + "group is created.");
 
     public IEnumerable<Option> All =>
-        [Partitions, FromBeginning, Offset, FromTime, Follow, Max, Key, Headers, Format, Decode, QuietTime, Rack, OnTruncation, Isolation, Group, Acknowledge, Visibility, Exclusive, Single, KeyOrder];
+        [Partitions, FromBeginning, Offset, FromTime, Follow, Max, Key, Headers, Format, Decode, IdleTimeout, Rack, OnTruncation, Isolation, Group, Acknowledge, Visibility, Exclusive, Single, KeyOrder];
 
     /// <exception cref="CommandFailure">The format string is invalid.</exception>
     public MessageFormat ReadFormat(Session session)
@@ -120,7 +120,7 @@ internal sealed class ConsumeOptions
             KeepKeyOrder = session.Get(KeyOrder),
             Visibility = session.Get(Visibility),
             Start = session.Get(Follow) && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
-            OnSettleFailed = failure => session.Notices.Say(
+            OnSettleFailed = failure => session.Notices.Info(
                 $"goqueue: {failure.Count} message(s) from offset {failure.FirstOffset} of {failure.Partition} may be redelivered: "
                 + $"{failure.Reason.Detail}"),
         };
@@ -141,7 +141,7 @@ internal sealed class ConsumeOptions
             Rack = session.Get(Rack) is { Length: > 0 } rack ? rack : null,
             Isolation = session.Get(Isolation) ?? Client.Isolation.Committed,
             OnTruncated = session.Get(OnTruncation) ?? TruncationPolicy.Fail,
-            OnTruncation = lost => SayLost(session, lost),
+            OnTruncation = lost => ReportTruncation(session, lost),
             Start = follow && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
         };
         return (session.Get(Offset)?.ToLowerInvariant(), session.Get(FromTime)) switch
@@ -155,10 +155,10 @@ internal sealed class ConsumeOptions
     }
 
     /// <summary>Reports a log truncation. Flushes standard output first, so that the notice appears between the right messages.</summary>
-    private static void SayLost(Session session, LogTruncation lost)
+    private static void ReportTruncation(Session session, LogTruncation lost)
     {
         session.Streams.Output.Flush();
-        session.Notices.Say(lost.IsOtherTopic
+        session.Notices.Info(lost.IsOtherTopic
             ? $"goqueue: topic {lost.Topic} was deleted and re-created after offset {lost.ReadTo} of partition {lost.Partition} was read; "
                 + $"continuing with the new topic from offset {lost.DivergesAt}"
             : $"goqueue: an unclean election truncated partition {lost.Partition} from offset {lost.DivergesAt} to {lost.ReadTo}, which "
@@ -201,7 +201,7 @@ internal sealed class ConsumeOptions
                 $"check the available offsets with `goqueue offsets {options.Topic}`, or start at the end with --offset end");
         }
 
-        beyond.ForEach(end => session.Notices.Say($"goqueue: {end}, before offset {offset}; starting at its end"));
+        beyond.ForEach(end => session.Notices.Info($"goqueue: {end}, before offset {offset}; starting at its end"));
         return starts;
     }
 

@@ -16,7 +16,7 @@ internal enum Acknowledging
 internal sealed class GroupReading(Session session, ConsumeOptions options, MessagePrinter printer)
 {
     /// <summary>The maximum number of messages printed between output flushes.</summary>
-    private const int MostUnflushed = 1000;
+    private const int MaxUnflushed = 1000;
 
     private readonly List<GroupMessage> unflushed = [];
     private readonly bool acknowledge = session.Get(options.Acknowledge) != Acknowledging.None;
@@ -43,7 +43,7 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
         await consumer.DisposeAsync(); // Complete the acknowledgements and release the other messages before reporting.
         if (session.Interruption.Happened)
         {
-            session.Notices.Say($"interrupted after {printer.Count} {(printer.Count == 1 ? "message" : "messages")}");
+            session.Notices.Info($"interrupted after {printer.Count} {(printer.Count == 1 ? "message" : "messages")}");
             return ExitCode.Interrupted;
         }
 
@@ -54,7 +54,7 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
     private async Task ReadAsync(GoQueueGroupConsumer consumer)
     {
         long max = session.Get(options.Max) ?? long.MaxValue;
-        TimeSpan quietTime = session.Get(options.QuietTime) ?? Timeout.InfiniteTimeSpan;
+        TimeSpan quietTime = session.Get(options.IdleTimeout) ?? Timeout.InfiniteTimeSpan;
         using CancellationTokenSource silence = CancellationTokenSource.CreateLinkedTokenSource(session.Cancel);
         ReaderWatch reader = ReaderWatch.Start(session.Streams, silence);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync(silence.Token).GetAsyncEnumerator(CancellationToken.None);
@@ -66,7 +66,7 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
                 await printer.PrepareAsync(messages.Current);
                 printer.Print(messages.Current);
                 unflushed.Add(messages.Current);
-                if (unflushed.Count >= MostUnflushed)
+                if (unflushed.Count >= MaxUnflushed)
                 {
                     Flush();
                 }

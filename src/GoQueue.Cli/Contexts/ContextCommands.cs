@@ -65,7 +65,7 @@ internal static class ContextCommands
 
             if (book.Contexts.Count == 0)
             {
-                session.Notices.Say("no contexts yet; create one with `goqueue context set NAME --server HOST:PORT`");
+                session.Notices.Info("no contexts yet; create one with `goqueue context set NAME --server HOST:PORT`");
             }
 
             session.Results.Write(new CommandResult(list, table));
@@ -145,7 +145,7 @@ internal static class ContextCommands
                 string current = string.Equals(book.Current, chosen, StringComparison.Ordinal)
                     ? "; it is the current context"
                     : string.Empty;
-                session.Notices.Say($"context {chosen} {(fresh ? "created" : "updated")}{current}");
+                session.Notices.Info($"context {chosen} {(fresh ? "created" : "updated")}{current}");
                 return Task.FromResult(ExitCode.Ok);
             });
     }
@@ -163,7 +163,7 @@ internal static class ContextCommands
                 ContextBook book = file.Read();
                 string chosen = Existing(session.Get(name), book, file);
                 file.Write(book with { Current = chosen });
-                session.Notices.Say($"using context {chosen} ({book.Contexts[chosen].Server ?? ServerAddress.Default.ToString()})");
+                session.Notices.Info($"using context {chosen} ({book.Contexts[chosen].Server ?? ServerAddress.Default.ToString()})");
                 return Task.FromResult(ExitCode.Ok);
             });
     }
@@ -182,7 +182,7 @@ internal static class ContextCommands
                 string chosen = Existing(session.Get(name), book, file);
                 file.Write(book.Without(chosen));
                 bool wasCurrent = string.Equals(book.Current, chosen, StringComparison.Ordinal);
-                session.Notices.Say(
+                session.Notices.Info(
                     $"context {chosen} deleted"
                     + (wasCurrent ? "; no current context is set, so select one with `goqueue context use NAME`" : string.Empty));
                 return Task.FromResult(ExitCode.Ok);

@@ -49,21 +49,21 @@ internal sealed class ContextFile(string path)
 
             if (new FileInfo(Path).Length > MaxBytes)
             {
-                throw Wrong($"it is larger than {MaxBytes} bytes");
+                throw InvalidFile($"it is larger than {MaxBytes} bytes");
             }
 
             string text = File.ReadAllText(Path);
             YamlStream yaml = [];
             if (Load(text, yaml) is { } syntax)
             {
-                throw Wrong($"line {SyntaxErrorLine.Find(text, static part => Load(part, []))}: {syntax}");
+                throw InvalidFile($"line {SyntaxErrorLine.Find(text, static part => Load(part, []))}: {syntax}");
             }
 
             return yaml.Documents.Count == 0 ? ContextBook.Empty : ReadRoot(yaml.Documents[0].RootNode);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Wrong(e.Message);
+            throw InvalidFile(e.Message);
         }
     }
 
@@ -138,17 +138,17 @@ internal sealed class ContextFile(string path)
                     current = Text(value, key);
                     break;
                 case "contexts":
-                    foreach (YamlNode item in value as YamlSequenceNode ?? throw Wrong(value, "contexts is not a list"))
+                    foreach (YamlNode item in value as YamlSequenceNode ?? throw InvalidFile(value, "contexts is not a list"))
                     {
                         CliContext context = ReadContext(item);
                         book = book.Contexts.ContainsKey(context.Name)
-                            ? throw Wrong(item, $"context {context.Name} is defined twice")
+                            ? throw InvalidFile(item, $"context {context.Name} is defined twice")
                             : book.With(context);
                     }
 
                     break;
                 default:
-                    throw Wrong(value, $"unknown key {key}; valid keys are current-context and contexts");
+                    throw InvalidFile(value, $"unknown key {key}; valid keys are current-context and contexts");
             }
         }
 
@@ -188,7 +188,7 @@ internal sealed class ContextFile(string path)
                     keyFile = Text(value, key);
                     break;
                 default:
-                    throw Wrong(
+                    throw InvalidFile(
                         value,
                         $"unknown key {key}; valid keys are name, server, output, tls-ca, tls-cert, tls-key, tls-password-file and "
                         + $"key-file");
@@ -197,24 +197,24 @@ internal sealed class ContextFile(string path)
 
         return name is not null && ContextBook.IsValidName(name)
             ? new CliContext(name, server, output) { Tls = tls == new TlsFiles() ? null : tls, KeyFile = keyFile }
-            : throw Wrong(node, "a context needs a name of 1 to 63 letters, digits, '.', '_' or '-'");
+            : throw InvalidFile(node, "a context needs a name of 1 to 63 letters, digits, '.', '_' or '-'");
     }
 
     private IEnumerable<(string Key, YamlNode Value)> Entries(YamlNode node)
     {
-        foreach ((YamlNode key, YamlNode value) in node as YamlMappingNode ?? throw Wrong(node, "expected 'key: value' lines here"))
+        foreach ((YamlNode key, YamlNode value) in node as YamlMappingNode ?? throw InvalidFile(node, "expected 'key: value' lines here"))
         {
             yield return (Text(key, "a key"), value);
         }
     }
 
-    private string Text(YamlNode node, string what) => (node as YamlScalarNode)?.Value ?? throw Wrong(node, $"{what} must be a string");
+    private string Text(YamlNode node, string what) => (node as YamlScalarNode)?.Value ?? throw InvalidFile(node, $"{what} must be a string");
 
-    private CommandFailure Wrong(YamlNode node, string why) => Wrong($"line {node.Start.Line}: {why}");
+    private CommandFailure InvalidFile(YamlNode node, string reason) => InvalidFile($"line {node.Start.Line}: {reason}");
 
-    private CommandFailure Wrong(string why) =>
+    private CommandFailure InvalidFile(string reason) =>
         CommandFailure.Usage(
-            $"cannot use the configuration file {Path}: {why}",
+            $"cannot use the configuration file {Path}: {reason}",
             "fix the file, or move it aside and create a new one with `goqueue context set`");
 
     private static JsonObject ToDocument(ContextBook book)

@@ -67,17 +67,17 @@ internal static class DeadLetterCommands
             {
                 long left = session.Get(max) ?? 20;
                 ResultTable table = new ResultTable("SOURCE", "OFFSET", "ATTEMPTS", "REDRIVES", "GROUP", "REASON", "KEY", "VALUE").AlignRight("OFFSET", "ATTEMPTS", "REDRIVES");
-                await foreach (DeadLetter letter in client.DeadLetters.PeekAsync(session.Get(topic), session.Cancel))
+                await foreach (DeadLetter deadLetter in client.DeadLetters.PeekAsync(session.Get(topic), session.Cancel))
                 {
                     if (session.Format == OutputFormat.Table)
                     {
                         table.Add(
-                            letter.Source?.ToString() ?? "-", Text(letter.SourceOffset), Text(letter.Attempts), Text(letter.Redrives), letter.Group ?? "-", Short(letter.Reason), Short(letter.Message.KeyText),
-                            Short(letter.Message.ValueText));
+                            deadLetter.Source?.ToString() ?? "-", Text(deadLetter.SourceOffset), Text(deadLetter.Attempts), Text(deadLetter.Redrives), deadLetter.Group ?? "-", Short(deadLetter.Reason), Short(deadLetter.Message.KeyText),
+                            Short(deadLetter.Message.ValueText));
                     }
                     else
                     {
-                        session.Results.WriteOneOfMany(DeadLetterJson.Of(letter));
+                        session.Results.WriteOneOfMany(DeadLetterJson.Of(deadLetter));
                     }
 
                     if (--left == 0)
@@ -114,7 +114,7 @@ internal static class DeadLetterCommands
                 throw;
             }
 
-            session.Notices.Say($"topic {topic} has no dead letters");
+            session.Notices.Info($"topic {topic} has no dead letters");
             return ExitCode.Ok;
         }
     }

@@ -7,18 +7,18 @@ namespace GoQueue.Cli.DeadLetters;
 /// <summary>Formats a dead-lettered message as the usual message JSON plus its failure details.</summary>
 internal static class DeadLetterJson
 {
-    public static JsonObject Of(DeadLetter letter)
+    public static JsonObject Of(DeadLetter deadLetter)
     {
-        JsonObject document = MessageJson.Of(PrintedMessage.Of(letter.Message));
+        JsonObject document = MessageJson.Of(PrintedMessage.Of(deadLetter.Message));
         document["deadLetter"] = new JsonObject
         {
-            ["reason"] = letter.Reason,
-            ["attempts"] = letter.Attempts,
-            ["redrives"] = letter.Redrives,
-            ["group"] = letter.Group,
-            ["topic"] = letter.Source?.Topic,
-            ["partition"] = letter.Source?.Partition,
-            ["offset"] = letter.Source is null ? null : letter.SourceOffset,
+            ["reason"] = deadLetter.Reason,
+            ["attempts"] = deadLetter.Attempts,
+            ["redrives"] = deadLetter.Redrives,
+            ["group"] = deadLetter.Group,
+            ["topic"] = deadLetter.Source?.Topic,
+            ["partition"] = deadLetter.Source?.Partition,
+            ["offset"] = deadLetter.Source is null ? null : deadLetter.SourceOffset,
         };
         return document;
     }

@@ -65,7 +65,7 @@ internal static class RedriveCommand
                 {
                     Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
                     session.Results.Write(RedriveResult.OfOne(shown));
-                    session.Notices.Say(
+                    session.Notices.Info(
                         session.Get(dryRun)
                             ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
                             : "the redrive continues in the background; see `goqueue dlq jobs`");
@@ -107,12 +107,12 @@ internal static class RedriveCommand
                 if (session.Get(dryRun))
                 {
                     session.Results.Write(RedriveResult.OfOne(plan));
-                    session.Notices.Say($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
+                    session.Notices.Info($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
                     return ExitCode.Ok;
                 }
 
                 RedriveReport report = await new RedriveWatch(session, client, ask).RunAsync(plan);
-                session.Notices.Say(
+                session.Notices.Info(
                     $"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)}");
                 return ExitCode.Ok;
             }));
@@ -142,7 +142,7 @@ internal static class RedriveCommand
             session.Results.Write(new CommandResult(new JsonObject { ["redriven"] = report.Redriven, ["left"] = report.Left, ["tooOften"] = report.TooOften }));
         }
 
-        session.Notices.Say($"{report.Redriven} redriven"
+        session.Notices.Info($"{report.Redriven} redriven"
             + (report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)
             + (report.TooOften > 0 ? $", {report.TooOften} skipped (redrive limit reached; see --max-redrives)" : string.Empty));
     }

@@ -58,11 +58,11 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         try
         {
             await client.Redrives.StartAsync(plan.Id, session.Cancel);
-            end = await client.Redrives.WaitAsync(plan.Id, Note, session.Cancel);
+            end = await client.Redrives.WaitAsync(plan.Id, RecordProgress, session.Cancel);
         }
         catch (OperationCanceledException) when (session.Cancel.IsCancellationRequested)
         {
-            Note(await client.Redrives.CancelAsync(plan.Id, CancellationToken.None));
+            RecordProgress(await client.Redrives.CancelAsync(plan.Id, CancellationToken.None));
             throw;
         }
 
@@ -75,5 +75,5 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         }
     }
 
-    private void Note(Redrive now) => Interlocked.Exchange(ref sent, before + now.Sent);
+    private void RecordProgress(Redrive now) => Interlocked.Exchange(ref sent, before + now.Sent);
 }

@@ -36,8 +36,8 @@ internal static class BundleCommand
                 bundle.Complete();
                 session.Streams.WriteText(path + "\n");
                 session.Streams.Output.Flush();
-                bool isPart = nodes.NameSilent(session);
-                session.Notices.Say(
+                bool isPart = nodes.ReportUnresponsive(session);
+                session.Notices.Info(
                     $"collected {nodes.Count(static node => node.Answer is not null)} of {nodes.Count} nodes; review the archive before "
                     + $"you share it (README.txt describes its contents)");
                 return isPart ? ExitCode.PartlyDone : ExitCode.Ok;

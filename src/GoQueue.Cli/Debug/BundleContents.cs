@@ -73,10 +73,10 @@ internal sealed class BundleContents(GoQueueClient client, Bundle bundle, Cancel
                 case null:
                     problems.Append(folder).Append(file).Append(": ").Append(node.Failure?.Message).Append('\n');
                     break;
-                case GetDiagnosticsResponse answer:
-                    bundle.Add(folder + "metrics.txt", answer.Metrics);
-                    bundle.Add(folder + "log.txt", string.Concat(answer.Log.Select(static line => line + "\n")));
-                    JsonObject process = (JsonObject)ClusterResult.Document(answer);
+                case GetDiagnosticsResponse response:
+                    bundle.Add(folder + "metrics.txt", response.Metrics);
+                    bundle.Add(folder + "log.txt", string.Concat(response.Log.Select(static line => line + "\n")));
+                    JsonObject process = (JsonObject)ClusterResult.Document(response);
                     process.Remove("metrics");
                     process.Remove("log");
                     bundle.Add(folder + file, process);

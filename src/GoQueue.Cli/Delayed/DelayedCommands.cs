@@ -77,7 +77,7 @@ internal static class DelayedCommands
                 }
 
                 session.Results.Write(new CommandResult(new JsonObject { ["topic"] = name, ["count"] = count, ["messages"] = list }, table));
-                session.Notices.Say(
+                session.Notices.Info(
                     string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "message pending" : "messages pending")}"));
                 return ExitCode.Ok;
             }));
@@ -103,8 +103,8 @@ internal static class DelayedCommands
             session => session.WithClientAsync(async client =>
             {
                 (string name, string? key) = (session.Get(topic), session.Get(scheduleKey));
-                (int partition, long offset) = Place(session.Get(place), key);
-                DelayedCancelRequest request = plans.Ask(session, new DelayedCancelRequest { Topic = name, Partition = partition, Offset = offset, ScheduleKey = key ?? string.Empty });
+                (int partition, long offset) = ParsePartitionAndOffset(session.Get(place), key);
+                DelayedCancelRequest request = plans.ApplyTo(session, new DelayedCancelRequest { Topic = name, Partition = partition, Offset = offset, ScheduleKey = key ?? string.Empty });
                 return await ChangeAsync(session, async () => await client.Delayed.CancelAsync(request, session.Cancel), "cancelled");
             }));
     }
@@ -130,9 +130,9 @@ internal static class DelayedCommands
             session => session.WithClientAsync(async client =>
             {
                 (string name, string? key) = (session.Get(topic), session.Get(scheduleKey));
-                (int partition, long offset) = Place(session.Get(words)[..^1], key);
+                (int partition, long offset) = ParsePartitionAndOffset(session.Get(words)[..^1], key);
                 long time = Math.Max(0, InstantText.Read(session, session.Get(words)[^1]).ToUnixTimeMilliseconds());
-                DelayedMoveRequest request = plans.Ask(session, new DelayedMoveRequest { Topic = name, Partition = partition, Offset = offset, ScheduleKey = key ?? string.Empty, DeliverAtMs = time });
+                DelayedMoveRequest request = plans.ApplyTo(session, new DelayedMoveRequest { Topic = name, Partition = partition, Offset = offset, ScheduleKey = key ?? string.Empty, DeliverAtMs = time });
                 return await ChangeAsync(session, async () => await client.Delayed.MoveAsync(request, session.Cancel), "moved");
             }));
     }
@@ -141,7 +141,7 @@ internal static class DelayedCommands
         OptionOf.Text("--schedule-key", "Identify the message by its schedule key instead of its partition and offset.", "KEY");
 
     /// <exception cref="CommandFailure">The arguments do not identify a message.</exception>
-    private static (int Partition, long Offset) Place(string[] words, string? key) => (words, key) switch
+    private static (int Partition, long Offset) ParsePartitionAndOffset(string[] words, string? key) => (words, key) switch
     {
         ([], not null) => default,
         ([var partition, var offset], null) when int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
@@ -155,7 +155,7 @@ internal static class DelayedCommands
         {
             if (!PlanOptions.Show(session, await change()))
             {
-                session.Notices.Say($"{what}");
+                session.Notices.Info($"{what}");
             }
 
             return ExitCode.Ok;

@@ -14,7 +14,7 @@ internal sealed class DevCluster : IDisposable
 
     // Completed by a signal handler.
     private readonly TaskCompletionSource hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int impatience;
+    private int extraSignals;
 
     private DevCluster(IReadOnlyList<DevNode> nodes)
     {
@@ -83,7 +83,7 @@ internal sealed class DevCluster : IDisposable
     private void StopFaster()
     {
         hurried.TrySetResult();
-        bool isFirst = Interlocked.Increment(ref impatience) == 1;
+        bool isFirst = Interlocked.Increment(ref extraSignals) == 1;
         foreach (DevNode node in nodes)
         {
             if (isFirst)

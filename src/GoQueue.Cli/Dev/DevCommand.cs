@@ -12,26 +12,26 @@ namespace GoQueue.Cli.Dev;
 /// <summary><c>goqueue dev</c>: starts a local broker or cluster.</summary>
 internal sealed class DevCommand
 {
-    private const int UsualHttpPort = 8080;
-    private const int UsualKafkaPort = 9092;
-    private const int UsualMetricsPort = 9090;
-    private const int UsualPeerPort = 7000;
-    private const int MostNodes = 9;
+    private const int DefaultHttpPort = 8080;
+    private const int DefaultKafkaPort = 9092;
+    private const int DefaultMetricsPort = 9090;
+    private const int DefaultPeerPort = 7000;
+    private const int MaxNodes = 9;
 
     // 128 + SIGKILL.
     private const int KilledCode = 137;
 
     // A log of some size takes a while to check after a crash; silence for longer than this would look like a hang.
-    private static readonly TimeSpan PatienceBeforeNote = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SlowStartNoticeDelay = TimeSpan.FromSeconds(5);
 
     // Long enough to look at a cluster without one of its nodes.
-    private static readonly TimeSpan UsualRestart = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan DefaultRestartDelay = TimeSpan.FromSeconds(20);
 
     private readonly Option<string?> data = OptionOf.Text(
         "--data", "Data directory, created if necessary. Default: ./goqueue-data.", "DIR");
     private readonly Option<bool> ephemeral = OptionOf.Flag(
         "--ephemeral", "Store the data in a temporary directory that is deleted on exit.");
-    private readonly Option<long?> nodes = OptionOf.Whole("--nodes", [], "Number of nodes to start. Default: 1.", "COUNT", 1, MostNodes);
+    private readonly Option<long?> nodes = OptionOf.Whole("--nodes", [], "Number of nodes to start. Default: 1.", "COUNT", 1, MaxNodes);
     private readonly Option<TimeSpan?> restartAfter = OptionOf.Duration(
         "--restart-after", "With --nodes: delay before a node that has exited is restarted. Default: 20s.");
     private readonly Option<long?> httpPort = OptionOf.Whole(
@@ -112,8 +112,8 @@ internal sealed class DevCommand
             }
 
             DevNodePlan plan = Plan("node-1", folder, 0, ports, session) with { PeerPort = 0 };
-            SayNotes(session, ports);
-            using DevServer server = await StartAsync(session, executable, Arguments(plan, address, session), session.Get(logs) ? session.Notices.Say : null);
+            PrintPortNotices(session, ports);
+            using DevServer server = await StartAsync(session, executable, Arguments(plan, address, session), session.Get(logs) ? session.Notices.Info : null);
             return await FollowAsync(session, server, folder, temporary);
         }
         finally
@@ -138,10 +138,10 @@ internal sealed class DevCommand
         for (int i = 0; i < count; i++)
         {
             string id = $"n{i + 1}";
-            plans.Add(Plan(id, Path.Combine(folder, id), i, ports, session) with { PeerPort = ports.ChooseKnown("peers", isAnyPort ? 0 : UsualPeerPort + i) });
+            plans.Add(Plan(id, Path.Combine(folder, id), i, ports, session) with { PeerPort = ports.ChooseKnown("peers", isAnyPort ? 0 : DefaultPeerPort + i) });
         }
 
-        SayNotes(session, ports);
+        PrintPortNotices(session, ports);
         IPAddress reached = address.Equals(IPAddress.Any) ? IPAddress.Loopback : address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : address;
         string peers = string.Join(',', plans.Select(plan => $"{plan.Id}={new IPEndPoint(reached, plan.PeerPort)}"));
         string[] secret = DevClusterSecret.Prepare(folder, [.. Arguments(plans[0], address, session)], session.Environment.Variable);
@@ -151,7 +151,7 @@ internal sealed class DevCommand
         Task<DevServer> Start(DevNodePlan plan)
         {
             string[] membership = ["--node-id", plan.Id, "--peers", peers, .. secret];
-            Action<string>? log = session.Get(logs) ? line => session.Notices.Say($"{plan.Id} {line}") : null;
+            Action<string>? log = session.Get(logs) ? line => session.Notices.Info($"{plan.Id} {line}") : null;
             return StartAsync(session, executable, [.. membership, .. Arguments(plan, address, session)], log);
         }
     }
@@ -159,10 +159,10 @@ internal sealed class DevCommand
     private async Task<ExitCode> FollowAsync(Session session, DevCluster cluster, Func<DevNodePlan, Task<DevServer>> start, string folder, bool temporary)
     {
         Task asked = Task.Delay(Timeout.InfiniteTimeSpan, session.Environment.Time, session.Cancel);
-        Task first = await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked, Task.Delay(PatienceBeforeNote, session.Environment.Time));
+        Task first = await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked, Task.Delay(SlowStartNoticeDelay, session.Environment.Time));
         if (first != cluster.EndOfStart && !cluster.Ready.IsCompleted && !asked.IsCompleted)
         {
-            session.Notices.Say(
+            session.Notices.Info(
                 "the cluster is still starting; after a crash, each server recovers its log first"
                 + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
             await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked);
@@ -181,14 +181,14 @@ internal sealed class DevCommand
         if (!session.Interruption.Happened)
         {
             DevNode gone = cluster.Nodes.First(node => node.Server.Ended.IsCompleted);
-            session.Notices.Say($"node {gone.Plan.Id} failed to start; stopping the other nodes");
+            session.Notices.Info($"node {gone.Plan.Id} failed to start; stopping the other nodes");
             Explain(session, gone.Server, await gone.Server.Ended, started: gone.Server.Ready.IsCompleted);
             await cluster.StopAsync(session.Interruption);
             return await gone.Server.Ended is not 0 and int code ? (ExitCode)code : ExitCode.Refused;
         }
 
         ExitCode end = await cluster.StopAsync(session.Interruption);
-        session.Notices.Say(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
+        session.Notices.Info(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
         return end;
     }
 
@@ -197,7 +197,7 @@ internal sealed class DevCommand
     /// </summary>
     private async Task KeepAsync(Session session, DevCluster cluster, DevNode node, Func<DevNodePlan, Task<DevServer>> start, Task asked)
     {
-        TimeSpan pause = session.Get(restartAfter) ?? UsualRestart;
+        TimeSpan pause = session.Get(restartAfter) ?? DefaultRestartDelay;
         DevNodePlan plan = node.Plan.On(await node.Server.Ready);
         while (await Task.WhenAny(node.Server.Ended, asked) != asked && !asked.IsCompleted)
         {
@@ -211,15 +211,15 @@ internal sealed class DevCommand
             string end = $"node {plan.Id} {(isKilled ? "was killed" : "exited")} (process {node.Server.ProcessId})";
             if (!node.Server.Ready.IsCompleted)
             {
-                session.Notices.Say($"{end}; it is not restarted because it failed during startup");
+                session.Notices.Info($"{end}; it is not restarted because it failed during startup");
                 await asked;
                 return;
             }
 
-            session.Notices.Say($"{end}; the other nodes keep running, and it restarts in {DurationText.Format(pause)}");
+            session.Notices.Info($"{end}; the other nodes keep running, and it restarts in {DurationText.Format(pause)}");
             if (cluster.Nodes.FirstOrDefault(other => !other.Server.Ended.IsCompleted) is { } living)
             {
-                session.Notices.Say(
+                session.Notices.Info(
                     $"  check the cluster: {ProgramName.Find(session.Environment)} cluster "
                     + $"health{security?.ContextOption ?? $" --server {(await living.Server.Ready).Grpc}"}");
             }
@@ -232,7 +232,7 @@ internal sealed class DevCommand
             node.Replace(await start(plan));
             if (await Task.WhenAny(node.Server.Ready, node.Server.Ended, asked) == node.Server.Ready)
             {
-                session.Notices.Say($"node {plan.Id} restarted (process {node.Server.ProcessId})");
+                session.Notices.Info($"node {plan.Id} restarted (process {node.Server.ProcessId})");
             }
         }
     }
@@ -255,13 +255,13 @@ internal sealed class DevCommand
         return new DevNodePlan(
             id,
             folder,
-            Choose(httpPort, "HTTP", UsualHttpPort),
+            Choose(httpPort, "HTTP", DefaultHttpPort),
             Choose(grpcPort, "gRPC", Values.ServerAddress.DefaultPort),
-            Choose(metricsPort, "metrics", UsualMetricsPort),
+            Choose(metricsPort, "metrics", DefaultMetricsPort),
             PeerPort: 0)
         {
             // With --http-port 0, also use a free Kafka port: the user may be starting several brokers concurrently.
-            KafkaPort = session.Get(kafkaPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(kafkaPort, "Kafka", UsualKafkaPort),
+            KafkaPort = session.Get(kafkaPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(kafkaPort, "Kafka", DefaultKafkaPort),
         };
 
         int Choose(Option<long?> option, string listener, int usual)
@@ -280,11 +280,11 @@ internal sealed class DevCommand
         .. session.Get(serverArguments),
     ];
 
-    private static void SayNotes(Session session, PortChoice ports)
+    private static void PrintPortNotices(Session session, PortChoice ports)
     {
         foreach (string note in ports.Notes)
         {
-            session.Notices.Say(note);
+            session.Notices.Info(note);
         }
     }
 
@@ -294,10 +294,10 @@ internal sealed class DevCommand
         int impatience = 0;
         session.Interruption.OnSecond = () => (Interlocked.Increment(ref impatience) == 1 ? server.Terminate : (Action)server.Kill)();
         using CancellationTokenRegistration forward = session.Cancel.Register(server.Terminate);
-        Task first = await Task.WhenAny(server.Ready, server.Ended, Task.Delay(PatienceBeforeNote));
+        Task first = await Task.WhenAny(server.Ready, server.Ended, Task.Delay(SlowStartNoticeDelay));
         if (first != server.Ready && first != server.Ended)
         {
-            session.Notices.Say(
+            session.Notices.Info(
                 "the server is still starting; after a crash, it recovers its log first"
                 + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
             await Task.WhenAny(server.Ready, server.Ended);
@@ -317,7 +317,7 @@ internal sealed class DevCommand
         }
         else if (asked)
         {
-            session.Notices.Say(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
+            session.Notices.Info(temporary ? "stopped; the data was deleted" : $"stopped; the data is kept in {folder}");
         }
 
         return (ExitCode)code;
@@ -344,7 +344,7 @@ internal sealed class DevCommand
         }
         catch (CommandFailure unusable)
         {
-            session.Notices.Say(
+            session.Notices.Info(
                 $"could not save a context: {unusable.Message}; pass --server, --tls-ca {security!.Authority} and --key-file "
                 + $"{security.KeyFile} explicitly");
         }
@@ -356,12 +356,12 @@ internal sealed class DevCommand
         {
             foreach (string line in server.LastLines)
             {
-                session.Notices.Say(line);
+                session.Notices.Info(line);
             }
         }
 
-        session.Notices.Say($"goqueue: the server {(started ? "exited" : "did not start")} (exit code {code})");
-        session.Notices.Say(
+        session.Notices.Info($"goqueue: the server {(started ? "exited" : "did not start")} (exit code {code})");
+        session.Notices.Info(
             $"  next: read the log lines above{(session.Get(logs) ? string.Empty : ", or run again with --logs for the full log")}");
     }
 

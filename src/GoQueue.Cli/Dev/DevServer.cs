@@ -16,7 +16,7 @@ internal sealed class DevServer : IDisposable
 
     // Written by the output reader and read by the thread that stops the server.
     private volatile bool isLaunched;
-    private volatile bool isCalledOff;
+    private volatile bool isLaunchCancelled;
 
     private DevServer(Process process)
     {
@@ -67,7 +67,7 @@ internal sealed class DevServer : IDisposable
     {
         if (!isLaunched)
         {
-            isCalledOff = true;
+            isLaunchCancelled = true;
             Kill();
         }
         else if (!process.HasExited)
@@ -111,7 +111,7 @@ internal sealed class DevServer : IDisposable
         await process.WaitForExitAsync();
         await output;
         await errors;
-        return isCalledOff ? (int)ExitCode.Interrupted : process.ExitCode;
+        return isLaunchCancelled ? (int)ExitCode.Interrupted : process.ExitCode;
     }
 
     private async Task ReadAsync(StreamReader lines, Action<string>? log)

@@ -10,7 +10,7 @@ namespace GoQueue.Cli.Explain;
 /// <summary>Determines the state of one message from ordinary broker responses.</summary>
 internal sealed class MessageInquiry(GoQueueClient client, string topic, int partition, long offset, CancellationToken cancel)
 {
-    private readonly PartitionName place = new(topic, partition);
+    private readonly PartitionName partitionName = new(topic, partition);
     private ConsumedMessage? message;
     private bool isReadable;
 
@@ -56,7 +56,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
     public async Task<Finding?> AskGroupAsync(string name)
     {
         ConsumerGroupDescription group = await client.Groups.DescribeAsync(name, cancel);
-        if (group.Positions.FirstOrDefault(position => position.Partition == place) is not { } position)
+        if (group.Positions.FirstOrDefault(position => position.Partition == partitionName) is not { } position)
         {
             return null;
         }
@@ -66,11 +66,11 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             return new Finding("unknown", $"the partition leader does not respond: {unknown}");
         }
 
-        if (await FindLetterAsync(name) is { } letter)
+        if (await FindDeadLetterAsync(name) is { } deadLetter)
         {
             return new Finding(
                 "dead-lettered",
-                $"dead-lettered after {letter.Attempts} {(letter.Attempts == 1 ? "attempt" : "attempts")}: {letter.Reason}; the copy is at offset {letter.Message.Offset} of {letter.Message.Topic}/{letter.Message.Partition}");
+                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {deadLetter.Reason}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}");
         }
 
         return position.Committed is { } committed ? await AskGroupAsync(group, position, committed) : new Finding("not read yet", "the group has no committed offset in this partition");
@@ -81,7 +81,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         string paused = group.State == ConsumerGroupState.Paused ? "; the group is paused" : string.Empty;
         if (offset < committed)
         {
-            return message is not null && await client.Groups.DescribeMessageAsync(group.Name, place, offset, cancel) is { SkippedAt: { } at } skipped
+            return message is not null && await client.Groups.DescribeMessageAsync(group.Name, partitionName, offset, cancel) is { SkippedAt: { } at } skipped
                 ? new Finding("skipped", $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}")
                 : new Finding("settled", $"the committed offset is {committed}");
         }
@@ -96,9 +96,9 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             return new Finding("settled", "the group has no lag in this partition");
         }
 
-        string refused = position.DeadLetterError is { } why ? $"; dead-lettering failed and will be retried: {why}" : string.Empty;
+        string refused = position.DeadLetterError is { } reason ? $"; dead-lettering failed and will be retried: {reason}" : string.Empty;
         string facts = $"lag {position.Lag} from offset {committed}, {position.InFlight} in flight{paused}{refused}";
-        ConsumerGroupMessage one = await client.Groups.DescribeMessageAsync(group.Name, place, offset, cancel);
+        ConsumerGroupMessage one = await client.Groups.DescribeMessageAsync(group.Name, partitionName, offset, cancel);
         return one.State switch
         {
             ConsumerGroupMessageState.Done => new Finding("settled", $"it was acknowledged out of order; {facts}"),
@@ -130,7 +130,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
     }
 
     /// <summary>Finds the dead-lettered copy. It keeps the original timestamp, so the search starts at that time.</summary>
-    private async Task<DeadLetter?> FindLetterAsync(string group)
+    private async Task<DeadLetter?> FindDeadLetterAsync(string group)
     {
         if (GoQueueDeadLetters.IsDeadLetterTopic(topic))
         {
@@ -147,10 +147,10 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             await foreach (ConsumedMessage one in reader.ReadAsync(cancel))
             {
-                DeadLetter letter = new(one);
-                if (letter.Source == place && letter.SourceOffset == offset && letter.Group == group)
+                DeadLetter deadLetter = new(one);
+                if (deadLetter.Source == partitionName && deadLetter.SourceOffset == offset && deadLetter.Group == group)
                 {
-                    return letter;
+                    return deadLetter;
                 }
             }
         }

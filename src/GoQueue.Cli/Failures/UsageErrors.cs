@@ -7,7 +7,7 @@ namespace GoQueue.Cli.Failures;
 internal static class UsageErrors
 {
     // The maximum edit distance of a suggestion.
-    private const int MostEdits = 2;
+    private const int MaxEditDistance = 2;
 
     public static int Report(ParseResult parse, CommandStreams streams)
     {
@@ -41,7 +41,7 @@ internal static class UsageErrors
     /// <summary>The known word with the fewest edits, when they are few enough.</summary>
     internal static string? Nearest(string word, IEnumerable<string> known) => known
         .Select(candidate => (candidate, edits: Edits(word, candidate)))
-        .Where(pair => pair.edits <= Math.Min(MostEdits, word.Length / 2))
+        .Where(pair => pair.edits <= Math.Min(MaxEditDistance, word.Length / 2))
         .OrderBy(pair => pair.edits)
         .Select(pair => pair.candidate)
         .FirstOrDefault();

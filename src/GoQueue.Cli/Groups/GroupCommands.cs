@@ -12,7 +12,7 @@ namespace GoQueue.Cli.Groups;
 /// <summary><c>goqueue group</c>.</summary>
 internal static class GroupCommands
 {
-    private const int DescribedAtOnce = 8;
+    private const int MaxConcurrentDescribes = 8;
 
     /// <summary>Bounds the listing when there are very many groups or partitions are unavailable.</summary>
     private static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(30);
@@ -69,7 +69,7 @@ internal static class GroupCommands
         IReadOnlyList<ConsumerGroupPosition>?[] positions = new IReadOnlyList<ConsumerGroupPosition>?[groups.Count];
         using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(LagTimeout);
-        await Parallel.ForAsync(0, groups.Count, new ParallelOptions { MaxDegreeOfParallelism = DescribedAtOnce }, async (i, _) =>
+        await Parallel.ForAsync(0, groups.Count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentDescribes }, async (i, _) =>
         {
             try
             {
@@ -137,7 +137,7 @@ internal static class GroupCommands
                     }
 
                     session.Results.Write(GroupResult.OfMoves(await client.Groups.ResetOffsetsAsync(session.Get(name), session.Get(topic), await GroupFileCommands.ReadPlanAsync(session, path), session.Cancel)));
-                    session.Notices.Say($"offsets of group {session.Get(name)} reset");
+                    session.Notices.Info($"offsets of group {session.Get(name)} reset");
                     return ExitCode.Ok;
                 }
 
@@ -145,7 +145,7 @@ internal static class GroupCommands
                 IReadOnlyList<PositionMove> moves = await client.Groups.ResetOffsetsAsync(
                     session.Get(name), session.Get(topic), Target(session, session.Get(to), session.Get(time)), (int?)session.Get(partition), isDry, session.Cancel);
                 session.Results.Write(GroupResult.OfMoves(moves));
-                session.Notices.Say(isDry ? "dry run: nothing was changed" : $"offsets of group {session.Get(name)} reset");
+                session.Notices.Info(isDry ? "dry run: nothing was changed" : $"offsets of group {session.Get(name)} reset");
                 return ExitCode.Ok;
             }));
     }
@@ -163,7 +163,7 @@ internal static class GroupCommands
                 session,
                 new GroupsDeleteRequest { Group = session.Get(name) },
                 client.Groups.DeleteAsync,
-                _ => session.Notices.Say($"group {session.Get(name)} deleted"))));
+                _ => session.Notices.Info($"group {session.Get(name)} deleted"))));
     }
 
     private static StartPosition Target(Session session, string? to, string? time) => (to?.ToLowerInvariant(), time) switch
@@ -187,6 +187,6 @@ internal static class GroupCommands
             session,
             new GroupsPauseRequest { Group = session.Get(name), Resume = isResume },
             client.Groups.PauseAsync,
-            _ => session.Notices.Say($"group {session.Get(name)} {done}"))));
+            _ => session.Notices.Info($"group {session.Get(name)} {done}"))));
     }
 }

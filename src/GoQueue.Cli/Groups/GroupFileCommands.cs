@@ -67,7 +67,7 @@ internal static class GroupFileCommands
             {
                 (ConsumerGroupType type, Dictionary<PartitionName, long> positions) = await ReadAsync(session, session.Get(file));
                 await client.Groups.CommitAsync(session.Get(name), positions, type, session.Cancel);
-                session.Notices.Say(
+                session.Notices.Info(
                     $"group {session.Get(name)}: imported offsets for {positions.Count} "
                     + $"{(positions.Count == 1 ? "partition" : "partitions")}");
                 return ExitCode.Ok;

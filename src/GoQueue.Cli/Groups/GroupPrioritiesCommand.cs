@@ -36,13 +36,13 @@ internal static class GroupPrioritiesCommand
         foreach (PriorityStatistics one in partitions)
         {
             JsonArray priorities = [];
-            foreach (PriorityFigures figures in one.Priorities)
+            foreach (PriorityFigures stats in one.Priorities)
             {
-                string priority = PriorityText.Format(figures.Priority);
-                priorities.Add((JsonNode)new JsonObject { ["priority"] = priority, ["ready"] = figures.Ready, ["inFlight"] = figures.InFlight, ["deliveredPerSecond"] = figures.DeliveredPerSecond });
-                if (figures is not { Ready: 0, InFlight: 0, DeliveredPerSecond: 0 })
+                string priority = PriorityText.Format(stats.Priority);
+                priorities.Add((JsonNode)new JsonObject { ["priority"] = priority, ["ready"] = stats.Ready, ["inFlight"] = stats.InFlight, ["deliveredPerSecond"] = stats.DeliveredPerSecond });
+                if (stats is not { Ready: 0, InFlight: 0, DeliveredPerSecond: 0 })
                 {
-                    table.Add(one.Partition.ToString(), one.Group ?? "-", priority, Number(figures.Ready), Number(figures.InFlight), figures.DeliveredPerSecond.ToString("0.0", CultureInfo.InvariantCulture));
+                    table.Add(one.Partition.ToString(), one.Group ?? "-", priority, Number(stats.Ready), Number(stats.InFlight), stats.DeliveredPerSecond.ToString("0.0", CultureInfo.InvariantCulture));
                 }
             }
 

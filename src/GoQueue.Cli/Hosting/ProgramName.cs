@@ -3,9 +3,9 @@ namespace GoQueue.Cli.Hosting;
 /// <summary>Determines how suggested commands invoke this program: by name if it is on the PATH, otherwise by path.</summary>
 internal static class ProgramName
 {
-    private const string Usual = "goqueue";
+    private const string DefaultName = "goqueue";
 
-    public static string Find(CliEnvironment environment) => Find(Environment.ProcessPath ?? Usual, Environment.CurrentDirectory, environment.Variable("PATH") ?? string.Empty);
+    public static string Find(CliEnvironment environment) => Find(Environment.ProcessPath ?? DefaultName, Environment.CurrentDirectory, environment.Variable("PATH") ?? string.Empty);
 
     /// <param name="program">
     /// The running executable. If it is not named goqueue (for example, the dotnet host), the default name is used.
@@ -14,10 +14,10 @@ internal static class ProgramName
     /// <param name="path">The value of PATH.</param>
     internal static string Find(string program, string folder, string path)
     {
-        if (Path.GetFileNameWithoutExtension(program) != Usual
+        if (Path.GetFileNameWithoutExtension(program) != DefaultName
             || path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(place => Path.Combine(place, Path.GetFileName(program))).FirstOrDefault(File.Exists) == program)
         {
-            return Usual;
+            return DefaultName;
         }
 
         string near = Path.GetRelativePath(folder, program);

@@ -18,20 +18,20 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Dictionary<(string Topic, int Partition), CopyTrail> trails = [];
+    private readonly Dictionary<(string Topic, int Partition), ImportOffsetMap> trails = [];
     private long entries;
 
     /// <summary>The offset mapping of a partition; empty if nothing has been copied.</summary>
-    public CopyTrail this[string topic, int partition]
+    public ImportOffsetMap this[string topic, int partition]
     {
         get
         {
-            if (!trails.TryGetValue((topic, partition), out CopyTrail? trail))
+            if (!trails.TryGetValue((topic, partition), out ImportOffsetMap? map))
             {
-                trails.Add((topic, partition), trail = new CopyTrail());
+                trails.Add((topic, partition), map = new ImportOffsetMap());
             }
 
-            return trail;
+            return map;
         }
     }
 

@@ -12,8 +12,8 @@ namespace GoQueue.Cli.Import;
 /// <summary>Runs an import: first the topics, then the groups' offsets.</summary>
 internal sealed class Import(Session session, GoQueueClient client, KafkaSource source, string sourceName, IReadOnlyList<(string Name, int Partitions)> topics, IReadOnlyList<string> groups)
 {
-    private readonly KafkaMirror mirror = new(client, source, sourceName, session.Notices.Say);
-    private readonly SortedDictionary<string, string> places = new(StringComparer.Ordinal);
+    private readonly KafkaMirror mirror = new(client, source, sourceName, session.Notices.Info);
+    private readonly SortedDictionary<string, string> groupResults = new(StringComparer.Ordinal);
 
     public async Task RunAsync(bool follows, bool isDryRun)
     {
@@ -94,16 +94,16 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
 
             try
             {
-                await client.Groups.CommitAsync(group, committed.ToDictionary(static at => new PartitionName(at.Topic, at.Partition.Value), at => mirror.Journal[at.Topic, at.Partition.Value].PlaceOf(at.Offset.Value)));
-                places[group] = $"resumes in {Text(committed.Count)} partitions";
+                await client.Groups.CommitAsync(group, committed.ToDictionary(static at => new PartitionName(at.Topic, at.Partition.Value), at => mirror.Journal[at.Topic, at.Partition.Value].TargetOffsetOf(at.Offset.Value)));
+                groupResults[group] = $"resumes in {Text(committed.Count)} partitions";
             }
             catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
             {
-                places[group] = "has members here and keeps its offsets";
+                groupResults[group] = "has members here and keeps its offsets";
             }
             catch (GoQueueException refused) when (refused.Code is ErrorCode.InvalidGroupName or ErrorCode.GroupTypeMismatch)
             {
-                places[group] = refused.Detail;
+                groupResults[group] = refused.Detail;
             }
         }
     }
@@ -119,10 +119,10 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
             list.Add((JsonNode)new JsonObject { ["topic"] = name, ["partitions"] = partitions, ["messages"] = count });
         }
 
-        session.Results.Write(new CommandResult(new JsonObject { ["copied"] = mirror.Copied, ["topics"] = list, ["groups"] = new JsonObject(places.Select(static place => KeyValuePair.Create(place.Key, (JsonNode?)place.Value))) }, table));
-        foreach ((string group, string place) in places)
+        session.Results.Write(new CommandResult(new JsonObject { ["copied"] = mirror.Copied, ["topics"] = list, ["groups"] = new JsonObject(groupResults.Select(static place => KeyValuePair.Create(place.Key, (JsonNode?)place.Value))) }, table));
+        foreach ((string group, string place) in groupResults)
         {
-            session.Notices.Say($"group {group} {place}");
+            session.Notices.Info($"group {group} {place}");
         }
     }
 

@@ -13,9 +13,9 @@ namespace GoQueue.Cli.Import;
 /// </summary>
 internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, string sourceName, Action<string> say)
 {
-    private const int MostMessages = 10_000;
-    private const int MostBytes = 8 << 20;
-    private const int MostFailures = 20;
+    private const int MaxMessages = 10_000;
+    private const int MaxBytes = 8 << 20;
+    private const int MaxFailures = 20;
     private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Between = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BetweenReports = TimeSpan.FromSeconds(10);
@@ -49,7 +49,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
             catch (Exception failure) when (failure is GoQueueException { IsRetriable: true } or KafkaException { Error.IsFatal: false } && !stop.IsCancellationRequested)
             {
                 failures = Copied > before ? 1 : failures + 1;
-                if (failures > MostFailures)
+                if (failures > MaxFailures)
                 {
                     throw;
                 }
@@ -89,7 +89,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
         List<Source> messages = [];
         long bytes = 0;
         Stopwatch gathering = Stopwatch.StartNew();
-        while (messages.Count < MostMessages && bytes < MostBytes && gathering.Elapsed < Gathering && !stop.IsCancellationRequested)
+        while (messages.Count < MaxMessages && bytes < MaxBytes && gathering.Elapsed < Gathering && !stop.IsCancellationRequested)
         {
             if (consumer.Consume(Gathering - gathering.Elapsed is { Ticks: > 0 } left ? left : TimeSpan.Zero) is not { } next)
             {
@@ -122,7 +122,7 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
             IReadOnlyList<DeliveryReport> reports = stored[i];
             foreach (IGrouping<int, (Source Message, long Offset)> partition in topics[i].Select((message, at) => (Message: message, reports[at].Offset)).GroupBy(static one => one.Message.Partition.Value))
             {
-                copied.Add((topics[i][0].Topic, partition.Key, CopyTrail.RunsOf(partition.Select(static one => (one.Message.Offset.Value, one.Offset))), partition.Last().Message.Offset.Value + 1));
+                copied.Add((topics[i][0].Topic, partition.Key, ImportOffsetMap.RunsOf(partition.Select(static one => (one.Message.Offset.Value, one.Offset))), partition.Last().Message.Offset.Value + 1));
             }
         }
 

@@ -11,7 +11,7 @@ namespace GoQueue.Cli.Import;
 /// <summary>The Kafka cluster that is copied.</summary>
 internal sealed class KafkaSource : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(15);
 
     private readonly ClientConfig config;
     private readonly Action<string> log;
@@ -63,14 +63,14 @@ internal sealed class KafkaSource : IDisposable
     }
 
     /// <summary>Returns whether the name matches any pattern; * is a wildcard.</summary>
-    public static bool IsMeant(string name, IReadOnlyList<string> patterns) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public static bool MatchesAny(string name, IReadOnlyList<string> patterns) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Returns the cluster ID, or the bootstrap address if the cluster reports none.</summary>
     public async Task<string> IdentifyAsync()
     {
         try
         {
-            return (await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = Patience })).ClusterId ?? config.BootstrapServers;
+            return (await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = AdminTimeout })).ClusterId ?? config.BootstrapServers;
         }
         catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion)
         {
@@ -80,8 +80,8 @@ internal sealed class KafkaSource : IDisposable
 
     /// <summary>Returns the matching topics and their partition counts, excluding internal topics.</summary>
     public IReadOnlyList<(string Name, int Partitions)> Topics(IReadOnlyList<string> patterns) =>
-        [.. admin.GetMetadata(Patience).Topics
-            .Where(topic => topic.Error.Code == ErrorCode.NoError && !topic.Topic.StartsWith("__", StringComparison.Ordinal) && topic.Topic != CopyJournal.Topic && IsMeant(topic.Topic, patterns))
+        [.. admin.GetMetadata(AdminTimeout).Topics
+            .Where(topic => topic.Error.Code == ErrorCode.NoError && !topic.Topic.StartsWith("__", StringComparison.Ordinal) && topic.Topic != CopyJournal.Topic && MatchesAny(topic.Topic, patterns))
             .Select(static topic => (topic.Topic, topic.Partitions.Count)).OrderBy(static topic => topic.Topic, StringComparer.Ordinal)];
 
     /// <summary>Returns the source topic's settings that have a GoQueue equivalent, if the cluster reports them.</summary>
@@ -90,7 +90,7 @@ internal sealed class KafkaSource : IDisposable
         TopicConfiguration same = new() { Partitioner = TopicPartitioner.Murmur2 }; // keeps the key-to-partition mapping of Java clients
         try
         {
-            DescribeConfigsResult found = (await admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = topic }], new DescribeConfigsOptions { RequestTimeout = Patience }))[0];
+            DescribeConfigsResult found = (await admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = topic }], new DescribeConfigsOptions { RequestTimeout = AdminTimeout }))[0];
             string? Of(string key) => found.Entries.TryGetValue(key, out ConfigEntryResult? entry) && !entry.IsDefault ? entry.Value : null;
             long? Number(string key) => long.TryParse(Of(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value : null;
             return same with
@@ -131,10 +131,10 @@ internal sealed class KafkaSource : IDisposable
         List<TopicPartition> asked = [.. topics.SelectMany(static topic => Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition)))];
         Dictionary<string, IReadOnlyList<TopicPartitionOffset>> places = new(StringComparer.Ordinal);
         IEnumerable<string> names = patterns.All(static pattern => !pattern.Contains('*')) ? patterns
-            : (await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { RequestTimeout = Patience })).Valid.Select(static group => group.GroupId).Where(group => IsMeant(group, patterns));
+            : (await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { RequestTimeout = AdminTimeout })).Valid.Select(static group => group.GroupId).Where(group => MatchesAny(group, patterns));
         foreach (string group in names.Order(StringComparer.Ordinal))
         {
-            TopicPartitionOffsetError[] committed = [.. (await admin.ListConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitions(group, asked)], new ListConsumerGroupOffsetsOptions { RequestTimeout = Patience }))[0].Partitions];
+            TopicPartitionOffsetError[] committed = [.. (await admin.ListConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitions(group, asked)], new ListConsumerGroupOffsetsOptions { RequestTimeout = AdminTimeout }))[0].Partitions];
             places[group] = [.. committed.Where(one => !one.Error.IsError && one.Offset.Value >= 0).Select(static one => one.TopicPartitionOffset)];
         }
 

@@ -17,8 +17,8 @@ namespace GoQueue.Cli.Messages;
 internal static class MessageCommands
 {
     private const int LargestPage = 500;
-    private const int UsualMax = 50;
-    private const string UsualFormat = "%p/%o  %D  %k  %v\\n";
+    private const int DefaultMax = 50;
+    private const string DefaultFormat = "%p/%o  %D  %k  %v\\n";
 
     public static void AddTo(CommandTree tree)
     {
@@ -43,7 +43,7 @@ internal static class MessageCommands
         Option<long?> valueLimit = OptionOf.Size(
             "--value-limit", "Maximum number of bytes to show of each value, up to 1 MiB. Default: 1KiB.");
         Option<string?> format = OptionOf.Text(
-            "--format", $"Output format of each message, as in `goqueue consume`. Default: '{UsualFormat}'.", "FORMAT");
+            "--format", $"Output format of each message, as in `goqueue consume`. Default: '{DefaultFormat}'.", "FORMAT");
         tree.Add(
             group,
             new Command("search", "Search all partitions of a topic on the server.")
@@ -73,7 +73,7 @@ internal static class MessageCommands
                     request.ValueLimit = (int)Math.Min(bytes, int.MaxValue);
                 }
 
-                return SearchAsync(session, client, request, FormatOf(session, session.Get(format)), session.Get(max) ?? UsualMax);
+                return SearchAsync(session, client, request, FormatOf(session, session.Get(format)), session.Get(max) ?? DefaultMax);
             }));
     }
 
@@ -107,10 +107,10 @@ internal static class MessageCommands
 
         foreach (UnreadPartition unread in page.Unread)
         {
-            session.Notices.Say($"goqueue: partition {unread.Partition} could not be read: {unread.Detail}");
+            session.Notices.Info($"goqueue: partition {unread.Partition} could not be read: {unread.Detail}");
         }
 
-        session.Notices.Say(
+        session.Notices.Info(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{found} found; {searched} offsets "
@@ -181,7 +181,7 @@ internal static class MessageCommands
                 $"--format cannot be combined with -o {session.Format.ToString().ToLowerInvariant()}", "remove one of them");
         }
 
-        return MessageFormat.TryParse(text ?? UsualFormat, out MessageFormat format, out string error)
+        return MessageFormat.TryParse(text ?? DefaultFormat, out MessageFormat format, out string error)
             ? format
             : throw CommandFailure.Usage($"invalid --format: {error}", "see `goqueue consume --help`");
     }

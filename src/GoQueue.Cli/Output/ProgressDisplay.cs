@@ -8,7 +8,7 @@ namespace GoQueue.Cli.Output;
 /// <summary>Shows the progress of long-running work on standard error, if that is a terminal.</summary>
 internal static class ProgressDisplay
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DisplayDelay = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);
 
@@ -23,7 +23,7 @@ internal static class ProgressDisplay
     {
         // Use the thread pool, because synchronous work would otherwise block the display.
         Task working = Task.Run(work);
-        if (quiet || !session.Streams.ErrorIsTerminal || await Task.WhenAny(working, Task.Delay(Patience)) == working)
+        if (quiet || !session.Streams.ErrorIsTerminal || await Task.WhenAny(working, Task.Delay(DisplayDelay)) == working)
         {
             await working;
             return;

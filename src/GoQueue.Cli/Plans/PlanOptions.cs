@@ -29,7 +29,7 @@ internal sealed class PlanOptions
         where TRequest : IPlannedRequest
         where TResponse : IPlannedResponse
     {
-        TResponse response = await send(Ask(session, request), session.Cancel);
+        TResponse response = await send(ApplyTo(session, request), session.Cancel);
         if (!Show(session, response))
         {
             await applied(response);
@@ -49,7 +49,7 @@ internal sealed class PlanOptions
         });
 
     /// <summary>Applies the options to a request.</summary>
-    public T Ask<T>(Session session, T request)
+    public T ApplyTo<T>(Session session, T request)
         where T : IPlannedRequest
     {
         session.Exclusive(dryRun, plan);
@@ -66,9 +66,9 @@ internal sealed class PlanOptions
     }
 
     /// <summary>Prints the plan of a dry run. Returns false if the operation was applied instead.</summary>
-    public static bool Show(Session session, IPlannedResponse answer)
+    public static bool Show(Session session, IPlannedResponse response)
     {
-        if (answer.Plan is not { } found)
+        if (response.Plan is not { } found)
         {
             return false;
         }
@@ -78,7 +78,7 @@ internal sealed class PlanOptions
             .Column("CURRENT", static change => change.HasFrom ? change.From : "-")
             .Column("PLANNED", static change => change.HasTo ? change.To : "-")
             .ToResult(ClusterResult.Document(found)));
-        session.Notices.Say(
+        session.Notices.Info(
             found.Changes.Count == 0
                 ? "nothing would change"
                 : $"nothing was changed; run the command with --plan {found.Id} to apply exactly this plan");

@@ -52,11 +52,11 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
         }
 
         string time = at is { } instant ? $"at {InstantText.Format(instant.ToUnixTimeMilliseconds())}" : $"after {DurationText.Format(after)}";
-        session.Notices.Say(string.Create(CultureInfo.InvariantCulture, $"{reports.Count} {(reports.Count == 1 ? "message" : "messages")} will be delivered {time}"));
+        session.Notices.Info(string.Create(CultureInfo.InvariantCulture, $"{reports.Count} {(reports.Count == 1 ? "message" : "messages")} will be delivered {time}"));
         int repeated = reports.Count(static report => report.IsDuplicate);
         if (repeated > 0)
         {
-            session.Notices.Say(
+            session.Notices.Info(
                 $"{(reports.Count == 1 ? "it was" : repeated == 1 ? "1 of them was" : $"{repeated} of them were")} already scheduled and "
                 + $"{(repeated == 1 ? "keeps its original" : "keep their original")} delivery time");
         }

@@ -12,7 +12,7 @@ namespace GoQueue.Cli.Produce;
 internal static class JsonMessage
 {
     // Ignored fields: they describe where the printed message was stored.
-    private static readonly string[] Places = ["topic", "partition", "offset", "deadLetter"];
+    private static readonly string[] IgnoredFields = ["topic", "partition", "offset", "deadLetter"];
 
     /// <summary>The message that a document describes.</summary>
     /// <param name="origin">The input location, formatted only for errors.</param>
@@ -62,7 +62,7 @@ internal static class JsonMessage
                 "timestamp" => message with { Timestamp = ReadTime(field.Value, now) },
                 "messageid" => message with { MessageId = field.Value.GetString() },
                 "priority" => message with { Priority = ReadPriority(field.Value) },
-                _ when Places.Contains(field.Name, StringComparer.OrdinalIgnoreCase) => message,
+                _ when IgnoredFields.Contains(field.Name, StringComparer.OrdinalIgnoreCase) => message,
                 _ => throw new FormatException(
                     $"unknown field '{field.Name}'; valid fields are key, keyBase64, value, valueBase64, headers, timestamp, messageId and "
                     + $"priority"),

@@ -89,7 +89,7 @@ internal sealed class ProduceCommand
             bool typed = source.Total is null && session.Streams.InputIsTerminal && !session.IsGiven(options.Files);
             if (typed)
             {
-                session.Notices.Say("reading messages from the terminal, one per line; press Ctrl-D to finish");
+                session.Notices.Info("reading messages from the terminal, one per line; press Ctrl-D to finish");
             }
 
             try
@@ -147,20 +147,20 @@ internal sealed class ProduceCommand
     private ExitCode Report(Session session, DeliveryTally tally, TimeSpan elapsed, Exception? failure)
     {
         string acks = session.Get(options.Acks) == ProducerAcks.None ? "sent without acknowledgement" : "acknowledged";
-        string where = Places(tally.Partitions.Where(static partition => partition.New.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.New}"));
-        where = session.Get(options.Acks) == ProducerAcks.None ? Places(tally.Partitions.Select(static partition => $"{partition.Count} to partition {partition.Partition}")) : where;
+        string where = FormatPartitions(tally.Partitions.Where(static partition => partition.New.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.New}"));
+        where = session.Get(options.Acks) == ProducerAcks.None ? FormatPartitions(tally.Partitions.Select(static partition => $"{partition.Count} to partition {partition.Partition}")) : where;
         if (tally.Acknowledged > 0 || failure is null or OperationCanceledException)
         {
-            session.Notices.Say(string.Create(
+            session.Notices.Info(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{tally.Acknowledged} {(tally.Acknowledged == 1 ? "message" : "messages")} {acks} in {elapsed.TotalSeconds:0.00} s{(tally.Acknowledged == 0 && failure is null ? ": there was nothing to send" : where)}"));
         }
 
         if (tally.Duplicates > 0)
         {
-            string repeated = Places(tally.Partitions.Where(static partition => partition.Repeated.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.Repeated}"));
+            string repeated = FormatPartitions(tally.Partitions.Where(static partition => partition.Repeated.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.Repeated}"));
             string which = tally.Acknowledged == 1 ? "it was" : tally.Duplicates == 1 ? "1 of them was" : $"{tally.Duplicates} of them were";
-            session.Notices.Say($"{which} already stored{repeated}");
+            session.Notices.Info($"{which} already stored{repeated}");
         }
 
         if (session.Format != OutputFormat.Table)
@@ -170,7 +170,7 @@ internal sealed class ProduceCommand
 
         if (tally.Failed > 0)
         {
-            session.Notices.Say($"{tally.Failed} failed: " + string.Join(", ", tally.Errors.Select(error => $"{ErrorCodes.Name(error.Code)} {error.Count}")));
+            session.Notices.Info($"{tally.Failed} failed: " + string.Join(", ", tally.Errors.Select(error => $"{ErrorCodes.Name(error.Code)} {error.Count}")));
         }
 
         if (failure is null)
@@ -186,7 +186,7 @@ internal sealed class ProduceCommand
     }
 
     /// <summary>Formats the items in parentheses, or returns an empty string if there are too many.</summary>
-    private static string Places(IEnumerable<string> places) => places.ToArray() is { Length: > 0 and <= 8 } few ? $" ({string.Join(", ", few)})" : string.Empty;
+    private static string FormatPartitions(IEnumerable<string> places) => places.ToArray() is { Length: > 0 and <= 8 } few ? $" ({string.Join(", ", few)})" : string.Empty;
 
     private JsonObject Summary(Session session, DeliveryTally tally, TimeSpan elapsed)
     {

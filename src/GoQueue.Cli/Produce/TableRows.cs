@@ -33,10 +33,10 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
             using LookaheadReader text = new(decoded);
             char separator = Separator
                 ?? (IsTsv ? '\t' : await TableSeparator.DetectAsync(text, InputFiles.NameOf(path), cancel).WaitAsync(cancel));
-            string place = InputFiles.Place(path, 1);
+            string place = InputFiles.FormatLocation(path, 1);
             using CsvParser rows = new(text, Format(separator, () => place));
             string[]? names = null;
-            for (; await rows.ReadAsync().WaitAsync(cancel); place = InputFiles.Place(path, rows.RawRow + 1))
+            for (; await rows.ReadAsync().WaitAsync(cancel); place = InputFiles.FormatLocation(path, rows.RawRow + 1))
             {
                 string[] cells = rows.Record!;
                 if (cells.All(string.IsNullOrWhiteSpace)

@@ -70,7 +70,7 @@ internal static class ScheduleCommands
                 };
                 ScheduleDescription made = await client.Schedules.CreateAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel);
                 Write(session, [made], Document(made));
-                session.Notices.Say($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
+                session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
                 return ExitCode.Ok;
             }));
     }
@@ -156,12 +156,12 @@ internal static class ScheduleCommands
                 ("goqueue schedule cancel reports daily", "stop the schedule; messages that it has already published are kept")),
             session => session.WithClientAsync(async client =>
             {
-                V1.SchedulesDeleteRequest request = plans.Ask(session, new V1.SchedulesDeleteRequest { Topic = session.Get(topic), Name = session.Get(name) });
+                V1.SchedulesDeleteRequest request = plans.ApplyTo(session, new V1.SchedulesDeleteRequest { Topic = session.Get(topic), Name = session.Get(name) });
                 try
                 {
                     if (!PlanOptions.Show(session, await client.Schedules.DeleteAsync(request, session.Cancel)))
                     {
-                        session.Notices.Say("cancelled");
+                        session.Notices.Info("cancelled");
                     }
                 }
                 catch (GoQueueException gone) when (gone.Code == Core.ErrorCode.UnknownSchedule)

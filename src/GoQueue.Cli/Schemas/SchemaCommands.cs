@@ -67,7 +67,7 @@ internal static class SchemaCommands
                 session.Results.Write(new ResultList<string>(problems)
                     .Column("PROBLEM", static problem => problem)
                     .ToResult(new JsonObject { ["compatible"] = problems.Count == 0, ["problems"] = new JsonArray([.. problems.Select(static one => (JsonNode)one)]) }));
-                session.Notices.Say(problems.Count == 0 ? "compatible" : "not compatible");
+                session.Notices.Info(problems.Count == 0 ? "compatible" : "not compatible");
                 return problems.Count == 0 ? ExitCode.Ok : ExitCode.Refused;
             }));
     }
@@ -164,7 +164,7 @@ internal static class SchemaCommands
                     session,
                     request,
                     client.Schemas.DeleteAsync,
-                    answer => session.Notices.Say($"deleted: {session.Get(subject)} {string.Join(", ", answer.Versions)}"));
+                    response => session.Notices.Info($"deleted: {session.Get(subject)} {string.Join(", ", response.Versions)}"));
             }));
     }
 
@@ -200,7 +200,7 @@ internal static class SchemaCommands
                     session,
                     request,
                     client.Schemas.SetCompatibilityAsync,
-                    _ => session.Notices.Say("compatibility level set"));
+                    _ => session.Notices.Info("compatibility level set"));
             }));
     }
 

@@ -16,7 +16,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
 {
     /// <summary>Schemas by ID; null for an unknown ID.</summary>
     private readonly Dictionary<int, SchemaDocument?> documents = [];
-    private readonly HashSet<int> told = [];
+    private readonly HashSet<int> warnedIds = [];
 
     /// <summary>Fetches the schemas of messages that are about to be decoded.</summary>
     public async Task PrepareAsync(MessageBatch batch)
@@ -57,11 +57,11 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         }
 
         byte[] payload = value[(isNamed ? 0 : SchemaFrame.PrefixLength)..].ToArray();
-        if (document.WhyNot(payload, isFramed: !isNamed) is { } why)
+        if (document.Validate(payload, isFramed: !isNamed) is { } reason)
         {
-            if (told.Add(id))
+            if (warnedIds.Add(id))
             {
-                session.Notices.Say($"goqueue: a message does not match schema {id} and is printed undecoded: {why.Path}: {why.Reason}");
+                session.Notices.Info($"goqueue: a message does not match schema {id} and is printed undecoded: {reason.Path}: {reason.Reason}");
             }
 
             return value;
@@ -102,7 +102,7 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
             }
             else
             {
-                session.Notices.Say($"goqueue: schema {id} cannot be used, so its messages are printed undecoded: {broken.Detail}");
+                session.Notices.Info($"goqueue: schema {id} cannot be used, so its messages are printed undecoded: {broken.Detail}");
             }
         }
         catch (GoQueueException unknown) when (unknown.Code == ErrorCode.UnknownSchema)

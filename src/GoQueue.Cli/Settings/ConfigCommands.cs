@@ -56,11 +56,11 @@ internal static class ConfigCommands
                         return ExitCode.Ok;
                     }
 
-                    IReadOnlyList<NodeAnswer<ListSettingsResponse>> answers = session.Get(node) is { } id
+                    IReadOnlyList<NodeAnswer<ListSettingsResponse>> responses = session.Get(node) is { } id
                         ? [new NodeAnswer<ListSettingsResponse>(id, await client.Nodes.ListSettingsAsync(id, session.Get(keys), session.Cancel), null)]
                         : await client.Nodes.ListAllSettingsAsync(session.Get(keys), session.Cancel);
-                    session.Results.Write(SettingResult.Of(answers, session.Get(keys), session.Get(changed)));
-                    return answers.NameSilent(session) ? ExitCode.PartlyDone : ExitCode.Ok;
+                    session.Results.Write(SettingResult.Of(responses, session.Get(keys), session.Get(changed)));
+                    return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
                 });
             });
     }
@@ -120,7 +120,7 @@ internal static class ConfigCommands
 
                     AlterSettingsRequest request = new();
                     request.Set.AddRange(session.Get(pairs).Select(PairOf));
-                    return AlterAsync(session, client, plans.Ask(session, request), session.Get(node));
+                    return AlterAsync(session, client, plans.ApplyTo(session, request), session.Get(node));
                 });
             });
     }
@@ -158,7 +158,7 @@ internal static class ConfigCommands
 
                     AlterSettingsRequest request = new();
                     request.Unset.AddRange(session.Get(keys));
-                    return AlterAsync(session, client, plans.Ask(session, request), session.Get(node));
+                    return AlterAsync(session, client, plans.ApplyTo(session, request), session.Get(node));
                 });
             });
     }
@@ -170,30 +170,30 @@ internal static class ConfigCommands
             request.Node = node;
         }
 
-        AlterSettingsResponse answer = await client.Nodes.AlterSettingsAsync(request, session.Cancel);
-        if (PlanOptions.Show(session, answer))
+        AlterSettingsResponse response = await client.Nodes.AlterSettingsAsync(request, session.Cancel);
+        if (PlanOptions.Show(session, response))
         {
             return ExitCode.Ok;
         }
 
         if (session.Format != Output.OutputFormat.Table)
         {
-            session.Results.Write(SettingResult.Of(answer));
+            session.Results.Write(SettingResult.Of(response));
         }
 
-        foreach (Setting setting in answer.Settings)
+        foreach (Setting setting in response.Settings)
         {
-            bool isSeen = node is null || node == answer.Node;
+            bool isSeen = node is null || node == response.Node;
             string who = SettingResult.Word(setting.Source);
-            session.Notices.Say(
+            session.Notices.Info(
                 isSeen
-                    ? $"{setting.Key} is now {setting.Value} on node {answer.Node} ({who})"
+                    ? $"{setting.Key} is now {setting.Value} on node {response.Node} ({who})"
                     : $"{setting.Key} changed for node {node}; see `goqueue config describe {setting.Key}`");
             if (isSeen && request.Set.FirstOrDefault(each => each.Key == setting.Key) is not null && node is null && setting.Source == SettingSource.Node)
             {
-                session.Notices.Say(
-                    $"  node {answer.Node} has its own override, which takes precedence; remove it with `goqueue config unset "
-                    + $"{setting.Key} --node {answer.Node}`");
+                session.Notices.Info(
+                    $"  node {response.Node} has its own override, which takes precedence; remove it with `goqueue config unset "
+                    + $"{setting.Key} --node {response.Node}`");
             }
         }
 

@@ -11,9 +11,9 @@ internal static class SettingResult
 {
     /// <param name="keys">The requested keys. A single key is shown in detail.</param>
     /// <param name="isChangedOnly">Whether to omit settings that are at their default on every node.</param>
-    public static CommandResult Of(IReadOnlyList<NodeAnswer<ListSettingsResponse>> answers, IReadOnlyCollection<string> keys, bool isChangedOnly)
+    public static CommandResult Of(IReadOnlyList<NodeAnswer<ListSettingsResponse>> responses, IReadOnlyCollection<string> keys, bool isChangedOnly)
     {
-        ListSettingsResponse[] nodes = [.. answers.Select(static answer => answer.Answer).OfType<ListSettingsResponse>()];
+        ListSettingsResponse[] nodes = [.. responses.Select(static response => response.Answer).OfType<ListSettingsResponse>()];
         if (isChangedOnly)
         {
             // Show a setting for all nodes if any node overrides it, so that differences are visible.
@@ -25,7 +25,7 @@ internal static class SettingResult
         return keys.Count == 1 ? new CommandResult(document, Details(nodes)) : new CommandResult(document, Table(nodes));
     }
 
-    public static CommandResult Of(AlterSettingsResponse answer) => new(ClusterResult.Document(answer), []);
+    public static CommandResult Of(AlterSettingsResponse response) => new(ClusterResult.Document(response), []);
 
     public static CommandResult Value(string value) => new(JsonValue.Create(value), ResultTable.Line(value));
 

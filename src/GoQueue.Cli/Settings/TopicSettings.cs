@@ -29,7 +29,7 @@ internal static class TopicSettings
     {
         TopicConfiguration changes = TopicSettingText.Parse(pairs);
         TopicDescription altered = await client.Admin.AlterTopicAsync(topic, changes, null, session.Cancel);
-        session.Notices.Say($"topic {altered.Name} updated to version {altered.Version}");
+        session.Notices.Info($"topic {altered.Name} updated to version {altered.Version}");
         TopicCommands.ReportDurations(session, changes, altered);
         return ExitCode.Ok;
     }
@@ -39,7 +39,7 @@ internal static class TopicSettings
         TopicDescription altered = await client.Admin.UnsetTopicSettingsAsync(topic, keys, session.Cancel);
         foreach (string key in keys)
         {
-            session.Notices.Say($"{key} of topic {altered.Name} is now {Value(altered, key)}");
+            session.Notices.Info($"{key} of topic {altered.Name} is now {Value(altered, key)}");
         }
 
         return ExitCode.Ok;

@@ -101,10 +101,10 @@ internal sealed class MessageFile : IDisposable
         }
     }
 
-    private static CommandFailure Damaged(string what, string why, Exception? cause) =>
+    private static CommandFailure Damaged(string what, string reason, Exception? cause) =>
         new(
             ExitCode.Refused,
-            $"{what} is corrupt: {why}",
+            $"{what} is corrupt: {reason}",
             "restore another snapshot, or select only the intact topics with --topic",
             cause);
 }

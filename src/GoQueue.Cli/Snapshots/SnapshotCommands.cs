@@ -57,7 +57,7 @@ internal static class SnapshotCommands
                 SnapshotWriter writer =
                     new(client, path, session.Get(wait) ?? DefaultTransactionWait, session.Environment.Time, session.Cancel);
                 SnapshotManifest made = await writer.WriteAsync(
-                    found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Say);
+                    found, !session.Get(noDelayed), isWhole: wanted.Length == 0, session.Notices.Info);
                 session.Results.Write(ResultOf(made.Topics.Select(topic => (topic.Name, topic))));
                 return ExitCode.Ok;
             }));
@@ -109,15 +109,15 @@ internal static class SnapshotCommands
                 SnapshotRestore restore = new(client, path, session.Environment.Time, session.Cancel);
                 await restore.CheckAsync(chosen);
                 SnapshotRegistry? registry = wanted.Length == 0 && before.Length == 0 ? manifest.Registry : null;
-                await (registry?.RestoreAsync(client, session.Notices.Say, session.Cancel) ?? Task.CompletedTask);
+                await (registry?.RestoreAsync(client, session.Notices.Info, session.Cancel) ?? Task.CompletedTask);
                 foreach (SnapshotTopic topic in chosen)
                 {
                     await restore.RestoreAsync(topic, before + topic.Name, groups);
-                    session.Notices.Say($"{before + topic.Name}: {topic.Messages.Sum()} messages");
+                    session.Notices.Info($"{before + topic.Name}: {topic.Messages.Sum()} messages");
                 }
 
                 int placed = await restore.RestoreGroupsAsync();
-                await (registry?.RestoreLimitsAsync(client, session.Notices.Say, session.Cancel) ?? Task.CompletedTask);
+                await (registry?.RestoreLimitsAsync(client, session.Notices.Info, session.Cancel) ?? Task.CompletedTask);
                 foreach (SnapshotTopic topic in before.Length == 0 ? chosen : [])
                 {
                     await restore.RestoreSchedulesAsync(topic);
@@ -128,7 +128,7 @@ internal static class SnapshotCommands
                     await restore.RestoreValidationAsync(topic, before + topic.Name);
                 }
 
-                session.Notices.Say($"{placed} {(placed == 1 ? "group restored" : "groups restored")}");
+                session.Notices.Info($"{placed} {(placed == 1 ? "group restored" : "groups restored")}");
                 session.Results.Write(ResultOf(chosen.Select(topic => (before + topic.Name, topic))));
                 return ExitCode.Ok;
             }));

@@ -15,13 +15,13 @@ namespace GoQueue.Cli.Snapshots;
 internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeProvider time, CancellationToken cancel)
 {
     private const int ChunkMessages = 5_000;
-    private const int PartitionsAtOnce = 4;
+    private const int MaxConcurrentPartitions = 4;
     private const int ChunkBytes = 8 << 20;
-    private const int DelayedAtOnce = 1000;
+    private const int DelayedPerRequest = 1000;
     private const int DelayedBytes = 1 << 20;
 
     // The committed offset of each group and partition in the restored topic.
-    private readonly Dictionary<(SnapshotGroup Group, PartitionName Partition), long> places = [];
+    private readonly Dictionary<(SnapshotGroup Group, PartitionName Partition), long> committedOffsets = [];
 
     /// <summary>Reads all files to detect corruption before anything is created.</summary>
     public async Task CheckAsync(IReadOnlyList<SnapshotTopic> topics)
@@ -61,10 +61,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             SchemaValidation = TopicSchemaValidation.Off,
         };
         await client.Admin.CreateTopicAsync(name, topic.Messages.Count, whileRestoring, cancel);
-        ProducerOptions options = new() { MaxWaitingSends = PartitionsAtOnce * ChunkMessages };
+        ProducerOptions options = new() { MaxWaitingSends = MaxConcurrentPartitions * ChunkMessages };
         await using (GoQueueProducer producer = client.CreateProducer(options))
         {
-            ParallelOptions parallel = new() { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = cancel };
+            ParallelOptions parallel = new() { MaxDegreeOfParallelism = MaxConcurrentPartitions, CancellationToken = cancel };
             await Parallel.ForEachAsync(Enumerable.Range(0, topic.Messages.Count), parallel, async (partition, _) =>
             {
                 List<(SnapshotGroup Group, long Offset)> open =
@@ -94,10 +94,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
 
     public async Task<int> RestoreGroupsAsync()
     {
-        SnapshotGroup[] groups = [.. places.Keys.Select(place => place.Group).Distinct()];
+        SnapshotGroup[] groups = [.. committedOffsets.Keys.Select(place => place.Group).Distinct()];
         foreach (SnapshotGroup group in groups)
         {
-            await client.Groups.CommitAsync(group.Name, places.Where(place => place.Key.Group == group).ToDictionary(place => place.Key.Partition, place => place.Value), group.Type, cancel);
+            await client.Groups.CommitAsync(group.Name, committedOffsets.Where(place => place.Key.Group == group).ToDictionary(place => place.Key.Partition, place => place.Value), group.Type, cancel);
         }
 
         return groups.Length;
@@ -138,9 +138,9 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         {
             foreach ((SnapshotGroup group, _) in open.Where(place => place.Offset <= offset))
             {
-                lock (places)
+                lock (committedOffsets)
                 {
-                    places[(group, new PartitionName(name, partition))] = restored;
+                    committedOffsets[(group, new PartitionName(name, partition))] = restored;
                 }
             }
 
@@ -170,7 +170,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
 
             chunk.Add((message, deliverAt));
             bytes += (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0);
-            if (chunk.Count >= DelayedAtOnce || bytes >= DelayedBytes)
+            if (chunk.Count >= DelayedPerRequest || bytes >= DelayedBytes)
             {
                 await SendAsync();
             }

@@ -40,7 +40,7 @@ internal static class TenantCommands
             session => session.WithClientAsync(async client =>
             {
                 Tenant made = await client.Tenants.CreateAsync(session.Get(name), session.Cancel);
-                session.Notices.Say(
+                session.Notices.Info(
                     $"tenant {made.Name} created; create an API key for it with `goqueue key create USER --tenant {made.Name}`");
                 return ExitCode.Ok;
             }));
@@ -128,7 +128,7 @@ internal static class TenantCommands
                     session,
                     new TenantsSetQuotaRequest { Quota = quota },
                     cluster.Tenants.ChangeQuotaAsync,
-                    _ => session.Notices.Say("quota set on all nodes; see `goqueue tenant usage`")));
+                    _ => session.Notices.Info("quota set on all nodes; see `goqueue tenant usage`")));
             });
     }
 
@@ -145,7 +145,7 @@ internal static class TenantCommands
                 session,
                 new TenantsDeleteRequest { Name = session.Get(name) },
                 client.Tenants.DeleteAsync,
-                _ => session.Notices.Say($"tenant {session.Get(name)} deleted"))));
+                _ => session.Notices.Info($"tenant {session.Get(name)} deleted"))));
     }
 
     private static string Text(int count) => count.ToString();

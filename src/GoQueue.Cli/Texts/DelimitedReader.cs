@@ -52,7 +52,7 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
                     "send it with --file, split it, or check that the input uses the expected delimiter");
             }
 
-            MakeRoom();
+            EnsureBufferSpace();
             int read = await WaitForAsync(cancel);
             end += read;
             ended = read == 0;
@@ -73,7 +73,7 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
         Number += length + skip > 0 ? 1 : 0;
     }
 
-    private void MakeRoom()
+    private void EnsureBufferSpace()
     {
         int length = end - start;
         byte[] target = length > buffer.Length / 2 ? new byte[buffer.Length * 2] : buffer;

@@ -29,7 +29,7 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
     public bool AreRepeatable => Paths.All(path => path is not StandardInput && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 });
 
     /// <summary>Formats a file location for error messages.</summary>
-    public static string Place(string path, long line) => path is StandardInput ? $"line {line}" : $"{path}, line {line}";
+    public static string FormatLocation(string path, long line) => path is StandardInput ? $"line {line}" : $"{path}, line {line}";
 
     public static string NameOf(string path) => path is StandardInput ? "standard input" : path;
 
@@ -120,5 +120,5 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
 internal readonly record struct InputLine(ReadOnlyMemory<byte> Bytes, string Path, long Number)
 {
     /// <summary>Returns the line's location for error messages.</summary>
-    public override string ToString() => InputFiles.Place(Path, Number);
+    public override string ToString() => InputFiles.FormatLocation(Path, Number);
 }

@@ -51,7 +51,7 @@ internal static class DeleteMessagesCommand
                     throw CommandFailure.Usage("--before requires --partition", "add --partition NUMBER");
                 }
 
-                DeleteMessagesRequest request = plans.Ask(session, new DeleteMessagesRequest { Topic = session.Get(name) });
+                DeleteMessagesRequest request = plans.ApplyTo(session, new DeleteMessagesRequest { Topic = session.Get(name) });
                 if (request.Plan.Length > 0 && !session.IsGiven(partition))
                 {
                     throw CommandFailure.Usage("--plan requires --partition", "add --partition NUMBER");
@@ -67,11 +67,11 @@ internal static class DeleteMessagesCommand
                     PartitionOffsets offsets = await client.Admin.GetOffsetsAsync(topic.Name, index, instant, session.Cancel);
                     long to = Math.Max(offsets.LogStart, session.Get(before) ?? offsets.ForTime ?? offsets.HighWatermark);
                     (request.Partition, request.BeforeOffset) = (index, to);
-                    DeleteMessagesResponse answer = await client.Admin.DeleteMessagesAsync(request, session.Cancel);
-                    long start = request.DryRun ? to : answer.LogStartOffset;
+                    DeleteMessagesResponse response = await client.Admin.DeleteMessagesAsync(request, session.Cancel);
+                    long start = request.DryRun ? to : response.LogStartOffset;
                     JsonObject line = new() { ["partition"] = index, ["start"] = offsets.LogStart, ["newStart"] = start };
                     list.Add((JsonNode)line);
-                    if (answer.Plan is not { } plan)
+                    if (response.Plan is not { } plan)
                     {
                         table.Add(Text(index), Text(offsets.LogStart), Text(start));
                         continue;
@@ -85,7 +85,7 @@ internal static class DeleteMessagesCommand
                 session.Results.Write(new CommandResult(new JsonObject { ["topic"] = topic.Name, ["partitions"] = list }, table));
                 if (request.DryRun)
                 {
-                    session.Notices.Say("nothing was deleted; to apply exactly this plan, run the command with --partition and --plan");
+                    session.Notices.Info("nothing was deleted; to apply exactly this plan, run the command with --partition and --plan");
                 }
 
                 return ExitCode.Ok;

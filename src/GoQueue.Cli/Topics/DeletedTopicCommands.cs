@@ -56,7 +56,7 @@ internal static class DeletedTopicCommands
                         TopicDeletion plan = await client.Admin.PlanTopicDeletionAsync(topic, session.Cancel);
                         session.Results.Write(new CommandResult(JsonNode.Parse(MessageJson.ToText(plan))!, new ResultTable("TOPIC", "VERSION", "PARTITIONS", "MESSAGES", "GROUPS").AlignRight("VERSION", "PARTITIONS", "MESSAGES", "GROUPS").Add(
                             plan.Name, Text(plan.Version), Text(plan.Partitions), plan.HasMessages ? Text(plan.Messages) : "unknown", Text(plan.Groups))));
-                        session.Notices.Say(
+                        session.Notices.Info(
                             $"nothing was deleted; use --expected-version {plan.Version} to delete the topic only if it is unchanged");
                         return ExitCode.Ok;
                     }
@@ -64,23 +64,23 @@ internal static class DeletedTopicCommands
                     if (session.Get(expected) is { } version)
                     {
                         await client.Admin.DeleteTopicAsync(new TopicDeletion { Name = topic, Version = version }, session.Get(now), session.Cancel);
-                        session.Notices.Say($"topic {topic} deleted{(session.Get(now) ? " permanently" : string.Empty)}");
+                        session.Notices.Info($"topic {topic} deleted{(session.Get(now) ? " permanently" : string.Empty)}");
                         return ExitCode.Ok;
                     }
 
                     if (session.Get(now))
                     {
                         await client.Admin.EraseTopicAsync(topic, session.Cancel);
-                        session.Notices.Say($"topic {topic} deleted permanently");
+                        session.Notices.Info($"topic {topic} deleted permanently");
                         return ExitCode.Ok;
                     }
 
                     await client.Admin.DeleteTopicAsync(topic, session.Cancel);
-                    session.Notices.Say($"topic {topic} deleted");
+                    session.Notices.Info($"topic {topic} deleted");
                 }
                 catch (GoQueueException e) when (e.Code == ErrorCode.UnknownTopic && session.Get(ifExists))
                 {
-                    session.Notices.Say($"topic {topic} does not exist");
+                    session.Notices.Info($"topic {topic} does not exist");
                 }
 
                 return ExitCode.Ok;

@@ -14,7 +14,7 @@ namespace GoQueue.Cli.Topics;
 /// <summary><c>goqueue topic</c>.</summary>
 internal static class TopicCommands
 {
-    private const int MostPartitions = 10_000;
+    private const int MaxPartitions = 10_000;
 
     public static void AddTo(CommandTree tree)
     {
@@ -33,7 +33,7 @@ internal static class TopicCommands
     {
         Argument<string> name = new("topic") { Description = "Topic name: 1 to 249 characters from A-Z a-z 0-9 . _ -" };
         Option<long?> partitions = OptionOf.Whole(
-            "--partitions", [], "Number of partitions, 1 to 10000. Default: the server's setting, usually 3.", "COUNT", 1, MostPartitions);
+            "--partitions", [], "Number of partitions, 1 to 10000. Default: the server's setting, usually 3.", "COUNT", 1, MaxPartitions);
         Option<bool> ifNotExists = OptionOf.Flag("--if-not-exists", "Succeed if the topic already exists. Its settings are not changed.");
         TopicSettingOptions settings = new();
         Command command = new("create", "Create a topic.") { name, partitions, ifNotExists };
@@ -135,7 +135,7 @@ internal static class TopicCommands
                 }
 
                 plans.Exclude(session, expected);
-                AlterTopicRequest choice = plans.Ask(session, new AlterTopicRequest());
+                AlterTopicRequest choice = plans.ApplyTo(session, new AlterTopicRequest());
                 if (choice.DryRun)
                 {
                     PlanOptions.Show(session, new AlterTopicResponse { Plan = await client.Admin.PlanTopicAlterationAsync(session.Get(name), changes, session.Cancel) });
@@ -154,7 +154,7 @@ internal static class TopicCommands
     private static void AddPartitions(CommandTree tree, Command group)
     {
         Argument<string> name = tree.ExistingTopic();
-        Option<long?> total = OptionOf.Whole("--total", [], "Total number of partitions after the change.", "COUNT", 1, MostPartitions);
+        Option<long?> total = OptionOf.Whole("--total", [], "Total number of partitions after the change.", "COUNT", 1, MaxPartitions);
         total.Required = true;
         Option<long?> expected = OptionOf.Whole(
             "--expected-version", [], "Fail unless the topic still has this version (see describe).", "VERSION", 0, long.MaxValue);
@@ -172,7 +172,7 @@ internal static class TopicCommands
             {
                 plans.Exclude(session, expected);
                 (string topic, int wanted) = (session.Get(name), (int)session.Get(total)!.Value);
-                AddPartitionsRequest choice = plans.Ask(session, new AddPartitionsRequest());
+                AddPartitionsRequest choice = plans.ApplyTo(session, new AddPartitionsRequest());
                 if (choice.DryRun)
                 {
                     PlanOptions.Show(session, new AddPartitionsResponse { Plan = await client.Admin.PlanPartitionsAsync(topic, wanted, session.Cancel) });
@@ -190,7 +190,7 @@ internal static class TopicCommands
     // Prints a notice and, for JSON or YAML output, the topic.
     internal static void Report(Session session, TopicDescription topic, string sentence)
     {
-        session.Notices.Say(sentence);
+        session.Notices.Info(sentence);
         if (session.Format != OutputFormat.Table)
         {
             session.Results.Write(TopicResult.OfOne(topic));
@@ -204,7 +204,7 @@ internal static class TopicCommands
         {
             if (setting.GetDuration(requested) is not null && setting.GetDuration(topic.Configuration) is { } stored)
             {
-                session.Notices.Say($"{setting.Name} set to {DurationWords.Format(stored)}");
+                session.Notices.Info($"{setting.Name} set to {DurationWords.Format(stored)}");
             }
         }
     }

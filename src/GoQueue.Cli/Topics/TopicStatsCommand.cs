@@ -12,7 +12,7 @@ namespace GoQueue.Cli.Topics;
 /// <summary><c>goqueue topic stats</c>: the largest, the busiest and the unused topics.</summary>
 internal static class TopicStatsCommand
 {
-    private const int UsualMax = 20;
+    private const int DefaultMax = 20;
 
     public static void AddTo(CommandTree tree, Command group)
     {
@@ -37,19 +37,19 @@ internal static class TopicStatsCommand
             {
                 ListTopicStatsRequest request = new()
                 {
-                    Order = session.Get(sort) ?? TopicOrder.Unspecified, Prefix = session.Get(prefix) ?? string.Empty, Search = session.Get(search) ?? string.Empty, PageSize = (int)(session.Get(max) ?? UsualMax),
+                    Order = session.Get(sort) ?? TopicOrder.Unspecified, Prefix = session.Get(prefix) ?? string.Empty, Search = session.Get(search) ?? string.Empty, PageSize = (int)(session.Get(max) ?? DefaultMax),
                 };
-                ListTopicStatsResponse answer = await client.Admin.ListTopicStatsAsync(request, session.Cancel);
-                session.Results.Write(Result(answer, request.Order));
-                if (answer.Total > answer.Topics.Count)
+                ListTopicStatsResponse response = await client.Admin.ListTopicStatsAsync(request, session.Cancel);
+                session.Results.Write(Result(response, request.Order));
+                if (response.Total > response.Topics.Count)
                 {
-                    session.Notices.Say($"showing the first {Text(answer.Topics.Count)} of {TopicCommands.Count(answer.Total, "topic")}");
+                    session.Notices.Info($"showing the first {Text(response.Topics.Count)} of {TopicCommands.Count(response.Total, "topic")}");
                 }
 
-                if (answer.Unmeasured > 0)
+                if (response.Unmeasured > 0)
                 {
-                    session.Notices.Say(
-                        $"some partition leaders of {TopicCommands.Count(answer.Unmeasured, "topic")} did not respond in time, so the sort "
+                    session.Notices.Info(
+                        $"some partition leaders of {TopicCommands.Count(response.Unmeasured, "topic")} did not respond in time, so the sort "
                         + $"order may be inaccurate");
                 }
 
@@ -57,12 +57,12 @@ internal static class TopicStatsCommand
             }));
     }
 
-    private static CommandResult Result(ListTopicStatsResponse answer, TopicOrder order)
+    private static CommandResult Result(ListTopicStatsResponse response, TopicOrder order)
     {
         string[] use = order switch { TopicOrder.Busy => ["LAST-HOUR"], TopicOrder.Idle => ["LAST-USED"], _ => [] };
         ResultTable table = new ResultTable(["NAME", "PARTITIONS", "MESSAGES", "SIZE", "OLDEST", .. use]).AlignRight("PARTITIONS", "MESSAGES", "SIZE");
         JsonArray list = [];
-        foreach (TopicStats topic in answer.Topics)
+        foreach (TopicStats topic in response.Topics)
         {
             string used = topic.HasLastHourMessages ? Text(topic.LastHourMessages) : topic.HasLastUsedMs ? InstantText.Format(topic.LastUsedMs) : "-";
             table.Add(
@@ -77,7 +77,7 @@ internal static class TopicStatsCommand
             list.Add((JsonNode)ToJson(topic));
         }
 
-        return new CommandResult(new JsonObject { ["topics"] = list, ["total"] = answer.Total, ["unmeasured"] = answer.Unmeasured }, table);
+        return new CommandResult(new JsonObject { ["topics"] = list, ["total"] = response.Total, ["unmeasured"] = response.Unmeasured }, table);
     }
 
     private static JsonObject ToJson(TopicStats topic) => new()

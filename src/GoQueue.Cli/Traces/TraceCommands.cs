@@ -65,7 +65,7 @@ internal static class TraceCommands
                         "successful messages are traced only if the topic's tracing setting samples them; see `goqueue topic describe`");
                 }
 
-                session.Results.Write(TraceTables.OfLives(found));
+                session.Results.Write(TraceTables.OfTimelines(found));
                 Warn(session, found);
                 return ExitCode.Ok;
             }));
@@ -163,7 +163,7 @@ internal static class TraceCommands
     {
         if (found.SilentNodes.Count > 0)
         {
-            session.Notices.Say($"{string.Join(", ", found.SilentNodes)} did not respond; trace events recorded only there are missing");
+            session.Notices.Info($"{string.Join(", ", found.SilentNodes)} did not respond; trace events recorded only there are missing");
         }
     }
 

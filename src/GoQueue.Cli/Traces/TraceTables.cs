@@ -25,13 +25,13 @@ internal static class TraceTables
             .ToResult(ToJson(found));
 
     /// <summary>Returns a summary table and a timeline for each trace.</summary>
-    public static CommandResult OfLives(TraceReport found) => new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);
+    public static CommandResult OfTimelines(TraceReport found) => new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);
 
     public static string Word<T>(T value)
         where T : struct, Enum => System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
     private static ResultTable Facts(RecordedMessage message) => new ResultTable("MESSAGE", "STATUS", "DURATION", "KEY", "TRACE").Add(
-        Place(message.Topic, message.Partition, message.Offset), Word(message.Status), DurationText.Format(message.Duration), message.Key ?? "-", message.TraceId);
+        FormatPosition(message.Topic, message.Partition, message.Offset), Word(message.Status), DurationText.Format(message.Duration), message.Key ?? "-", message.TraceId);
 
     private static ResultTable Timeline(RecordedMessage message)
     {
@@ -45,9 +45,9 @@ internal static class TraceTables
                 "+" + DurationText.Format(step.Time - first),
                 Line(Part(before - first, message.Duration), Part(step.Time - first, message.Duration)),
                 Word(step.Step),
-                Place(step.Topic, step.Partition, step.Offset),
-                Who(step),
-                Why(step));
+                FormatPosition(step.Topic, step.Partition, step.Offset),
+                FormatActor(step),
+                FormatDetails(step));
             before = step.Time;
         }
 
@@ -59,14 +59,14 @@ internal static class TraceTables
 
     private static int Part(TimeSpan time, TimeSpan whole) => whole <= TimeSpan.Zero ? 0 : (int)(time / whole * LineWidth);
 
-    private static string Who(RecordedStep step) => string.Join(' ', new[]
+    private static string FormatActor(RecordedStep step) => string.Join(' ', new[]
     {
         step.Node,
         step.Group is null ? null : $"group {step.Group}",
         step.Consumer is null ? null : $"consumer {step.Consumer}",
     }.Where(static part => part is not null));
 
-    private static string Why(RecordedStep step) => string.Join(", ", new[]
+    private static string FormatDetails(RecordedStep step) => string.Join(", ", new[]
     {
         step.Attempt > 0 ? $"attempt {Text(step.Attempt)}" : null,
         step.Reason,
@@ -105,7 +105,7 @@ internal static class TraceTables
         })]),
     };
 
-    private static string Place(string topic, int partition, long offset) => string.Create(CultureInfo.InvariantCulture, $"{topic}/{partition}/{offset}");
+    private static string FormatPosition(string topic, int partition, long offset) => string.Create(CultureInfo.InvariantCulture, $"{topic}/{partition}/{offset}");
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -11,8 +11,8 @@ namespace GoQueue.Cli.Transactions;
 /// </summary>
 internal static class OpenTransactions
 {
-    private const int AskedAtOnce = 32;
-    private const int MostNamed = 5;
+    private const int MaxConcurrentRequests = 32;
+    private const int MaxListed = 5;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -40,7 +40,7 @@ internal static class OpenTransactions
     {
         if (await warning is { } text)
         {
-            session.Notices.Say(text);
+            session.Notices.Info(text);
         }
     }
 
@@ -77,7 +77,7 @@ internal static class OpenTransactions
         GoQueueClient client, string topic, IEnumerable<int> partitions, CancellationToken cancel)
     {
         List<(int Partition, PartitionOffsets Offsets)> all = [];
-        foreach (int[] some in partitions.Chunk(AskedAtOnce))
+        foreach (int[] some in partitions.Chunk(MaxConcurrentRequests))
         {
             all.AddRange(some.Zip(await Task.WhenAll(some.Select(one => client.Admin.GetOffsetsAsync(topic, one, null, cancel)))));
         }
@@ -114,5 +114,5 @@ internal static class OpenTransactions
     }
 
     private static string List(string[] items) =>
-        string.Join(", ", items.Take(MostNamed)) + (items.Length > MostNamed ? $" and {items.Length - MostNamed} more" : string.Empty);
+        string.Join(", ", items.Take(MaxListed)) + (items.Length > MaxListed ? $" and {items.Length - MaxListed} more" : string.Empty);
 }

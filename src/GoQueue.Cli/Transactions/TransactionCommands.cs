@@ -67,6 +67,6 @@ internal static class TransactionCommands
                 session,
                 new TransactionsCancelRequest { TransactionalId = session.Get(id) },
                 client.Transactions.AbortAsync,
-                _ => session.Notices.Say($"transaction {session.Get(id)} aborted"))));
+                _ => session.Notices.Info($"transaction {session.Get(id)} aborted"))));
     }
 }

@@ -25,7 +25,7 @@ internal static class InstantText
 
         if (TimeParser.LacksZone(text))
         {
-            session.Notices.Say($"'{text}' has no time zone and is read as UTC; append an offset such as +01:00 for another zone");
+            session.Notices.Info($"'{text}' has no time zone and is read as UTC; append an offset such as +01:00 for another zone");
         }
 
         return DateTimeOffset.FromUnixTimeMilliseconds(millis);

@@ -26,8 +26,8 @@ public sealed class GoQueueAdmin
         string name, int partitions = 0, TopicConfiguration? configuration = null, CancellationToken cancellationToken = default)
     {
         CreateTopicRequest request = new() { Name = name, Partitions = partitions, Settings = TopicMapping.ToWire(configuration) };
-        CreateTopicResponse answer = await caller.CallAsync("CreateTopic", request, CreateTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        CreateTopicResponse response = await caller.CallAsync("CreateTopic", request, CreateTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>Lists all topics, ordered by name.</summary>
@@ -39,9 +39,9 @@ public sealed class GoQueueAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(string search, CancellationToken cancellationToken = default)
     {
-        ListTopicsResponse answer =
+        ListTopicsResponse response =
             await caller.CallAsync("ListTopics", new ListTopicsRequest { Search = search }, ListTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return [.. answer.Topics.Select(TopicMapping.FromWire)];
+        return [.. response.Topics.Select(TopicMapping.FromWire)];
     }
 
     /// <summary>Lists one page of topics with their size and activity. Error codes: InvalidArgument.</summary>
@@ -55,9 +55,9 @@ public sealed class GoQueueAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken cancellationToken = default)
     {
-        GetTopicResponse answer =
+        GetTopicResponse response =
             await caller.CallAsync("GetTopic", new GetTopicRequest { Name = name }, GetTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic) with { Defaults = answer.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null };
+        return TopicMapping.FromWire(response.Topic) with { Defaults = response.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null };
     }
 
     /// <summary>Changes the settings of a topic. Error codes: UnknownTopic, InvalidConfiguration, PreconditionFailed.</summary>
@@ -74,8 +74,8 @@ public sealed class GoQueueAdmin
             request.ExpectedVersion = version;
         }
 
-        AlterTopicResponse answer = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        AlterTopicResponse response = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>Returns a plan of a settings change without applying it. Error codes: UnknownTopic, InvalidConfiguration.</summary>
@@ -106,8 +106,8 @@ public sealed class GoQueueAdmin
     public async Task<TopicDescription> UnsetTopicSettingsAsync(string name, IEnumerable<string> settings, CancellationToken cancellationToken = default)
     {
         AlterTopicRequest request = new() { Name = name, Unset = { settings } };
-        AlterTopicResponse answer = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        AlterTopicResponse response = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>
@@ -126,8 +126,8 @@ public sealed class GoQueueAdmin
             request.ExpectedVersion = version;
         }
 
-        AddPartitionsResponse answer = await caller.CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        AddPartitionsResponse response = await caller.CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>
@@ -191,8 +191,8 @@ public sealed class GoQueueAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<DeletedTopicDescription>> ListDeletedTopicsAsync(CancellationToken cancellationToken = default)
     {
-        ListDeletedTopicsResponse answer = await caller.CallAsync("ListDeletedTopics", new ListDeletedTopicsRequest(), ListDeletedTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return [.. answer.Topics.Select(DeletedTopicDescription.FromWire)];
+        ListDeletedTopicsResponse response = await caller.CallAsync("ListDeletedTopics", new ListDeletedTopicsRequest(), ListDeletedTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return [.. response.Topics.Select(DeletedTopicDescription.FromWire)];
     }
 
     /// <summary>
@@ -207,8 +207,8 @@ public sealed class GoQueueAdmin
     public async Task<TopicDescription> RestoreTopicAsync(string name, string? newName = null, string? id = null, bool isDryRun = false, CancellationToken cancellationToken = default)
     {
         RestoreTopicRequest request = new() { Topic = name, NewTopic = newName ?? string.Empty, Id = id ?? string.Empty, DryRun = isDryRun };
-        RestoreTopicResponse answer = await caller.CallAsync("RestoreTopic", request, RestoreTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(answer.Topic);
+        RestoreTopicResponse response = await caller.CallAsync("RestoreTopic", request, RestoreTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>
@@ -272,19 +272,19 @@ public sealed class GoQueueAdmin
 
     internal async Task<PartitionOffsets> GetOffsetsAsync(GetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        GetOffsetsResponse answer = await caller.CallAsync("GetOffsets", request, GetOffsetsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return new PartitionOffsets(answer.LogStartOffset, answer.HighWatermark, answer.HasOffsetForTime ? answer.OffsetForTime : null)
+        GetOffsetsResponse response = await caller.CallAsync("GetOffsets", request, GetOffsetsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return new PartitionOffsets(response.LogStartOffset, response.HighWatermark, response.HasOffsetForTime ? response.OffsetForTime : null)
         {
-            LastStable = answer.HasLastStableOffset ? answer.LastStableOffset : answer.HighWatermark, // a server without transactions
-            Messages = answer.HasMessages ? answer.Messages : request.CountMessages ? answer.HighWatermark - answer.LogStartOffset : null, // an older server does not count
+            LastStable = response.HasLastStableOffset ? response.LastStableOffset : response.HighWatermark, // a server without transactions
+            Messages = response.HasMessages ? response.Messages : request.CountMessages ? response.HighWatermark - response.LogStartOffset : null, // an older server does not count
         };
     }
 
     /// <summary>A fresh identity for an idempotent producer.</summary>
     internal async Task<(long Id, short Epoch)> InitProducerAsync(CancellationToken cancellationToken)
     {
-        InitProducerResponse answer =
+        InitProducerResponse response =
             await caller.CallAsync("InitProducer", new InitProducerRequest(), InitProducerResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return (answer.ProducerId, checked((short)answer.ProducerEpoch));
+        return (response.ProducerId, checked((short)response.ProducerEpoch));
     }
 }

@@ -146,8 +146,8 @@ public sealed class GoQueueGroupAdmin
 
     private async Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(GroupsResetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        GroupsResetOffsetsResponse answer = await CallAsync("ResetOffsets", request, GroupsResetOffsetsResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return [.. answer.Partitions.Select(change => new PositionMove(change.Partition, change.HasFromOffset ? change.FromOffset : null, change.ToOffset))];
+        GroupsResetOffsetsResponse response = await CallAsync("ResetOffsets", request, GroupsResetOffsetsResponse.Parser, cancellationToken).ConfigureAwait(false);
+        return [.. response.Partitions.Select(change => new PositionMove(change.Partition, change.HasFromOffset ? change.FromOffset : null, change.ToOffset))];
     }
 
     /// <summary>

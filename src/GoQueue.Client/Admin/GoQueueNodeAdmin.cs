@@ -14,7 +14,7 @@ public sealed class GoQueueNodeAdmin
     private const string Service = "/goqueue.v1.Nodes/";
 
     /// <summary>The per-node timeout when querying all nodes, so that a hung node does not block the result.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PerNodeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ClusterCaller caller;
     private readonly GoQueueClusterAdmin cluster;
@@ -36,7 +36,7 @@ public sealed class GoQueueNodeAdmin
     /// <param name="keys">The settings to return, or null for all.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<ListSettingsResponse>>> ListAllSettingsAsync(IEnumerable<string>? keys = null, CancellationToken cancellationToken = default) =>
-        AskAllAsync("ListSettings", Settings(keys), ListSettingsResponse.Parser, static answer => answer.Node, cancellationToken);
+        AskAllAsync("ListSettings", Settings(keys), ListSettingsResponse.Parser, static response => response.Node, cancellationToken);
 
     /// <summary>Atomically sets and unsets settings for all nodes or for one node. Error codes: InvalidArgument, UnknownNode.</summary>
     /// <param name="request">The changes and the node that they apply to.</param>
@@ -48,7 +48,7 @@ public sealed class GoQueueNodeAdmin
     /// <param name="limit">The maximum number of connections per node. 0 means 1000.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<ListConnectionsResponse>>> ListAllConnectionsAsync(int limit = 0, CancellationToken cancellationToken = default) =>
-        AskAllAsync("ListConnections", new ListConnectionsRequest { Limit = limit }, ListConnectionsResponse.Parser, static answer => answer.Node, cancellationToken);
+        AskAllAsync("ListConnections", new ListConnectionsRequest { Limit = limit }, ListConnectionsResponse.Parser, static response => response.Node, cancellationToken);
 
     /// <summary>Lists the client connections of one node. Error codes: UnknownNode.</summary>
     /// <param name="node">The node id, or null for any node. The response identifies the node.</param>
@@ -62,7 +62,7 @@ public sealed class GoQueueNodeAdmin
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<GetRatesResponse>>> GetAllRatesAsync(CancellationToken cancellationToken = default) =>
-        AskAllAsync("GetRates", new GetRatesRequest(), GetRatesResponse.Parser, static answer => answer.Node, cancellationToken);
+        AskAllAsync("GetRates", new GetRatesRequest(), GetRatesResponse.Parser, static response => response.Node, cancellationToken);
 
     /// <summary>
     /// Returns the version, threads, metrics and recent log lines of every node. Each node is queried at its registered address.
@@ -70,7 +70,7 @@ public sealed class GoQueueNodeAdmin
     /// <param name="logLines">The maximum number of log lines per node. 0 means all retained lines.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<NodeAnswer<GetDiagnosticsResponse>>> GetAllDiagnosticsAsync(int logLines = 0, CancellationToken cancellationToken = default) =>
-        AskAllAsync("GetDiagnostics", new GetDiagnosticsRequest { LogLines = logLines }, GetDiagnosticsResponse.Parser, static answer => answer.Node, cancellationToken);
+        AskAllAsync("GetDiagnostics", new GetDiagnosticsRequest { LogLines = logLines }, GetDiagnosticsResponse.Parser, static response => response.Node, cancellationToken);
 
     private static ListSettingsRequest Settings(IEnumerable<string>? keys)
     {
@@ -102,15 +102,15 @@ public sealed class GoQueueNodeAdmin
         NodeAnswer<T> own = new(nodeOf(first), first, null);
         ListBrokersResponse known = await cluster.ListBrokersAsync(cancellationToken).ConfigureAwait(false);
         NodeAnswer<T>[] others = await Task.WhenAll(known.Brokers.Where(broker => broker.Node != own.Node).Select(TryAsync)).ConfigureAwait(false);
-        return [.. others.Append(own).OrderBy(static answer => answer.Node, StringComparer.Ordinal)];
+        return [.. others.Append(own).OrderBy(static response => response.Node, StringComparer.Ordinal)];
 
         async Task<NodeAnswer<T>> TryAsync(Broker broker)
         {
-            using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(Patience);
+            using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(PerNodeTimeout);
             try
             {
-                return new NodeAnswer<T>(broker.Node, await AskAtAsync(broker, method, request, parser, patience.Token).ConfigureAwait(false), null);
+                return new NodeAnswer<T>(broker.Node, await AskAtAsync(broker, method, request, parser, timeout.Token).ConfigureAwait(false), null);
             }
             catch (GoQueueException failure)
             {
@@ -118,7 +118,7 @@ public sealed class GoQueueNodeAdmin
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                return new NodeAnswer<T>(broker.Node, null, new GoQueueException(ErrorCode.Timeout, $"no response from {broker.GrpcEndpoint} within {Patience.TotalSeconds} s"));
+                return new NodeAnswer<T>(broker.Node, null, new GoQueueException(ErrorCode.Timeout, $"no response from {broker.GrpcEndpoint} within {PerNodeTimeout.TotalSeconds} s"));
             }
         }
     }

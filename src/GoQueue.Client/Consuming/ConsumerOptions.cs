@@ -116,20 +116,20 @@ public sealed record ConsumerOptions
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
     internal void Validate()
     {
-        OptionMistakes mistakes = new();
-        mistakes.Unless(!string.IsNullOrEmpty(Topic), $"{nameof(Topic)} is empty");
-        mistakes.Unless(Partitions is not { Count: 0 }, $"{nameof(Partitions)} is empty; leave it null to read all partitions");
-        mistakes.Unless(Partitions is null || Partitions.All(partition => partition >= 0), $"{nameof(Partitions)} contains a negative number");
-        mistakes.Unless(Partitions is null || Partitions.Distinct().Count() == Partitions.Count, $"{nameof(Partitions)} contains a duplicate partition");
-        mistakes.Unless(StartOffsets is null || StartOffsets.Values.All(offset => offset >= 0), $"{nameof(StartOffsets)} has a negative offset");
-        mistakes.Unless(StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true), $"{nameof(StartEpochs)} contains a partition that is not in {nameof(StartOffsets)}");
-        mistakes.Unless(Rack is not "", $"{nameof(Rack)} is empty; leave it null to read from leaders");
-        mistakes.Unless(Enum.IsDefined(OnTruncated), $"{nameof(OnTruncated)} {(int)OnTruncated} is not a valid value");
-        mistakes.Unless(Enum.IsDefined(Isolation), $"{nameof(Isolation)} {(int)Isolation} is not a valid value");
-        mistakes.Unless(Enum.IsDefined(OnOutOfRange), $"{nameof(OnOutOfRange)} {(int)OnOutOfRange} is not a valid value");
-        mistakes.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
-        mistakes.UnlessBetween(MaxResponseBytes, 1 << 10, 32 << 20, nameof(MaxResponseBytes));
-        mistakes.UnlessBetween(MaxDecompressedBytes, 64 << 10, 1 << 30, nameof(MaxDecompressedBytes));
-        mistakes.Throw(nameof(ConsumerOptions));
+        OptionValidationErrors errors = new();
+        errors.Unless(!string.IsNullOrEmpty(Topic), $"{nameof(Topic)} is empty");
+        errors.Unless(Partitions is not { Count: 0 }, $"{nameof(Partitions)} is empty; leave it null to read all partitions");
+        errors.Unless(Partitions is null || Partitions.All(partition => partition >= 0), $"{nameof(Partitions)} contains a negative number");
+        errors.Unless(Partitions is null || Partitions.Distinct().Count() == Partitions.Count, $"{nameof(Partitions)} contains a duplicate partition");
+        errors.Unless(StartOffsets is null || StartOffsets.Values.All(offset => offset >= 0), $"{nameof(StartOffsets)} has a negative offset");
+        errors.Unless(StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true), $"{nameof(StartEpochs)} contains a partition that is not in {nameof(StartOffsets)}");
+        errors.Unless(Rack is not "", $"{nameof(Rack)} is empty; leave it null to read from leaders");
+        errors.Unless(Enum.IsDefined(OnTruncated), $"{nameof(OnTruncated)} {(int)OnTruncated} is not a valid value");
+        errors.Unless(Enum.IsDefined(Isolation), $"{nameof(Isolation)} {(int)Isolation} is not a valid value");
+        errors.Unless(Enum.IsDefined(OnOutOfRange), $"{nameof(OnOutOfRange)} {(int)OnOutOfRange} is not a valid value");
+        errors.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
+        errors.UnlessBetween(MaxResponseBytes, 1 << 10, 32 << 20, nameof(MaxResponseBytes));
+        errors.UnlessBetween(MaxDecompressedBytes, 64 << 10, 1 << 30, nameof(MaxDecompressedBytes));
+        errors.Throw(nameof(ConsumerOptions));
     }
 }

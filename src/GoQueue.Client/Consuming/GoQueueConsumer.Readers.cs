@@ -89,10 +89,10 @@ public sealed partial class GoQueueConsumer
         StartPosition start = state.Position >= 0 ? StartPosition.AtOffset(state.Position)
             : context.Options.StartOffsets?.TryGetValue(partition, out long offset) == true ? StartPosition.AtOffset(offset)
             : otherwise ?? context.Options.Start;
-        EpochTrail trail = state.Position >= 0 ? state.Trail
-            : context.Options.StartEpochs?.TryGetValue(partition, out int epoch) == true ? EpochTrail.Empty.With(epoch, start.Value - 1)
-            : EpochTrail.Empty;
-        PartitionReader reader = new(context, partition, start, trail, events.Writer);
+        ConsumedEpochs epochs = state.Position >= 0 ? state.Trail
+            : context.Options.StartEpochs?.TryGetValue(partition, out int epoch) == true ? ConsumedEpochs.Empty.With(epoch, start.Value - 1)
+            : ConsumedEpochs.Empty;
+        PartitionReader reader = new(context, partition, start, epochs, events.Writer);
         readers[partition] = reader;
         finished.Remove(partition);
         reader.Start(state.End);
@@ -127,7 +127,7 @@ public sealed partial class GoQueueConsumer
     }
 
     /// <summary>Advances past a fully consumed batch, or restarts the reader at the first unconsumed message.</summary>
-    private void Finish(PartitionReader reader, PartitionState state, bool isWhole, long next, EpochTrail trail)
+    private void Finish(PartitionReader reader, PartitionState state, bool isWhole, long next, ConsumedEpochs epochs)
     {
         lock (gate)
         {
@@ -138,7 +138,7 @@ public sealed partial class GoQueueConsumer
 
             if (isWhole)
             {
-                state.HandedOut(next, trail);
+                state.HandedOut(next, epochs);
                 return;
             }
 

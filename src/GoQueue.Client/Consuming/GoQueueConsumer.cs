@@ -66,7 +66,7 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
                 throw new ArgumentException($"this consumer does not read partition {partition}", nameof(partition));
             }
 
-            context.Progress(partition).Jumped(offset, EpochTrail.Empty.With(lastEpoch, offset - 1));
+            context.Progress(partition).Jumped(offset, ConsumedEpochs.Empty.With(lastEpoch, offset - 1));
             Drop(partition);
             if (partitions is not null)
             {
@@ -95,7 +95,7 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
             }
 
             long next = batch.NextOffset;
-            EpochTrail trail = batch.Trail;
+            ConsumedEpochs epochs = batch.Trail;
             int handedOut = 0;
             try
             {
@@ -108,7 +108,7 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
             }
             finally
             {
-                Finish(reader, state, handedOut == messages.Count, next, trail);
+                Finish(reader, state, handedOut == messages.Count, next, epochs);
             }
         }
     }
@@ -185,8 +185,8 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
                 }
                 else if (next.Truncation is { } truncation)
                 {
-                    context.Progress(next.Reader.Partition).Jumped(truncation.Told.DivergesAt, truncation.Left);
-                    context.Options.OnTruncation?.Invoke(truncation.Told);
+                    context.Progress(next.Reader.Partition).Jumped(truncation.Truncation.DivergesAt, truncation.Left);
+                    context.Options.OnTruncation?.Invoke(truncation.Truncation);
                 }
                 else
                 {

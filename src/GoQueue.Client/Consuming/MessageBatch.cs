@@ -18,12 +18,12 @@ public sealed class MessageBatch
     private readonly bool includeExpired;
     private readonly bool isCompacted;
 
-    internal MessageBatch(Consuming.PartitionReader source, SharedBuffer buffer, Wire.SubscribeAnswer answer, long from, long nextOffset, Consuming.EpochTrail trail)
+    internal MessageBatch(Consuming.PartitionReader source, SharedBuffer buffer, Wire.SubscribeResponseFrame frame, long from, long nextOffset, Consuming.ConsumedEpochs epochs)
     {
         Source = source;
         this.buffer = buffer;
-        start = answer.BatchesStart;
-        length = answer.BatchesLength;
+        start = frame.BatchesStart;
+        length = frame.BatchesLength;
         limits = source.Limits;
         time = source.Time;
         includeExpired = source.IncludeExpired;
@@ -32,9 +32,9 @@ public sealed class MessageBatch
         Topic = source.Topic;
         From = from;
         NextOffset = nextOffset;
-        Trail = trail;
-        HighWatermark = answer.HighWatermark;
-        LogStartOffset = answer.LogStartOffset;
+        Trail = epochs;
+        HighWatermark = frame.HighWatermark;
+        LogStartOffset = frame.LogStartOffset;
     }
 
     /// <summary>The topic.</summary>
@@ -64,7 +64,7 @@ public sealed class MessageBatch
     /// <summary>The first offset asked for; a record batch may begin before it.</summary>
     internal long From { get; }
 
-    internal Consuming.EpochTrail Trail { get; }
+    internal Consuming.ConsumedEpochs Trail { get; }
 
     internal Consuming.PartitionReader Source { get; }
 

@@ -23,16 +23,16 @@ internal sealed partial class PartitionReader
             return false;
         }
 
-        (long to, EpochTrail left) = trail.Back(divergence, position);
-        if (to >= position && left.LastEpoch >= trail.LastEpoch)
+        (long to, ConsumedEpochs left) = epochs.Back(divergence, position);
+        if (to >= position && left.LastEpoch >= epochs.LastEpoch)
         {
             return false; // the node contradicts itself
         }
 
-        lostTopicId = truncation is null ? trail.TopicId : lostTopicId;
+        lostTopicId = truncation is null ? epochs.TopicId : lostTopicId;
         truncation = new LogTruncation(Topic, Partition, truncation?.ReadTo ?? position, to, left.LastEpoch);
         position = to;
-        trail = left;
+        epochs = left;
         return true;
     }
 
@@ -55,7 +55,7 @@ internal sealed partial class PartitionReader
         }
 
         truncation = null;
-        output.TryWrite(new ReaderEvent(this, null, null, new PassedTruncation(found, trail)));
+        output.TryWrite(new ReaderEvent(this, null, null, new PassedTruncation(found, epochs)));
     }
 
     private static GoQueueException Truncated(LogTruncation found) => new(
@@ -86,8 +86,8 @@ internal sealed partial class PartitionReader
 
             context.Options.OnReset?.Invoke(new OffsetReset(Topic, Partition, position, to));
             position = to;
-            trail = EpochTrail.Empty;
-            context.Progress(Partition).Jumped(to, trail);
+            epochs = ConsumedEpochs.Empty;
+            context.Progress(Partition).Jumped(to, epochs);
             return true;
         }
         catch (GoQueueException failure) when (failure.IsRetriable)

@@ -31,20 +31,20 @@ internal sealed partial class PartitionReader
     private readonly StartPosition start;
     private long position = -1;
     private long end = long.MaxValue;
-    private EpochTrail trail;
+    private ConsumedEpochs epochs;
     private string? lostTopicId; // the topic ID before the truncation
     private LogTruncation? truncation; // set while searching for the exact divergence offset
     private Task running = Task.CompletedTask;
     private volatile Uri? reading;
     private bool isAtFollower;
-    private volatile ShunnedReplica? shunned;
+    private volatile AvoidedReplica? shunned;
     private CancellationTokenSource? moving;
 
-    public PartitionReader(ReaderContext context, int partition, StartPosition start, EpochTrail trail, ChannelWriter<ReaderEvent> output)
+    public PartitionReader(ReaderContext context, int partition, StartPosition start, ConsumedEpochs epochs, ChannelWriter<ReaderEvent> output)
     {
         this.context = context;
         this.start = start;
-        this.trail = trail;
+        this.epochs = epochs;
         this.output = output;
         Partition = partition;
     }
@@ -213,12 +213,12 @@ internal sealed partial class PartitionReader
             FromFollower = isAtFollower,
             Isolation = context.Options.Isolation == Isolation.Uncommitted ? Contracts.V1.Isolation.Uncommitted : Contracts.V1.Isolation.Committed,
         };
-        if (trail.LastEpoch >= 0)
+        if (epochs.LastEpoch >= 0)
         {
-            request.LastEpoch = trail.LastEpoch;
+            request.LastEpoch = epochs.LastEpoch;
         }
 
-        if (trail.TopicId is { } read)
+        if (epochs.TopicId is { } read)
         {
             request.TopicId = read;
         }
@@ -229,12 +229,12 @@ internal sealed partial class PartitionReader
         }
 
         string? credential = channel.CurrentCredential();
-        IAnswerStream answers = await channel.OpenStreamAsync("Subscribe", request, MaxMessageBytes, cancellationToken).ConfigureAwait(false);
-        await using (answers.ConfigureAwait(false))
+        IResponseStream responses = await channel.OpenStreamAsync("Subscribe", request, MaxMessageBytes, cancellationToken).ConfigureAwait(false);
+        await using (responses.ConfigureAwait(false))
         {
             try
             {
-                await ReadAsync(answers, cancellationToken).ConfigureAwait(false);
+                await ReadAsync(responses, cancellationToken).ConfigureAwait(false);
             }
             catch (GoQueueException failure) when (channel.IsCredentialReplaced(failure.Code, credential))
             {
@@ -264,7 +264,7 @@ internal sealed partial class PartitionReader
 
         // A leader epoch mismatch resolves as soon as the metadata has propagated.
         TimeSpan time = failure.Code is ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch ? ShortShun : LongShun;
-        shunned = new ShunnedReplica(address, context.Catalog.Find(Topic)?.InSyncOf(Partition) ?? [], Time.GetTimestamp() + (long)(time.TotalSeconds * Time.TimestampFrequency));
+        shunned = new AvoidedReplica(address, context.Catalog.Find(Topic)?.InSyncOf(Partition) ?? [], Time.GetTimestamp() + (long)(time.TotalSeconds * Time.TimestampFrequency));
     }
 
     /// <summary>
@@ -297,7 +297,7 @@ internal sealed partial class PartitionReader
     /// <summary>Looks up the leader after a failure. Returns true if the reader can retry immediately at a new leader.</summary>
     private async Task<bool> FollowAsync(GoQueueException failure)
     {
-        if (failure.Leader is { } leader && context.Catalog.Heard(Topic, Partition, leader))
+        if (failure.Leader is { } leader && context.Catalog.ApplyLeaderHint(Topic, Partition, leader))
         {
             return true;
         }

@@ -5,7 +5,7 @@ internal sealed class PartitionState(int partition)
 {
     private readonly Lock gate = new();
     private long position = -1;
-    private EpochTrail trail = EpochTrail.Empty; // may reach beyond the position
+    private ConsumedEpochs epochs = ConsumedEpochs.Empty; // may reach beyond the position
     private long highWatermark = -1;
     private long logStart = -1;
 
@@ -24,13 +24,13 @@ internal sealed class PartitionState(int partition)
     }
 
     /// <summary>The leader epoch history before the position.</summary>
-    public EpochTrail Trail
+    public ConsumedEpochs Trail
     {
         get
         {
             lock (gate)
             {
-                return trail.Before(position);
+                return epochs.Before(position);
             }
         }
     }
@@ -45,7 +45,7 @@ internal sealed class PartitionState(int partition)
     {
         lock (gate)
         {
-            return new PartitionProgress(partition, position, highWatermark, logStart, trail.Before(position).LastEpoch);
+            return new PartitionProgress(partition, position, highWatermark, logStart, epochs.Before(position).LastEpoch);
         }
     }
 
@@ -62,22 +62,22 @@ internal sealed class PartitionState(int partition)
 
     /// <param name="next">The new position.</param>
     /// <param name="read">The leader epoch history, at least up to the new position.</param>
-    public void HandedOut(long next, EpochTrail read)
+    public void HandedOut(long next, ConsumedEpochs read)
     {
         lock (gate)
         {
             position = next;
-            trail = read;
+            epochs = read;
             HasHandedOut = true;
         }
     }
 
-    public void Jumped(long to, EpochTrail before)
+    public void Jumped(long to, ConsumedEpochs before)
     {
         lock (gate)
         {
             position = to;
-            trail = before;
+            epochs = before;
         }
     }
 

@@ -43,6 +43,6 @@ internal sealed class ReaderContext(GoQueueClientOptions client, ConsumerOptions
 /// </summary>
 internal readonly record struct ReaderEvent(PartitionReader Reader, MessageBatch? Batch, GoQueueException? Failure, PassedTruncation? Truncation = null);
 
-/// <param name="Told">The truncation to report to the application.</param>
+/// <param name="Truncation">The truncation to report to the application.</param>
 /// <param name="Left">The leader epoch history that the consumer and the log share.</param>
-internal sealed record PassedTruncation(LogTruncation Told, EpochTrail Left);
+internal sealed record PassedTruncation(LogTruncation Truncation, ConsumedEpochs Left);

@@ -12,7 +12,7 @@ public sealed class GoQueueRedrives
 {
     private const string Service = "/goqueue.v1.Redrives/";
 
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ClusterCaller caller;
     private readonly TimeProvider time;
@@ -83,7 +83,7 @@ public sealed class GoQueueRedrives
                 return now;
             }
 
-            await Task.Delay(LookAgain, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
         }
     }
 }

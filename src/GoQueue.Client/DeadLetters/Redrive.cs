@@ -9,12 +9,12 @@ namespace GoQueue.Client.DeadLetters;
 internal sealed class Redrive : IAsyncDisposable
 {
     /// <summary>The maximum number of messages per transaction.</summary>
-    private const int MaxTogether = 500;
+    private const int MaxPerTransaction = 500;
 
     /// <summary>After this idle time, the run checks whether any messages remain.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan ShortestRest = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinRedeliveryDelay = TimeSpan.FromSeconds(10);
 
     private readonly GoQueueClient client;
     private readonly ClientClock clock;
@@ -22,7 +22,7 @@ internal sealed class Redrive : IAsyncDisposable
     private readonly RedriveOptions options;
     private readonly Dictionary<int, long> ends;
     private readonly long total;
-    private readonly GoQueueGroupConsumer letters;
+    private readonly GoQueueGroupConsumer consumer;
     private readonly string transactionalId = $"redrive-{Guid.NewGuid():N}"; // other runs are not fenced
     private readonly List<(GroupMessage Message, DeadLetter Letter, string To)> taken = [];
     private readonly HashSet<(int Partition, long Offset)> staying = [];
@@ -41,7 +41,7 @@ internal sealed class Redrive : IAsyncDisposable
         clock = new ClientClock(clientOptions.Time);
         ends = positions.ToDictionary(position => position.Partition.Partition, position => position.End);
         total = positions.Sum(position => position.Lag);
-        letters = client.CreateGroupConsumer(new GroupConsumerOptions { Group = topic, Topics = [topic] });
+        consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = topic, Topics = [topic] });
     }
 
     private bool IsOver => failure is not null || sent + left + tooOften >= total || sent >= options.Max;
@@ -49,7 +49,7 @@ internal sealed class Redrive : IAsyncDisposable
     public async Task<RedriveReport> RunAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        IAsyncEnumerator<GroupMessage> messages = letters.ReadAsync(enough.Token).GetAsyncEnumerator(CancellationToken.None);
+        IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync(enough.Token).GetAsyncEnumerator(CancellationToken.None);
         try
         {
             while (!IsOver && await NextAsync(messages, enough).ConfigureAwait(false) is { } message)
@@ -67,7 +67,7 @@ internal sealed class Redrive : IAsyncDisposable
     }
 
     /// <summary>Releases the skipped messages.</summary>
-    public ValueTask DisposeAsync() => letters.DisposeAsync();
+    public ValueTask DisposeAsync() => consumer.DisposeAsync();
 
     /// <summary>Returns the next message, or null if none remain.</summary>
     private async Task<GroupMessage?> NextAsync(IAsyncEnumerator<GroupMessage> messages, CancellationTokenSource enough)
@@ -80,7 +80,7 @@ internal sealed class Redrive : IAsyncDisposable
 
         while (!moving.IsCompleted && await Task.WhenAny(moving, Task.Delay(Quiet, clock.Time, enough.Token)).ConfigureAwait(false) != moving && !enough.IsCancellationRequested)
         {
-            if (await WasThatAllAsync(enough.Token).ConfigureAwait(false))
+            if (await IsDrainedAsync(enough.Token).ConfigureAwait(false))
             {
                 await enough.CancelAsync().ConfigureAwait(false);
                 await ((Task)moving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -95,9 +95,9 @@ internal sealed class Redrive : IAsyncDisposable
     /// Uses the group's lag to decide whether the run is complete. Not every offset holds a message, and messages nacked by an earlier run
     /// arrive late.
     /// </summary>
-    private async Task<bool> WasThatAllAsync(CancellationToken cancellationToken)
+    private async Task<bool> IsDrainedAsync(CancellationToken cancellationToken)
     {
-        await letters.FlushAsync(cancellationToken).ConfigureAwait(false);
+        await consumer.FlushAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic, cancellationToken).ConfigureAwait(false);
         if (failure is not null || positions.Sum(position => position.Lag) <= staying.Count)
         {
@@ -105,18 +105,18 @@ internal sealed class Redrive : IAsyncDisposable
         }
 
         // Nack the skipped messages to get below the in-flight limit. Their redelivery delay grows with the run's duration.
-        held.ForEach(message => message.Nack(ShortestRest + TimeSpan.FromTicks(Math.Min(clock.Ticks * 2, TimeSpan.TicksPerHour))));
+        held.ForEach(message => message.Nack(MinRedeliveryDelay + TimeSpan.FromTicks(Math.Min(clock.Ticks * 2, TimeSpan.TicksPerHour))));
         held.Clear();
         return false;
     }
 
     private async Task TakeAsync(GroupMessage message, CancellationToken cancellationToken)
     {
-        DeadLetter letter = new(message);
-        string? to = options.To ?? letter.Source?.Topic;
+        DeadLetter deadLetter = new(message);
+        string? to = options.To ?? deadLetter.Source?.Topic;
         bool isNew = message.Offset >= ends.GetValueOrDefault(message.Partition);
-        bool isTooOften = letter.Redrives >= options.MaxRedrives;
-        if (isNew || to is null || isTooOften || options.Where?.Invoke(letter) == false)
+        bool isTooOften = deadLetter.Redrives >= options.MaxRedrives;
+        if (isNew || to is null || isTooOften || options.Where?.Invoke(deadLetter) == false)
         {
             if (staying.Add((message.Partition, message.Offset)) && !isNew)
             {
@@ -135,8 +135,8 @@ internal sealed class Redrive : IAsyncDisposable
         }
 
         sent++;
-        taken.Add((message, letter, to));
-        if (taken.Count >= MaxTogether)
+        taken.Add((message, deadLetter, to));
+        if (taken.Count >= MaxPerTransaction)
         {
             await SendAsync().ConfigureAwait(false);
         }
@@ -189,9 +189,9 @@ internal sealed class Redrive : IAsyncDisposable
         }
 
         redriven += together.Length;
-        foreach ((_, DeadLetter letter, _) in together)
+        foreach ((_, DeadLetter deadLetter, _) in together)
         {
-            options.OnRedriven?.Invoke(letter);
+            options.OnRedriven?.Invoke(deadLetter);
         }
 
         return null;

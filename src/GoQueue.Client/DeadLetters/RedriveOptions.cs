@@ -32,12 +32,12 @@ public sealed record RedriveOptions
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
     internal void Validate()
     {
-        OptionMistakes mistakes = new();
-        mistakes.Unless(To is not "", $"{nameof(To)} is empty; leave it null to redrive to the source topic");
-        mistakes.Unless(Rate is null or (> 0 and < 1e9), $"{nameof(Rate)} is {Rate}; it must be greater than zero");
-        mistakes.Unless(Max is null or > 0, $"{nameof(Max)} is {Max}; it must be greater than zero");
-        mistakes.Unless(MaxRedrives >= 1, $"{nameof(MaxRedrives)} is {MaxRedrives}; it must be at least 1");
-        mistakes.Throw(nameof(RedriveOptions));
+        OptionValidationErrors errors = new();
+        errors.Unless(To is not "", $"{nameof(To)} is empty; leave it null to redrive to the source topic");
+        errors.Unless(Rate is null or (> 0 and < 1e9), $"{nameof(Rate)} is {Rate}; it must be greater than zero");
+        errors.Unless(Max is null or > 0, $"{nameof(Max)} is {Max}; it must be greater than zero");
+        errors.Unless(MaxRedrives >= 1, $"{nameof(MaxRedrives)} is {MaxRedrives}; it must be at least 1");
+        errors.Throw(nameof(RedriveOptions));
     }
 }
 

@@ -20,7 +20,7 @@ public sealed class GoQueueDelayed
 {
     private const string Service = "/goqueue.v1.Delayed/";
 
-    private const int MostListed = 10_000;
+    private const int MaxPageSize = 10_000;
 
     private readonly ClusterCaller caller;
 
@@ -111,8 +111,8 @@ public sealed class GoQueueDelayed
     {
         try
         {
-            DelayedGetResponse answer = await CallAsync("Get", request, DelayedGetResponse.Parser, cancellationToken).ConfigureAwait(false);
-            return new WaitingMessage(topic, answer.Message);
+            DelayedGetResponse response = await CallAsync("Get", request, DelayedGetResponse.Parser, cancellationToken).ConfigureAwait(false);
+            return new WaitingMessage(topic, response.Message);
         }
         catch (GoQueueException none) when (none.Code == Core.ErrorCode.AlreadyDelivered)
         {
@@ -143,8 +143,8 @@ public sealed class GoQueueDelayed
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<WaitingMessage>> ListAsync(string topic, int max = 100, CancellationToken cancellationToken = default)
     {
-        DelayedListResponse answer = await CallAsync("List", new DelayedListRequest { Topic = topic, MaxMessages = max }, DelayedListResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return [.. answer.Messages.Select(message => new WaitingMessage(topic, message))];
+        DelayedListResponse response = await CallAsync("List", new DelayedListRequest { Topic = topic, MaxMessages = max }, DelayedListResponse.Parser, cancellationToken).ConfigureAwait(false);
+        return [.. response.Messages.Select(message => new WaitingMessage(topic, message))];
     }
 
     /// <summary>
@@ -158,7 +158,7 @@ public sealed class GoQueueDelayed
     {
         for (int partition = 0; partition < partitions; partition++)
         {
-            DelayedListRequest request = new() { Topic = topic, Partition = partition, MaxMessages = MostListed };
+            DelayedListRequest request = new() { Topic = topic, Partition = partition, MaxMessages = MaxPageSize };
             while (await CallAsync("List", request, DelayedListResponse.Parser, cancellationToken).ConfigureAwait(false) is { Messages: [.., DelayedMessage last] } page)
             {
                 foreach (DelayedMessage message in page.Messages)
@@ -182,9 +182,9 @@ public sealed class GoQueueDelayed
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<DelayStatistics> DescribeAsync(string topic, CancellationToken cancellationToken = default)
     {
-        DelayedDescribeResponse answer = await CallAsync("Describe", new DelayedDescribeRequest { Topic = topic }, DelayedDescribeResponse.Parser, cancellationToken).ConfigureAwait(false);
+        DelayedDescribeResponse response = await CallAsync("Describe", new DelayedDescribeRequest { Topic = topic }, DelayedDescribeResponse.Parser, cancellationToken).ConfigureAwait(false);
         return new DelayStatistics(
-            answer.Pending, answer.Delivered, TimeSpan.FromMilliseconds(answer.LatenessP50Ms), TimeSpan.FromMilliseconds(answer.LatenessP99Ms), TimeSpan.FromMilliseconds(answer.LatenessMaxMs));
+            response.Pending, response.Delivered, TimeSpan.FromMilliseconds(response.LatenessP50Ms), TimeSpan.FromMilliseconds(response.LatenessP99Ms), TimeSpan.FromMilliseconds(response.LatenessMaxMs));
     }
 
     /// <summary>Returns the pending message at an offset, or null if it is no longer pending.</summary>
@@ -275,8 +275,8 @@ public sealed class GoQueueDelayed
         }
 
         bool isRepeatable = request.Messages.All(static message => message.Message.MessageId.Length > 0);
-        DelayedPublishResponse answer = await CallAsync("Publish", request, DelayedPublishResponse.Parser, cancellationToken, isRepeatable).ConfigureAwait(false);
-        return [.. answer.Results.Select(result => new DelayedReport(topic, result.Partition, result.Offset) { IsDuplicate = result.Duplicate })];
+        DelayedPublishResponse response = await CallAsync("Publish", request, DelayedPublishResponse.Parser, cancellationToken, isRepeatable).ConfigureAwait(false);
+        return [.. response.Results.Select(result => new DelayedReport(topic, result.Partition, result.Offset) { IsDuplicate = result.Duplicate })];
     }
 
     private async Task<bool> ChangeAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)

@@ -8,10 +8,10 @@ namespace GoQueue.Client.Groups;
 internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOptions options, TopicCatalog catalog, ClusterCaller caller) : IDisposable
 {
     /// <summary>The visibility timeout assumed for a topic without metadata.</summary>
-    private static readonly TimeSpan UsualVisibility = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultVisibility = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
-    private readonly ConcurrentDictionary<Uri, SettleLane> lanes = new();
+    private readonly ConcurrentDictionary<Uri, SettleBatcher> batchers = new();
     private readonly CancellationTokenSource closing = new();
 
     public GoQueueClientOptions Client => client;
@@ -41,18 +41,18 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     public IReadOnlyList<string> Topics { get; private set; } = [.. options.Topics.Where(static topic => !IsPattern(topic))];
 
     /// <summary>How long leases last when they are renewed.</summary>
-    public TimeSpan Visibility => AskedVisibility ?? Topics.Select(topic => catalog.Find(topic)?.Visibility ?? UsualVisibility).Min();
+    public TimeSpan Visibility => RequestedVisibility ?? Topics.Select(topic => catalog.Find(topic)?.Visibility ?? DefaultVisibility).Min();
 
     /// <summary>
     /// The visibility timeout that polls request; null uses each topic's setting. Patterns need an explicit value, because a matching
     /// topic's setting is unknown before its first lease.
     /// </summary>
-    public TimeSpan? AskedVisibility => options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? UsualVisibility : null);
+    public TimeSpan? RequestedVisibility => options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? DefaultVisibility : null);
 
     /// <summary>The consumer's own connection to that node.</summary>
     public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, static (at, client) => new GrpcChannel(client, at), client);
 
-    public SettleLane LaneOf(PartitionName partition) => lanes.GetOrAdd(LeaderOf(partition), leader => new SettleLane(this, leader));
+    public SettleBatcher BatcherOf(PartitionName partition) => batchers.GetOrAdd(LeaderOf(partition), leader => new SettleBatcher(this, leader));
 
     /// <summary>Returns the leaders of the subscribed partitions. Any of them can serve a poll for all partitions.</summary>
     public IEnumerable<Uri> Leaders() => Topics.Select(catalog.Find).OfType<TopicLayout>()
@@ -62,7 +62,7 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     public void Add(string topic) => Topics = [.. Topics, topic];
 
     /// <summary>Completes when all earlier settlements have been confirmed or have finally failed.</summary>
-    public Task FlushAsync() => Task.WhenAll(lanes.Values.Select(lane => lane.FlushAsync()));
+    public Task FlushAsync() => Task.WhenAll(batchers.Values.Select(batcher => batcher.FlushAsync()));
 
     /// <summary>Ends the enumeration with an exception, such as one from an application callback.</summary>
     public void Fault(Exception problem) => Source?.Fail(problem);

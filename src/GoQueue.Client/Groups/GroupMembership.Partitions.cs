@@ -52,12 +52,12 @@ internal sealed partial class GroupMembership
             }
 
             revocations.RemoveAll(task => task.IsCompleted);
-            revocations.Add(GiveUpAsync(leaving));
+            revocations.Add(RevokeAsync(leaving));
         }
 
         if (coming.Length > 0)
         {
-            await TellAsync(RebalanceKind.Assigned, coming).ConfigureAwait(false);
+            await NotifyRebalanceAsync(RebalanceKind.Assigned, coming).ConfigureAwait(false);
             lock (gate)
             {
                 foreach (HeldPartition partition in coming)
@@ -68,10 +68,10 @@ internal sealed partial class GroupMembership
             }
         }
 
-        TaskCompletionSource told = heard;
+        TaskCompletionSource told = nextHeartbeat;
         lock (gate)
         {
-            heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            nextHeartbeat = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         told.TrySetResult();
@@ -82,7 +82,7 @@ internal sealed partial class GroupMembership
     /// Releases revoked partitions once their delivered messages are settled, or after the session timeout. The next heartbeat reports the
     /// release. Never throws.
     /// </summary>
-    private async Task GiveUpAsync(HeldPartition[] leaving)
+    private async Task RevokeAsync(HeldPartition[] leaving)
     {
         long until = context.Clock.Ticks + context.Options.SessionTimeout.Ticks;
         try
@@ -90,7 +90,7 @@ internal sealed partial class GroupMembership
             foreach (HeldPartition partition in leaving)
             {
                 context.Leases.GiveBack(alsoInHands: false, partition);
-                while (context.Leases.HasInHands(partition))
+                while (context.Leases.HasUnsettledDeliveries(partition))
                 {
                     await partition.Settled.WaitAsync().AsTask().WaitAsync(LeftUntil(until), context.Client.Time, stopping.Token).ConfigureAwait(false);
                 }
@@ -104,7 +104,7 @@ internal sealed partial class GroupMembership
             // What is not settled goes to the next owner.
         }
 
-        await TellAsync(RebalanceKind.Revoked, leaving).ConfigureAwait(false);
+        await NotifyRebalanceAsync(RebalanceKind.Revoked, leaving).ConfigureAwait(false);
         LetGo(leaving);
         HeartbeatNow();
     }
@@ -131,7 +131,7 @@ internal sealed partial class GroupMembership
             givenBack.Clear(); // After rejoining, messages may arrive before the assignment.
         }
 
-        await TellAsync(RebalanceKind.Lost, lost).ConfigureAwait(false);
+        await NotifyRebalanceAsync(RebalanceKind.Lost, lost).ConfigureAwait(false);
     }
 
     private void LetGo(HeldPartition[] partitions)
@@ -146,7 +146,7 @@ internal sealed partial class GroupMembership
         }
     }
 
-    private async Task TellAsync(RebalanceKind kind, HeldPartition[] partitions)
+    private async Task NotifyRebalanceAsync(RebalanceKind kind, HeldPartition[] partitions)
     {
         if (partitions.Length == 0 || context.Options.OnRebalance is not { } told)
         {

@@ -12,7 +12,7 @@ internal sealed partial class GroupMembership(GroupContext context)
     private const string Service = "/goqueue.v1.Groups/";
 
     /// <summary>The heartbeat interval until the server specifies one.</summary>
-    private static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
     private readonly Dictionary<PartitionName, HeldPartition> owned = [];
@@ -20,15 +20,15 @@ internal sealed partial class GroupMembership(GroupContext context)
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> revocations = [];
     private TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource nextHeartbeat = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task running = Task.CompletedTask;
     private CancellationTokenSource? pausing;
     private bool isHeartbeatDue;
-    private TimeSpan interval = UsualInterval;
+    private TimeSpan interval = DefaultInterval;
     private string? member; // null until joined
     private string? joinId; // sent with every join attempt until one gets a response
     private int epoch;
-    private long heardAt;
+    private long lastHeartbeatAt;
 
     /// <summary>The assigned partitions, excluding those being revoked.</summary>
     public IReadOnlyList<PartitionName> Assignment
@@ -106,7 +106,7 @@ internal sealed partial class GroupMembership(GroupContext context)
                     return former;
                 }
 
-                next = heard.Task;
+                next = nextHeartbeat.Task;
             }
 
             if (beats == 2) // the first heartbeat may already have been in flight
@@ -190,7 +190,7 @@ internal sealed partial class GroupMembership(GroupContext context)
     {
         GoQueueException? failure = problem as GoQueueException;
         bool isOut = failure?.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember or ErrorCode.UnknownGroup;
-        if (member is not null && (isOut || context.Clock.Ticks - heardAt > context.Options.SessionTimeout.Ticks))
+        if (member is not null && (isOut || context.Clock.Ticks - lastHeartbeatAt > context.Options.SessionTimeout.Ticks))
         {
             await LoseAsync().ConfigureAwait(false); // the partitions are or will soon be reassigned
         }
@@ -224,11 +224,11 @@ internal sealed partial class GroupMembership(GroupContext context)
             request.InstanceId = instance;
         }
 
-        GroupsJoinResponse answer = await context.Caller.CallAsync(Service + "Join", request, GroupsJoinResponse.Parser, isRepeatable: true, stopping.Token).ConfigureAwait(false);
-        heardAt = context.Clock.Ticks;
-        interval = TimeSpan.FromMilliseconds(Math.Max(1, answer.HeartbeatMs));
-        (member, epoch, joinId) = (answer.Member, answer.Epoch, null);
-        await AdoptAsync(answer.Assignment, []).ConfigureAwait(false);
+        GroupsJoinResponse response = await context.Caller.CallAsync(Service + "Join", request, GroupsJoinResponse.Parser, isRepeatable: true, stopping.Token).ConfigureAwait(false);
+        lastHeartbeatAt = context.Clock.Ticks;
+        interval = TimeSpan.FromMilliseconds(Math.Max(1, response.HeartbeatMs));
+        (member, epoch, joinId) = (response.Member, response.Epoch, null);
+        await AdoptAsync(response.Assignment, []).ConfigureAwait(false);
         joined.TrySetResult();
         return TimeSpan.Zero;
     }
@@ -257,10 +257,10 @@ internal sealed partial class GroupMembership(GroupContext context)
         }
 
         long began = context.Clock.Ticks;
-        GroupsHeartbeatResponse answer;
+        GroupsHeartbeatResponse response;
         try
         {
-            answer = await context.Caller.CallAsync(Service + "Heartbeat", request, GroupsHeartbeatResponse.Parser, isRepeatable: true, waiting.Token).ConfigureAwait(false);
+            response = await context.Caller.CallAsync(Service + "Heartbeat", request, GroupsHeartbeatResponse.Parser, isRepeatable: true, waiting.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
@@ -274,14 +274,14 @@ internal sealed partial class GroupMembership(GroupContext context)
             }
         }
 
-        heardAt = context.Clock.Ticks;
+        lastHeartbeatAt = context.Clock.Ticks;
         lock (gate)
         {
-            epoch = answer.Epoch;
+            epoch = response.Epoch;
         }
 
-        bool hasNews = await AdoptAsync(answer.Assignment, answer.Revoke).ConfigureAwait(false);
-        TimeSpan left = interval - TimeSpan.FromTicks(heardAt - began);
+        bool hasNews = await AdoptAsync(response.Assignment, response.Revoke).ConfigureAwait(false);
+        TimeSpan left = interval - TimeSpan.FromTicks(lastHeartbeatAt - began);
         return hasNews || left < TimeSpan.Zero || (mayWait && request.WaitMs == 0) ? TimeSpan.Zero : left;
     }
 

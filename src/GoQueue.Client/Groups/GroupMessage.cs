@@ -37,7 +37,7 @@ public sealed class GroupMessage : ConsumedMessage
     /// Acknowledges the message, so that it is not redelivered to the group. Failures are reported to
     /// <see cref="GroupConsumerOptions.OnSettleFailed"/>.
     /// </summary>
-    public void Ack() => Lease.Settle(Offset, SettleOrder.Ack);
+    public void Ack() => Lease.Settle(Offset, SettlementOperation.Ack);
 
     /// <summary>
     /// Acknowledges the message and waits for confirmation, after which the message is not redelivered to the group. There is one
@@ -49,7 +49,7 @@ public sealed class GroupMessage : ConsumedMessage
     /// </exception>
     public async Task AckAsync()
     {
-        SettleBatch batch = Lease.Settle(Offset, SettleOrder.Ack)
+        SettleBatch batch = Lease.Settle(Offset, SettlementOperation.Ack)
             ?? throw new GoQueueException(ErrorCode.UnknownReceipt, $"the message at offset {Offset} of partition {Lease.Partition.Name} was already settled, or its partition was reassigned");
         if (await batch.OutcomeAsync(Lease, Offset).ConfigureAwait(false) is { } failure)
         {
@@ -67,7 +67,7 @@ public sealed class GroupMessage : ConsumedMessage
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? TimeSpan.Zero, TimeSpan.FromHours(12));
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? TimeSpan.Zero, TimeSpan.Zero);
-        Return(SettleOrder.Nack(delay, reason));
+        Return(SettlementOperation.Nack(delay, reason));
     }
 
     /// <summary>
@@ -77,11 +77,11 @@ public sealed class GroupMessage : ConsumedMessage
     /// The redelivery time by the broker's clock, at most 12 hours ahead. A time in the past redelivers immediately.
     /// </param>
     /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
-    public void Nack(DateTimeOffset deliverAt, string? reason = null) => Return(SettleOrder.Nack(deliverAt, reason));
+    public void Nack(DateTimeOffset deliverAt, string? reason = null) => Return(SettlementOperation.Nack(deliverAt, reason));
 
     /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
     /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
-    public void Reject(string? reason = null) => Lease.Settle(Offset, SettleOrder.Reject(reason));
+    public void Reject(string? reason = null) => Lease.Settle(Offset, SettlementOperation.Reject(reason));
 
     /// <summary>
     /// Sets the lease to expire after the given time from now, at most 12 hours, and stops automatic renewal
@@ -93,7 +93,7 @@ public sealed class GroupMessage : ConsumedMessage
         ArgumentOutOfRangeException.ThrowIfLessThan(visibility, TimeSpan.Zero);
         if (visibility == TimeSpan.Zero)
         {
-            Return(SettleOrder.GiveBack);
+            Return(SettlementOperation.GiveBack);
         }
         else if (Lease.IsOpen(Offset))
         {
@@ -101,13 +101,13 @@ public sealed class GroupMessage : ConsumedMessage
         }
     }
 
-    private void Return(in SettleOrder order)
+    private void Return(in SettlementOperation operation)
     {
         if (Lease.IsOpen(Offset))
         {
             Lease.Returned?.Add(this);
         }
 
-        Lease.Settle(Offset, order);
+        Lease.Settle(Offset, operation);
     }
 }

@@ -6,7 +6,7 @@ namespace GoQueue.Client.Groups;
 /// <summary>Runs the application's handler concurrently and settles each message according to the outcome.</summary>
 internal sealed class HandlerRunner(GroupContext context, MessageSource source, Func<GroupMessage, CancellationToken, Task> handler)
 {
-    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
 
     private readonly KeyOrder? order = context.Options.HandlesInOrder ? new KeyOrder() : null;
     private readonly SemaphoreSlim taking = new(1, 1);
@@ -105,7 +105,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 span.Failed(problem);
                 span?.Dispose(); // exclude failure handling from the span
                 context.Options.OnHandlerFailed?.Invoke(message, problem);
-                if (!await MayRepeatAsync(message, problem, failures, stop).ConfigureAwait(false))
+                if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
                 {
                     return;
                 }
@@ -118,7 +118,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     }
 
     /// <summary>Settles a failed message or, if key order requires a local retry, waits for the backoff and returns true.</summary>
-    private async Task<bool> MayRepeatAsync(GroupMessage message, Exception problem, int failures, CancellationToken stop)
+    private async Task<bool> ShouldRetryAsync(GroupMessage message, Exception problem, int failures, CancellationToken stop)
     {
         string reason = $"{problem.GetType().Name}: {problem.Message}";
         if (order is null || message.Key is null || message.IsSettled)
@@ -135,7 +135,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
 
         TimeSpan rest = (topic?.RetryBackoff ?? TimeSpan.Zero) * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
-        await Task.Delay(rest < LongestRest ? rest : LongestRest, context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested)
         {
             message.Nack(reason: reason);

@@ -22,13 +22,13 @@ internal sealed class LeaseRun
 
     /// <param name="now">Ticks of the client's clock.</param>
     /// <param name="expiresAt">The expiry time in ticks of the client's clock, or <see cref="Never"/>.</param>
-    public LeaseRun(LeaseBook book, HeldPartition partition, SettleLane lane, string topicId, Lease lease, long now, long expiresAt)
+    public LeaseRun(LeaseBook book, HeldPartition partition, SettleBatcher batcher, string topicId, Lease lease, long now, long expiresAt)
     {
         this.book = book;
         this.lease = lease;
         this.expiresAt = expiresAt;
         Partition = partition;
-        Lane = lane;
+        Batcher = batcher;
         TopicId = topicId;
         ReceivedAt = now;
         open = new ulong[(lease.Count + 63) / 64];
@@ -39,7 +39,7 @@ internal sealed class LeaseRun
 
     public HeldPartition Partition { get; }
 
-    public SettleLane Lane { get; }
+    public SettleBatcher Batcher { get; }
 
     public string TopicId { get; }
 
@@ -88,12 +88,12 @@ internal sealed class LeaseRun
             return IsOpen(offset);
         }
 
-        Settle(offset, SettleOrder.GiveBack);
+        Settle(offset, SettlementOperation.GiveBack);
         return false;
     }
 
     /// <summary>Whether the user has messages that are not settled.</summary>
-    public bool IsInHands()
+    public bool HasUnsettledDeliveries()
     {
         for (int i = 0; i < open.Length; i++)
         {
@@ -107,7 +107,7 @@ internal sealed class LeaseRun
     }
 
     /// <summary>Queues a settlement. Returns null if the message was already settled.</summary>
-    public SettleBatch? Settle(long offset, in SettleOrder order) => TryClose(offset) ? Lane.Add(order, this, offset, 1) : null;
+    public SettleBatch? Settle(long offset, in SettlementOperation operation) => TryClose(offset) ? Batcher.Add(operation, this, offset, 1) : null;
 
     /// <summary>Marks a message as settled without notifying the broker. Returns false if it already was.</summary>
     public bool TryClose(long offset)
@@ -152,19 +152,19 @@ internal sealed class LeaseRun
         {
             if ((alsoInHands || (Volatile.Read(ref handedOut[(int)(offset - First) >> 6]) & BitOf(offset)) == 0) && TryTakeAway(offset))
             {
-                Lane.Add(SettleOrder.GiveBack, this, offset, 1);
+                Batcher.Add(SettlementOperation.GiveBack, this, offset, 1);
             }
         }
     }
 
     /// <summary>Renews the leases of the unsettled messages.</summary>
-    public void Renew(TimeSpan visibility) => Lane.Add(SettleOrder.Renew(visibility), this, First, lease.Count);
+    public void Renew(TimeSpan visibility) => Batcher.Add(SettlementOperation.Renew(visibility), this, First, lease.Count);
 
     /// <summary>Extends one message's lease and excludes it from automatic renewal.</summary>
     public void Extend(long offset, TimeSpan visibility)
     {
         Interlocked.Or(ref extended[(int)(offset - First) >> 6], BitOf(offset));
-        Lane.Add(SettleOrder.Extend(visibility), this, offset, 1);
+        Batcher.Add(SettlementOperation.Extend(visibility), this, offset, 1);
     }
 
     /// <summary>Returns the ranges that need renewal.</summary>

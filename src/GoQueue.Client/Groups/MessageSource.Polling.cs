@@ -22,7 +22,7 @@ internal sealed partial class MessageSource
             Format = SubscribeFormat.Batches,
             Consumer = context.Name,
         };
-        if (context.AskedVisibility is { } visibility)
+        if (context.RequestedVisibility is { } visibility)
         {
             request.VisibilityMs = (long)visibility.TotalMilliseconds;
         }
@@ -43,11 +43,11 @@ internal sealed partial class MessageSource
         DateTimeOffset began = context.Client.Time.GetUtcNow();
         try
         {
-            using SharedBuffer answer = await context.ChannelTo(address).CallAsync(
-                "/goqueue.v1.Groups/Poll", request, static answer => answer.Retain(), Wait + context.Client.RequestTimeout, poll.Token).ConfigureAwait(false);
-            context.Caller.Nodes.Answered(address);
-            string next = PolledBatches.ReceivedOf(answer.Span);
-            if (await TakeAsync(answer, messages, began).ConfigureAwait(false))
+            using SharedBuffer response = await context.ChannelTo(address).CallAsync(
+                "/goqueue.v1.Groups/Poll", request, static reply => reply.Retain(), Wait + context.Client.RequestTimeout, poll.Token).ConfigureAwait(false);
+            context.Caller.Nodes.Responded(address);
+            string next = PolledBatches.ReceivedOf(response.Span);
+            if (await TakeAsync(response, messages, began).ConfigureAwait(false))
             {
                 received = next;
             }
@@ -74,31 +74,31 @@ internal sealed partial class MessageSource
     /// Processes a poll response. Returns false if it includes a partition not known to be assigned, whose messages must be redelivered if
     /// it is.
     /// </summary>
-    private async Task<bool> TakeAsync(SharedBuffer answer, int asked, DateTimeOffset began)
+    private async Task<bool> TakeAsync(SharedBuffer response, int asked, DateTimeOffset began)
     {
         bool areOurs = true;
         long now = context.Clock.Ticks;
-        List<PolledBatches> partitions = PolledBatches.Parse(answer.Span);
+        List<PolledBatches> partitions = PolledBatches.Parse(response.Span);
         window.Received(partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count)), asked);
         foreach (PolledBatches one in partitions)
         {
-            await MeetAsync(one.Topic).ConfigureAwait(false);
+            await DiscoverTopicAsync(one.Topic).ConfigureAwait(false);
             HeldPartition partition = await FindAsync(new PartitionName(one.Topic, one.Leases.Partition), one.Leases.TopicId).ConfigureAwait(false);
             areOurs &= !partition.IsForeign;
-            SettleLane lane = context.LaneOf(partition.Name);
+            SettleBatcher batcher = context.BatcherOf(partition.Name);
             long expiresAt = membership is null ? now + context.Visibility.Ticks : LeaseRun.Never;
             ReturnedKeys? returned = context.Options.KeepKeyOrder ? new ReturnedKeys() : null;
             LeaseRun[] runs = [.. one.Leases.Leases.OrderBy(lease => lease.FirstOffset)
-                .Select(lease => new LeaseRun(context.Leases, partition, lane, one.Leases.TopicId, lease, now, expiresAt) { Returned = returned })];
+                .Select(lease => new LeaseRun(context.Leases, partition, batcher, one.Leases.TopicId, lease, now, expiresAt) { Returned = returned })];
             List<GroupMessage>? linked = MessageSpans.AreWanted ? [] : null;
             try
             {
                 foreach (Range batches in one.Batches)
                 {
-                    Decode(answer.Span[batches], runs, partition.Name, linked);
+                    Decode(response.Span[batches], runs, partition.Name, linked);
                 }
 
-                Tell(one.Topic, runs, linked, began);
+                RecordReceive(one.Topic, runs, linked, began);
             }
             finally
             {
@@ -113,7 +113,7 @@ internal sealed partial class MessageSource
     }
 
     /// <summary>Records metrics and the receive span. The duration includes the long-poll wait.</summary>
-    private void Tell(string topic, LeaseRun[] runs, List<GroupMessage>? linked, DateTimeOffset began)
+    private void RecordReceive(string topic, LeaseRun[] runs, List<GroupMessage>? linked, DateTimeOffset began)
     {
         MessageMetrics.Received(topic, context.Options.Group, runs.Sum(static run => (int)(run.End - run.First)), context.Client.Time.GetUtcNow() - began);
         if (linked is { Count: > 0 })

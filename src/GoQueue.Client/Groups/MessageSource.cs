@@ -185,7 +185,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     /// Loads the metadata of a topic matched by a pattern, so that settlements go to its leaders. Never throws, because any node can
     /// forward them.
     /// </summary>
-    private async ValueTask MeetAsync(string topic)
+    private async ValueTask DiscoverTopicAsync(string topic)
     {
         if (context.Topics.Contains(topic))
         {

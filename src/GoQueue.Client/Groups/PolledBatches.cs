@@ -11,10 +11,10 @@ namespace GoQueue.Client.Groups;
 internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches, PartitionLeases Leases)
 {
     /// <summary>The partitions of a <c>GroupsPollResponse</c>, field 2.</summary>
-    public static List<PolledBatches> Parse(ReadOnlySpan<byte> answer)
+    public static List<PolledBatches> Parse(ReadOnlySpan<byte> response)
     {
         List<PolledBatches> partitions = [];
-        ProtoReader reader = new(answer);
+        ProtoReader reader = new(response);
         while (reader.MoveNext())
         {
             if (reader.Field == 2)
@@ -32,9 +32,9 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
     }
 
     /// <summary>Reads the token (field 3) to send back with the next poll.</summary>
-    public static string ReceivedOf(ReadOnlySpan<byte> answer)
+    public static string ReceivedOf(ReadOnlySpan<byte> response)
     {
-        ProtoReader reader = new(answer);
+        ProtoReader reader = new(response);
         while (reader.MoveNext())
         {
             if (reader.Field == 3)

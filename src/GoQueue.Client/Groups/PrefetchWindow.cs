@@ -11,10 +11,10 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
     private static readonly long LongestWait = TimeSpan.FromSeconds(1).Ticks;
 
     /// <summary>The maximum response size in bytes.</summary>
-    private const int MostAtOnce = 4 << 20;
+    private const int MaxResponseBytes = 4 << 20;
 
     private readonly Lock gate = new();
-    private readonly AsyncSignal room = new();
+    private readonly AsyncSignal capacityFreed = new();
     private int size = 1;
     private int waiting;
     private int had = int.MaxValue; // queue length after the last response
@@ -27,7 +27,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
     /// Whether half of the prefetched messages have been consumed. They may be fewer than the window if the broker's in-flight limit
     /// applies. Polling sooner would repeatedly fetch only the few messages that the last acknowledgement allows.
     /// </summary>
-    private bool HasRoom => isStopped || (waiting * 2 <= Math.Min(size, had) && bytes * 2 <= mostBytes);
+    private bool HasCapacity => isStopped || (waiting * 2 <= Math.Min(size, had) && bytes * 2 <= mostBytes);
 
     /// <summary>Waits for free capacity and returns how much to request. One caller at a time.</summary>
     public async ValueTask<(int Messages, int Bytes)> WaitAsync()
@@ -36,13 +36,13 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         {
             lock (gate)
             {
-                if (HasRoom)
+                if (HasCapacity)
                 {
-                    return (Math.Max(1, size - waiting), (int)Math.Clamp(mostBytes - bytes, 1, MostAtOnce));
+                    return (Math.Max(1, size - waiting), (int)Math.Clamp(mostBytes - bytes, 1, MaxResponseBytes));
                 }
             }
 
-            await room.WaitAsync().ConfigureAwait(false);
+            await capacityFreed.WaitAsync().ConfigureAwait(false);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
             isStopped = true;
         }
 
-        room.Set();
+        capacityFreed.Set();
     }
 
     /// <summary>Counts a message. Call this before making it available to readers.</summary>
@@ -105,10 +105,10 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
                 shrunkAt = now; // messages received earlier must not shrink the window again
             }
 
-            hasRoom = HasRoom;
+            hasRoom = HasCapacity;
         }
 
-        Tell(hasRoom);
+        SignalIf(hasRoom);
     }
 
     /// <summary>The user has the message.</summary>
@@ -118,17 +118,17 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         lock (gate)
         {
             bytes -= message.Bytes;
-            hasRoom = HasRoom;
+            hasRoom = HasCapacity;
         }
 
-        Tell(hasRoom);
+        SignalIf(hasRoom);
     }
 
-    private void Tell(bool hasRoom)
+    private void SignalIf(bool hasRoom)
     {
         if (hasRoom)
         {
-            room.Set();
+            capacityFreed.Set();
         }
     }
 }

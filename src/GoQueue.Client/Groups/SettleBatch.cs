@@ -1,29 +1,29 @@
 namespace GoQueue.Client.Groups;
 
 /// <summary>Consecutive messages of a run.</summary>
-/// <param name="MayHold">Whether an earlier attempt had an unknown outcome.</param>
+/// <param name="MayBeSettled">Whether an earlier attempt had an unknown outcome.</param>
 /// <param name="IsAlone">Whether the range must not be merged with adjacent ranges.</param>
-internal readonly record struct LeasePart(LeaseRun Run, long First, int Count, bool MayHold = false, bool IsAlone = false);
+internal readonly record struct LeasePart(LeaseRun Run, long First, int Count, bool MayBeSettled = false, bool IsAlone = false);
 
 /// <summary>
 /// Messages with the same settlement that are sent together. The batch grows under the batcher's lock; once dequeued, only the batcher's
 /// task accesses it.
 /// </summary>
-internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
+internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart> told)
 {
     private readonly List<LeasePart> parts = told;
-    private readonly TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SettleBatch? rest; // the ranges being retried
     private List<(LeasePart Part, GoQueueException Failure)>? failures;
 
-    public SettleOrder Order => order;
+    public SettlementOperation Operation => operation;
 
     /// <summary>Completes when every range is confirmed or has finally failed. Never throws.</summary>
-    public async Task AnsweredAsync()
+    public async Task WaitForCompletionAsync()
     {
         for (SettleBatch? batch = this; batch is not null; batch = batch.rest)
         {
-            await batch.answered.Task.ConfigureAwait(false);
+            await batch.completed.Task.ConfigureAwait(false);
         }
     }
 
@@ -31,11 +31,11 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
     public async Task<GoQueueException?> OutcomeAsync(LeaseRun run, long offset)
     {
         SettleBatch batch = this;
-        await batch.answered.Task.ConfigureAwait(false);
+        await batch.completed.Task.ConfigureAwait(false);
         while (batch.rest is { } next && next.parts.Exists(part => Holds(part, run, offset)))
         {
             batch = next;
-            await batch.answered.Task.ConfigureAwait(false);
+            await batch.completed.Task.ConfigureAwait(false);
         }
 
         return batch.failures?.Find(failure => Holds(failure.Part, run, offset)).Failure;
@@ -56,7 +56,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
     /// <summary>Returns the ranges sorted by partition and offset, with adjacent ranges merged.</summary>
     public List<LeasePart> PartsInOrder()
     {
-        List<LeasePart> inOrder = [.. order.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts()) : parts];
+        List<LeasePart> inOrder = [.. operation.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts()) : parts];
         inOrder.Sort(static (one, other) =>
         {
             int byTopic = string.CompareOrdinal(one.Run.TopicId, other.Run.TopicId);
@@ -66,7 +66,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
         List<LeasePart> joined = new(inOrder.Count);
         foreach (LeasePart part in inOrder)
         {
-            if (joined.Count > 0 && joined[^1] is { } last && last.Run == part.Run && last.First + last.Count == part.First && last.MayHold == part.MayHold && !part.IsAlone)
+            if (joined.Count > 0 && joined[^1] is { } last && last.Run == part.Run && last.First + last.Count == part.First && last.MayBeSettled == part.MayBeSettled && !part.IsAlone)
             {
                 joined[^1] = last with { Count = last.Count + part.Count };
             }
@@ -85,7 +85,7 @@ internal sealed class SettleBatch(SettleOrder order, List<LeasePart> told)
     public void Finish(SettleBatch? toldAgain)
     {
         rest = toldAgain;
-        answered.SetResult();
+        completed.SetResult();
     }
 
     private static bool Holds(in LeasePart part, LeaseRun run, long offset) => part.Run == run && offset >= part.First && offset < part.First + part.Count;

@@ -13,52 +13,52 @@ internal static class SettleRequest
     /// <param name="parts">The ranges, sorted by partition and offset. The results have the same order.</param>
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public static async Task<IList<SettleResult>> SendAsync(
-        GrpcChannel channel, string group, SettleOrder order, LeasePart[] parts, TimeSpan longest, CancellationToken cancellationToken)
+        GrpcChannel channel, string group, SettlementOperation operation, LeasePart[] parts, TimeSpan longest, CancellationToken cancellationToken)
     {
-        (string method, IMessage request) = Of(group, order, Leases(parts));
+        (string method, IMessage request) = Of(group, operation, Leases(parts));
         RepeatedField<SettleResult> results = await channel.CallAsync(
-            "/goqueue.v1.Groups/" + method, request, static answer => GroupsAckResponse.Parser.ParseFrom(answer.Span).Results, longest, cancellationToken).ConfigureAwait(false);
+            "/goqueue.v1.Groups/" + method, request, static response => GroupsAckResponse.Parser.ParseFrom(response.Span).Results, longest, cancellationToken).ConfigureAwait(false);
         return results.Count == parts.Length
             ? results
             : throw new GoQueueException(ErrorCode.Internal, $"the server returned {results.Count} results for {parts.Length} leases");
     }
 
-    private static (string Method, IMessage Request) Of(string group, SettleOrder order, List<PartitionLeases> leases)
+    private static (string Method, IMessage Request) Of(string group, SettlementOperation operation, List<PartitionLeases> leases)
     {
-        switch (order.Settlement)
+        switch (operation.Settlement)
         {
             case Settlement.Ack:
                 return ("Ack", new GroupsAckRequest { Group = group, Leases = { leases } });
             case Settlement.Nack:
                 GroupsNackRequest nack = new() { Group = group, Leases = { leases } };
-                if (order.Millis is { } delay)
+                if (operation.Millis is { } delay)
                 {
                     nack.DelayMs = delay;
                 }
 
-                if (order.At is { } at)
+                if (operation.At is { } at)
                 {
                     nack.DeliverAtMs = at;
                 }
 
-                if (order.Reason is { } why)
+                if (operation.Reason is { } cause)
                 {
-                    nack.Reason = why;
+                    nack.Reason = cause;
                 }
 
                 return ("Nack", nack);
             case Settlement.Reject:
                 GroupsRejectRequest reject = new() { Group = group, Leases = { leases } };
-                if (order.Reason is { } reason)
+                if (operation.Reason is { } reason)
                 {
                     reject.Reason = reason;
                 }
 
                 return ("Reject", reject);
             case Settlement.GiveBack or Settlement.Extend or Settlement.Renew:
-                return ("SetVisibility", new GroupsSetVisibilityRequest { Group = group, VisibilityMs = order.Millis ?? 0, Leases = { leases } });
+                return ("SetVisibility", new GroupsSetVisibilityRequest { Group = group, VisibilityMs = operation.Millis ?? 0, Leases = { leases } });
             default:
-                throw new InvariantViolationException($"settlement {order.Settlement} has no call");
+                throw new InvariantViolationException($"settlement {operation.Settlement} has no call");
         }
     }
 

@@ -35,7 +35,7 @@ public sealed class GoQueueMessages
     public async Task<Message?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default)
     {
         FetchRequest request = new() { Topic = topic, Partition = partition, Offset = offset, MaxMessages = 1 };
-        FetchResponse answer = await caller.CallAsync("Fetch", request, FetchResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return answer.Messages.FirstOrDefault(message => message.Offset == offset);
+        FetchResponse response = await caller.CallAsync("Fetch", request, FetchResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return response.Messages.FirstOrDefault(message => message.Offset == offset);
     }
 }

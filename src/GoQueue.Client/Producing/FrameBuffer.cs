@@ -9,7 +9,7 @@ namespace GoQueue.Client.Producing;
 internal sealed class FrameBuffer : IDisposable
 {
     /// <summary>The initial size. The buffer grows to fit the largest write and never shrinks.</summary>
-    private const int UsualBytes = 512 << 10;
+    private const int InitialBytes = 512 << 10;
 
     private byte[] array = [];
 
@@ -49,7 +49,7 @@ internal sealed class FrameBuffer : IDisposable
 
     private void Grow(int needed)
     {
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, UsualBytes));
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, InitialBytes));
         array.AsSpan(0, Length).CopyTo(larger);
         if (array.Length > 0)
         {

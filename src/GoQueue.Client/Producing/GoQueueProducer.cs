@@ -38,7 +38,7 @@ public sealed class GoQueueProducer : IAsyncDisposable
     internal GoQueueProducer(ProducerContext context)
     {
         this.context = context;
-        loops = [.. Enumerable.Range(0, context.Options.Connections).Select(_ => new PublishLoop(context, RoomFreed))];
+        loops = [.. Enumerable.Range(0, context.Options.Connections).Select(_ => new PublishLoop(context, OnBufferFreed))];
         TimeSpan interval = TimeSpan.FromTicks(Math.Clamp(context.Options.MaxBlock.Ticks / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond));
         expiry = context.Clock.Time.CreateTimer(static producer => ((GoQueueProducer)producer!).ExpireWaiting(), this, interval, interval);
     }
@@ -97,9 +97,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
                 _ = Wait(route, message, 0, source, size, cancellationToken); // the source reports the result
             }
         }
-        catch (Exception refusal) when (refusal is GoQueueException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception rejection) when (rejection is GoQueueException or OperationCanceledException or ObjectDisposedException)
         {
-            source.Fail(refusal);
+            source.Fail(rejection);
         }
 
         return pending;
@@ -198,9 +198,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
             long size = SizeOf(sent);
             return route.TrySend(sent, tag, null, size) ? default : new ValueTask(Wait(route, sent, tag, null, size, cancellationToken));
         }
-        catch (Exception refusal) when (refusal is GoQueueException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception rejection) when (rejection is GoQueueException or OperationCanceledException or ObjectDisposedException)
         {
-            return ValueTask.FromException(refusal);
+            return ValueTask.FromException(rejection);
         }
     }
 
@@ -227,9 +227,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
             return;
         }
 
-        using (CancellationTokenSource patience = new(context.Options.CloseTimeout, context.Clock.Time))
+        using (CancellationTokenSource timeout = new(context.Options.CloseTimeout, context.Clock.Time))
         {
-            await FlushAllAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await FlushAllAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await expiry.DisposeAsync().ConfigureAwait(false);
@@ -339,9 +339,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
     }
 
     /// <summary>Resumes waiting sends. Called by a publish loop after it has settled batches.</summary>
-    private void RoomFreed()
+    private void OnBufferFreed()
     {
-        if (context.WaitingSends == 0 || !context.Memory.HasRoomAgain)
+        if (context.WaitingSends == 0 || !context.Memory.CanResumeSends)
         {
             return;
         }

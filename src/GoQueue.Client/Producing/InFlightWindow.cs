@@ -3,7 +3,7 @@ using GoQueue.Core;
 namespace GoQueue.Client.Producing;
 
 /// <summary>The effect of a response on its batch.</summary>
-internal enum AnswerVerdict
+internal enum BatchDisposition
 {
     /// <summary>Stored: settle it as delivered.</summary>
     Delivered,
@@ -128,13 +128,13 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     }
 
     /// <summary>Applies the response to an outstanding batch.</summary>
-    public AnswerVerdict Answer(ProducerBatch batch, ErrorCode code)
+    public BatchDisposition HandleResponse(ProducerBatch batch, ErrorCode code)
     {
         Outstanding--;
         batch.IsOutstanding = false;
         if (batch.IsAbandoned)
         {
-            return AnswerVerdict.Ignored;
+            return BatchDisposition.Ignored;
         }
 
         if (code == ErrorCode.None || (code == ErrorCode.DuplicateSequence && !batch.IsOvertaken))
@@ -232,7 +232,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         }
     }
 
-    private AnswerVerdict Accept(ProducerBatch batch)
+    private BatchDisposition Accept(ProducerBatch batch)
     {
         int index = batches.IndexOf(batch);
         for (int i = 0; isIdempotent && i < index; i++)
@@ -253,10 +253,10 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
         isConfirmed = true;
         Failures = 0;
         hasUnknownGap &= index > 0;
-        return AnswerVerdict.Delivered;
+        return BatchDisposition.Delivered;
     }
 
-    private AnswerVerdict RefuseIdentity(ProducerBatch batch, ErrorCode code)
+    private BatchDisposition RefuseIdentity(ProducerBatch batch, ErrorCode code)
     {
         bool isOurGap = hasUnknownGap || batch.IsRestampable || batches[0] != batch;
         if (code == ErrorCode.OutOfOrderSequence && isOurGap)
@@ -277,13 +277,13 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     /// Fails a batch whose rejection does not cover earlier attempts. If one of those may be stored, so may later batches, which therefore
     /// keep their sequences.
     /// </summary>
-    private AnswerVerdict RefuseAttempt(ProducerBatch batch)
+    private BatchDisposition RefuseAttempt(ProducerBatch batch)
     {
         Abandon(batch);
-        return AnswerVerdict.Failed;
+        return BatchDisposition.Failed;
     }
 
-    private AnswerVerdict Refuse(ProducerBatch batch)
+    private BatchDisposition Refuse(ProducerBatch batch)
     {
         int index = batches.IndexOf(batch);
         batches.RemoveAt(index);
@@ -293,7 +293,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
             MakeRestampable(index);
         }
 
-        return AnswerVerdict.Failed;
+        return BatchDisposition.Failed;
     }
 
     /// <summary>
@@ -301,20 +301,20 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     /// renumbered to close the gap. A late copy of one cannot be mistaken for another batch: it carries the old partition count and is
     /// rejected.
     /// </summary>
-    private AnswerVerdict Displace()
+    private BatchDisposition Displace()
     {
         nextSequence = batches[0].Sequence;
         batches.RemoveAt(0);
         MakeRestampable(0);
         IsRecovering = batches.Count > 0;
-        return AnswerVerdict.Failed;
+        return BatchDisposition.Failed;
     }
 
-    private AnswerVerdict KeepForRetry()
+    private BatchDisposition KeepForRetry()
     {
         Failures++;
         IsRecovering = true;
-        return AnswerVerdict.Kept;
+        return BatchDisposition.Kept;
     }
 
     private void MakeRestampable(int from)

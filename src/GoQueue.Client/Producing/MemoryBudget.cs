@@ -13,7 +13,7 @@ internal sealed class MemoryBudget(long limit)
     /// Whether an eighth of the budget is free, which is the threshold for resuming waiting sends. Waking them after every batch would cost
     /// a thread switch each time, and they would block again immediately.
     /// </summary>
-    public bool HasRoomAgain => Used <= limit - (limit / 8);
+    public bool CanResumeSends => Used <= limit - (limit / 8);
 
     public bool TryReserve(long bytes)
     {

@@ -59,7 +59,7 @@ internal sealed partial class PartitionQueue
     public bool IsRefreshing { get; set; }
 
     /// <summary>Whether a leader lookup is in flight.</summary>
-    public bool IsAsking { get; set; }
+    public bool IsFindingLeader { get; set; }
 
     /// <summary>The connection for this partition's batches; null before the first send.</summary>
     public PublishLink? Link { get; set; }

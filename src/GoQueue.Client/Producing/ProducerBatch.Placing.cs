@@ -19,7 +19,7 @@ internal sealed partial class ProducerBatch
             return false;
         }
 
-        if (message.HasJudgedId)
+        if (message.HasDeduplicationId)
         {
             builder.KeepMessageIds();
         }
@@ -66,7 +66,7 @@ internal readonly ref struct MisplacedMessage(Record record, bool isPinned, bool
 
     public bool IsPinned => isPinned;
 
-    public bool HasJudgedId => hasJudgedId;
+    public bool HasDeduplicationId => hasJudgedId;
 
     public long Tag => tag;
 

@@ -143,7 +143,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     public void Settle(GoQueueException? error, long baseOffset, long timestampMillis, int replicas, bool flushed)
     {
         DateTimeOffset timestamp = timestampMillis > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(timestampMillis) : default;
-        Tell(error, baseOffset, timestamp, replicas, flushed);
+        InvokeCallback(error, baseOffset, timestamp, replicas, flushed);
         MessageMetrics.Sent(partition.Topic, Count, TimeSpan.FromTicks(context.Clock.Ticks - createdAt), error);
         for (DeliverySource? source = sources; source is not null;)
         {
@@ -211,7 +211,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         return new DeliveryReport(partition.Topic, partition.Index, baseOffset < 0 ? -1 : baseOffset + index, timestamp, replicas, flushed);
     }
 
-    private void Tell(GoQueueException? error, long baseOffset, DateTimeOffset timestamp, int replicas, bool flushed)
+    private void InvokeCallback(GoQueueException? error, long baseOffset, DateTimeOffset timestamp, int replicas, bool flushed)
     {
         if (context.Options.OnDelivery is not { } callback)
         {

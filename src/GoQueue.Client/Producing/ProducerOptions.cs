@@ -103,22 +103,22 @@ public sealed record ProducerOptions
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
     internal void Validate()
     {
-        OptionMistakes mistakes = new();
-        mistakes.Unless(Enum.IsDefined(Acks), $"{nameof(Acks)} {(int)Acks} is not a valid value");
-        mistakes.Unless(Compression <= CompressionCodec.Zstd, $"{nameof(Compression)} {(int)Compression} is not a valid value");
-        mistakes.Unless(Acks != ProducerAcks.None || Idempotence != true, "Idempotence requires acknowledgements: set Acks to Leader or All");
-        mistakes.UnlessBetween(BatchMessages, 1, 1_000_000, nameof(BatchMessages));
-        mistakes.UnlessBetween(BatchBytes, 1 << 10, 64 << 20, nameof(BatchBytes));
-        mistakes.UnlessBetween(MaxBatchBytes, 1 << 10, 64 << 20, nameof(MaxBatchBytes));
-        mistakes.Unless(Linger >= TimeSpan.Zero && Linger <= TimeSpan.FromMinutes(1), $"{nameof(Linger)} is {Linger}; it must be between zero and a minute");
-        mistakes.UnlessBetween(BufferBytes, 64 << 10, 16L << 30, nameof(BufferBytes));
-        mistakes.UnlessDuration(MaxBlock, nameof(MaxBlock));
-        mistakes.UnlessBetween(MaxWaitingSends, 1, 10_000_000, nameof(MaxWaitingSends));
-        mistakes.UnlessDuration(DeliveryTimeout, nameof(DeliveryTimeout));
-        mistakes.UnlessDuration(CloseTimeout, nameof(CloseTimeout));
-        mistakes.Unless(Linger < DeliveryTimeout, $"{nameof(Linger)} {Linger} must be less than {nameof(DeliveryTimeout)} {DeliveryTimeout}");
-        mistakes.UnlessBetween(MaxInFlightPerPartition, 1, 5, nameof(MaxInFlightPerPartition));
-        mistakes.UnlessBetween(Connections, 1, 16, nameof(Connections));
-        mistakes.Throw(nameof(ProducerOptions));
+        OptionValidationErrors errors = new();
+        errors.Unless(Enum.IsDefined(Acks), $"{nameof(Acks)} {(int)Acks} is not a valid value");
+        errors.Unless(Compression <= CompressionCodec.Zstd, $"{nameof(Compression)} {(int)Compression} is not a valid value");
+        errors.Unless(Acks != ProducerAcks.None || Idempotence != true, "Idempotence requires acknowledgements: set Acks to Leader or All");
+        errors.UnlessBetween(BatchMessages, 1, 1_000_000, nameof(BatchMessages));
+        errors.UnlessBetween(BatchBytes, 1 << 10, 64 << 20, nameof(BatchBytes));
+        errors.UnlessBetween(MaxBatchBytes, 1 << 10, 64 << 20, nameof(MaxBatchBytes));
+        errors.Unless(Linger >= TimeSpan.Zero && Linger <= TimeSpan.FromMinutes(1), $"{nameof(Linger)} is {Linger}; it must be between zero and a minute");
+        errors.UnlessBetween(BufferBytes, 64 << 10, 16L << 30, nameof(BufferBytes));
+        errors.UnlessDuration(MaxBlock, nameof(MaxBlock));
+        errors.UnlessBetween(MaxWaitingSends, 1, 10_000_000, nameof(MaxWaitingSends));
+        errors.UnlessDuration(DeliveryTimeout, nameof(DeliveryTimeout));
+        errors.UnlessDuration(CloseTimeout, nameof(CloseTimeout));
+        errors.Unless(Linger < DeliveryTimeout, $"{nameof(Linger)} {Linger} must be less than {nameof(DeliveryTimeout)} {DeliveryTimeout}");
+        errors.UnlessBetween(MaxInFlightPerPartition, 1, 5, nameof(MaxInFlightPerPartition));
+        errors.UnlessBetween(Connections, 1, 16, nameof(Connections));
+        errors.Throw(nameof(ProducerOptions));
     }
 }

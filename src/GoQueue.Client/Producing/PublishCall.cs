@@ -12,16 +12,16 @@ namespace GoQueue.Client.Producing;
 /// </summary>
 internal sealed class PublishCall : IAsyncDisposable
 {
-    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1); // Best effort; uses real time, not the client's clock.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1); // Best effort; uses real time, not the client's clock.
 
-    private const int MaxAnswerBytes = 1 << 20; // a typical response has about 40 bytes, plus any error text
+    private const int MaxResponseBytes = 1 << 20; // a typical response has about 40 bytes, plus any error text
 
     private readonly GrpcChannel channel;
     private readonly AsyncSignal signal;
     private readonly string? credential;
     private readonly CancellationTokenSource stopping = new();
     private readonly IDuplexCall call;
-    private readonly ConcurrentQueue<PublishAnswer> answers = new();
+    private readonly ConcurrentQueue<PublishResponseFrame> responses = new();
     private readonly Task running;
     private Task writing = Task.CompletedTask;
     private volatile GoQueueException? failure;
@@ -31,7 +31,7 @@ internal sealed class PublishCall : IAsyncDisposable
         this.channel = channel;
         this.signal = signal;
         credential = channel.CurrentCredential();
-        call = channel.NewDuplexCall("PublishStream", MaxAnswerBytes, message => answers.Enqueue(PublishAnswer.Parse(message.Span)), signal.Set);
+        call = channel.NewDuplexCall("PublishStream", MaxResponseBytes, message => responses.Enqueue(PublishResponseFrame.Parse(message.Span)), signal.Set);
         running = RunAsync();
     }
 
@@ -42,16 +42,16 @@ internal sealed class PublishCall : IAsyncDisposable
     public GoQueueException? Failure => failure;
 
     /// <summary>Skips rejections for a replaced credential: the call breaks, and the next call retries those batches.</summary>
-    public bool TryTakeAnswer(out PublishAnswer answer)
+    public bool TryTakeResponse(out PublishResponseFrame response)
     {
-        while (answers.TryDequeue(out answer))
+        while (responses.TryDequeue(out response))
         {
-            if (!channel.IsCredentialReplaced(answer.Error.Code, credential))
+            if (!channel.IsCredentialReplaced(response.Error.Code, credential))
             {
                 return true;
             }
 
-            Break(new GoQueueException(ErrorCode.Unreachable, $"reopening the stream with a new credential: {answer.Error.Detail}"));
+            Break(new GoQueueException(ErrorCode.Unreachable, $"reopening the stream with a new credential: {response.Error.Detail}"));
         }
 
         return false;
@@ -78,11 +78,11 @@ internal sealed class PublishCall : IAsyncDisposable
             return;
         }
 
-        await writing.WaitAsync(FarewellTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await writing.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (CanWrite)
         {
-            await call.FinishAsync().WaitAsync(FarewellTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await running.WaitAsync(FarewellTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await call.FinishAsync().WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await running.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -120,7 +120,7 @@ internal sealed class PublishCall : IAsyncDisposable
         catch (Exception problem)
         {
             // If the server rejected the write, its response with the reason may still be in flight.
-            await running.WaitAsync(FarewellTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await running.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             End(channel.Translate(problem));
         }
 

@@ -44,7 +44,7 @@ internal sealed partial class PublishLoop
                 return present;
             }
 
-            GiveUp(partition, present, new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} is no longer the partition leader"));
+            AbandonOutstanding(partition, present, new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} is no longer the partition leader"));
             if (present.Unblock(partition))
             {
                 ready.Enqueue(partition); // else it would wait until the old leader can be reached
@@ -60,7 +60,7 @@ internal sealed partial class PublishLoop
         return link;
     }
 
-    private void GiveUp(PartitionQueue partition, PublishLink link, GoQueueException because)
+    private void AbandonOutstanding(PartitionQueue partition, PublishLink link, GoQueueException because)
     {
         if (partition.Window.Outstanding == 0)
         {
@@ -93,7 +93,7 @@ internal sealed partial class PublishLoop
         if (LacksIdentity && now >= identityAt && HasWork)
         {
             isAskingIdentity = true;
-            _ = AskIdentityAsync();
+            _ = RequestIdentityAsync();
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class PublishLoop
     private async Task LeaveAsync(PublishLink link, long now)
     {
         PublishCall ended = link.Call!;
-        TakeAnswers(link, now); // responses received before the call ended
+        TakeResponses(link, now); // responses received before the call ended
         FailTooLarge(link, ended.Failure!, now);
         link.Call = null;
         lastFailure = ended.Failure;
@@ -129,7 +129,7 @@ internal sealed partial class PublishLoop
             if (partition.Link == link)
             {
                 Disconnected(partition, ended.Failure!);
-                AskWhoLeads(partition);
+                RefreshLeader(partition);
             }
         }
 
@@ -153,7 +153,7 @@ internal sealed partial class PublishLoop
         ulong first = link.Outstanding.Keys.Min();
         if (link.Outstanding.Remove(first, out ProducerBatch? batch) && batch is not null)
         {
-            Answered(batch, PublishAnswer.Refused(new Error(because.Code, because.Detail)), now);
+            HandleResponse(batch, PublishResponseFrame.Refused(new Error(because.Code, because.Detail)), now);
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed partial class PublishLoop
     }
 
     /// <summary>Requests a producer ID and posts the result to the loop. Never throws.</summary>
-    private async Task AskIdentityAsync()
+    private async Task RequestIdentityAsync()
     {
         try
         {

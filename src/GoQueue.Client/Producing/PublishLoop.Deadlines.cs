@@ -9,7 +9,7 @@ internal sealed partial class PublishLoop
     /// </summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan SilenceBeforeAsking = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderCheckDelay = TimeSpan.FromSeconds(2);
 
     private long nextCheck;
 
@@ -53,7 +53,7 @@ internal sealed partial class PublishLoop
                 Fail(batch, TooLate(batch));
             }
 
-            CheckAnswer(partition, now);
+            CheckResponseTimeout(partition, now);
             if (window.IsRecovering)
             {
                 StartRecovery(partition);
@@ -65,15 +65,15 @@ internal sealed partial class PublishLoop
         }
     }
 
-    private void CheckAnswer(PartitionQueue partition, long now)
+    private void CheckResponseTimeout(PartitionQueue partition, long now)
     {
         foreach (ProducerBatch batch in partition.Window.Batches)
         {
-            if (batch.IsOutstanding && now - batch.SentAt >= SilenceBeforeAsking.Ticks)
+            if (batch.IsOutstanding && now - batch.SentAt >= LeaderCheckDelay.Ticks)
             {
                 // The leader may be hung. Check with another node whether it has been replaced.
                 context.Catalog.Avoid(partition.Link!.Address);
-                AskWhoLeads(partition);
+                RefreshLeader(partition);
             }
 
             if (batch.IsOutstanding && now - batch.SentAt >= context.Client.RequestTimeout.Ticks)
@@ -103,7 +103,7 @@ internal sealed partial class PublishLoop
         Math.Min(context.Options.DeliveryTimeout.Ticks, context.Client.RequestTimeout.Ticks) / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond);
 
     /// <summary>Arms the timer for the next deadline. Returns false if work is already due.</summary>
-    private bool Rest(long now)
+    private bool ArmTimer(long now)
     {
         long due = long.MaxValue;
         if (HasWork)

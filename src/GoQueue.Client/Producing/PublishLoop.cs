@@ -16,7 +16,7 @@ namespace GoQueue.Client.Producing;
 internal sealed partial class PublishLoop
 {
     private readonly ProducerContext context;
-    private readonly Action roomFreed;
+    private readonly Action bufferFreed;
     private readonly ClientClock clock;
     private readonly AsyncSignal signal = new();
     private readonly ConcurrentQueue<PartitionQueue> ready = new();
@@ -34,7 +34,7 @@ internal sealed partial class PublishLoop
     public PublishLoop(ProducerContext context, Action roomFreed)
     {
         this.context = context;
-        this.roomFreed = roomFreed;
+        this.bufferFreed = roomFreed;
         clock = context.Clock;
         timer = clock.Time.CreateTimer(static signal => ((AsyncSignal)signal!).Set(), signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         running = Task.Run(RunAsync);
@@ -136,7 +136,7 @@ internal sealed partial class PublishLoop
         {
             long now = clock.Ticks;
             TakeRequests();
-            TakeAnswers(now);
+            TakeResponses(now);
             await LeaveBrokenAsync(now).ConfigureAwait(false);
             CloseLingering(now);
             CheckDeadlines(now);
@@ -147,10 +147,10 @@ internal sealed partial class PublishLoop
             if (settledSomething)
             {
                 settledSomething = false;
-                roomFreed();
+                bufferFreed();
             }
 
-            if (!WriteFrames() && Rest(now))
+            if (!WriteFrames() && ArmTimer(now))
             {
                 await signal.WaitAsync().ConfigureAwait(false);
             }
@@ -199,7 +199,7 @@ internal sealed partial class PublishLoop
 
         hasEnded = true;
         TakeRequests();
-        roomFreed();
+        bufferFreed();
     }
 
     /// <summary>Fails all of a partition's batches and rejects further messages.</summary>

@@ -47,7 +47,7 @@ internal sealed partial class TopicRoute
     {
         foreach (SplitHold hold in holds)
         {
-            while (hold.First() is { } send && (send.IsOver || (hold.IsOver && TryLetGo(send, hold))))
+            while (hold.First() is { } send && (send.IsOver || (hold.IsOver && TryAdmit(send, hold))))
             {
                 hold.RemoveFirst();
                 Leave(send);
@@ -61,7 +61,7 @@ internal sealed partial class TopicRoute
     }
 
     /// <summary>Reroutes a batch whose keys have moved. Call in the order of rejection, which is the message order.</summary>
-    public void Place(ProducerBatch batch)
+    public void Reroute(ProducerBatch batch)
     {
         lock (gate)
         {
@@ -72,7 +72,7 @@ internal sealed partial class TopicRoute
             }
 
             misplaced.Enqueue(batch);
-            PlaceAll();
+            RerouteAll();
             if (misplaced.Count > 0 && placed is null)
             {
                 placed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,7 +83,7 @@ internal sealed partial class TopicRoute
     }
 
     /// <summary>Reroutes rejected messages once their new partitions are known. The caller holds <c>gate</c>.</summary>
-    private void PlaceAll()
+    private void RerouteAll()
     {
         while (destination is { } target && misplaced.TryPeek(out ProducerBatch? batch) && batch.KnownPartitions < target.Layout.Partitions.Length)
         {
@@ -114,7 +114,7 @@ internal sealed partial class TopicRoute
 
     private static int PartitionOf(Destination target, in MisplacedMessage message, int usual) =>
         !message.Record.KeyIsNull ? target.Layout.PartitionOf(message.Record.Key)
-        : message.HasJudgedId && RecordId.TryGet(message.Record, out ReadOnlySpan<byte> id) ? target.Layout.PartitionOf(id)
+        : message.HasDeduplicationId && RecordId.TryGet(message.Record, out ReadOnlySpan<byte> id) ? target.Layout.PartitionOf(id)
         : usual;
 
     /// <summary>Refreshes the metadata until the added partitions appear or the topic is gone. Never throws.</summary>
@@ -127,9 +127,9 @@ internal sealed partial class TopicRoute
             {
                 await RefreshAsync().ConfigureAwait(false);
             }
-            catch (GoQueueException refusal) when (refusal.Code is ErrorCode.UnknownTopic or ErrorCode.PermissionDenied)
+            catch (GoQueueException rejection) when (rejection.Code is ErrorCode.UnknownTopic or ErrorCode.PermissionDenied)
             {
-                FailMisplaced(refusal);
+                FailMisplaced(rejection);
             }
             catch (Exception)
             {
@@ -157,7 +157,7 @@ internal sealed partial class TopicRoute
                 batch.Settle(because, -1, 0, 0, flushed: false);
             }
 
-            PlaceAll();
+            RerouteAll();
         }
     }
 }

@@ -77,7 +77,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             while (waiting.TryPeek(out WaitingSend? send))
             {
                 SplitHold? hold = send.IsOver ? null : HoldOf(send);
-                if (hold is null && !send.IsOver && !TryLetGo(send))
+                if (hold is null && !send.IsOver && !TryAdmit(send))
                 {
                     return;
                 }
@@ -202,16 +202,16 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             return false;
         }
 
-        GoQueueException? refusal = partition.TryAppend(message, target.Layout.Partitions.Length, target.Layout.MaxMessageBytes, tag, source, size);
-        if (refusal is null)
+        GoQueueException? rejection = partition.TryAppend(message, target.Layout.Partitions.Length, target.Layout.MaxMessageBytes, tag, source, size);
+        if (rejection is null)
         {
             return true;
         }
 
         context.Memory.Release(size);
-        if (refusal != PartitionQueue.Outdated)
+        if (rejection != PartitionQueue.Outdated)
         {
-            throw refusal;
+            throw rejection;
         }
 
         return false; // the send is queued and routed again later
@@ -238,7 +238,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         return target.Queues[partition];
     }
 
-    private bool TryLetGo(WaitingSend send, SplitHold? left = null)
+    private bool TryAdmit(WaitingSend send, SplitHold? left = null)
     {
         if (destination is not { } target)
         {
@@ -247,11 +247,11 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         try
         {
-            return send.TryLetGo((in ProducerMessage message, long tag, DeliverySource? source, long size) => TryAppend(target, message, tag, source, size, left));
+            return send.TryAdmit((in ProducerMessage message, long tag, DeliverySource? source, long size) => TryAppend(target, message, tag, source, size, left));
         }
-        catch (GoQueueException refusal)
+        catch (GoQueueException rejection)
         {
-            send.Fail(refusal);
+            send.Fail(rejection);
             return true;
         }
     }
@@ -276,11 +276,11 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         send.Left();
     }
 
-    private void Expire(IEnumerable<WaitingSend> sends, long now, string why)
+    private void Expire(IEnumerable<WaitingSend> sends, long now, string reason)
     {
         foreach (WaitingSend send in sends.Where(send => now >= send.Deadline))
         {
-            send.Fail(new GoQueueException(ErrorCode.Timeout, $"{why} within {context.Options.MaxBlock.TotalSeconds} s; the message was not sent"));
+            send.Fail(new GoQueueException(ErrorCode.Timeout, $"{reason} within {context.Options.MaxBlock.TotalSeconds} s; the message was not sent"));
         }
     }
 
@@ -360,7 +360,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             }
 
             destination = new Destination(layout, queues);
-            PlaceAll();
+            RerouteAll();
             if (watch is null && closed is null)
             {
                 watch = context.Catalog.Watch(topic, Changed);

@@ -1,7 +1,7 @@
 namespace GoQueue.Client.Producing;
 
 /// <summary>Appends a message to its partition. Returns false if there is no buffer space.</summary>
-internal delegate bool LetGo(in ProducerMessage message, long tag, DeliverySource? source, long size);
+internal delegate bool AdmitSend(in ProducerMessage message, long tag, DeliverySource? source, long size);
 
 /// <summary>
 /// A send that waits for buffer space or topic metadata. It ends exactly once: accepted, failed or cancelled. A failure is reported through
@@ -44,7 +44,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
     /// <summary>
     /// Tries to admit the message. Returns false without buffer space. Throws on rejection, and the caller then fails the send.
     /// </summary>
-    public bool TryLetGo(LetGo letGo)
+    public bool TryAdmit(AdmitSend admitSend)
     {
         if (Interlocked.CompareExchange(ref state, Claimed, Waits) != Waits)
         {
@@ -53,7 +53,7 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
 
         try
         {
-            isAccepted = letGo(message, tag, source, size);
+            isAccepted = admitSend(message, tag, source, size);
             return isAccepted;
         }
         finally

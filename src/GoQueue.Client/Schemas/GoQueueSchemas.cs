@@ -68,8 +68,8 @@ public sealed class GoQueueSchemas
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<(SchemaDescription Schema, IReadOnlyList<SchemaDescription> References)> GetWithReferencesAsync(int id, CancellationToken cancellationToken = default)
     {
-        SchemasGetResponse answer = await CallAsync("Get", new SchemasGetRequest { Id = id, WithReferences = true }, SchemasGetResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return (SchemaDescription.Of(answer.Schema), [.. answer.References.Select(SchemaDescription.Of)]);
+        SchemasGetResponse response = await CallAsync("Get", new SchemasGetRequest { Id = id, WithReferences = true }, SchemasGetResponse.Parser, cancellationToken).ConfigureAwait(false);
+        return (SchemaDescription.Of(response.Schema), [.. response.References.Select(SchemaDescription.Of)]);
     }
 
     /// <summary>Lists subjects, ordered by name.</summary>

@@ -38,7 +38,7 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
         return watcher;
     }
 
-    public void Tell(TopicLayout layout)
+    public void NotifyWatchers(TopicLayout layout)
     {
         Watcher[] told;
         lock (gate)
@@ -63,12 +63,12 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
     {
         for (int failures = 0; ;)
         {
-            using CancellationTokenSource question = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
+            using CancellationTokenSource query = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
             string[] topics;
             lock (gate)
             {
                 topics = [.. watchers.Keys];
-                asked = question;
+                asked = query;
                 if (topics.Length == 0 || stopping.IsCancellationRequested)
                 {
                     running = Task.CompletedTask;
@@ -79,10 +79,10 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
 
             try
             {
-                await AskAsync(topics, question.Token).ConfigureAwait(false);
+                await PollAsync(topics, query.Token).ConfigureAwait(false);
                 failures = 0;
             }
-            catch (OperationCanceledException) when (question.IsCancellationRequested)
+            catch (OperationCanceledException) when (query.IsCancellationRequested)
             {
                 // The set of topics changed, or the feed is stopping.
             }
@@ -104,7 +104,7 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
         }
     }
 
-    private async Task AskAsync(string[] topics, CancellationToken cancellationToken)
+    private async Task PollAsync(string[] topics, CancellationToken cancellationToken)
     {
         // Poll from the oldest known version, so changes may repeat but are never missed. Producers and consumers load uncached topics
         // themselves.

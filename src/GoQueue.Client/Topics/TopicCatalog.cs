@@ -43,13 +43,13 @@ internal sealed class TopicCatalog : IAsyncDisposable
     public async Task<TopicLayout> RefreshAsync(string topic)
     {
         TaskCompletionSource<TopicLayout> mine = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task<TopicLayout> question = asking.GetOrAdd(topic, mine.Task);
-        if (question == mine.Task)
+        Task<TopicLayout> query = asking.GetOrAdd(topic, mine.Task);
+        if (query == mine.Task)
         {
-            await AskAsync(topic, mine).ConfigureAwait(false);
+            await FetchAsync(topic, mine).ConfigureAwait(false);
         }
 
-        return await question.ConfigureAwait(false);
+        return await query.ConfigureAwait(false);
     }
 
     /// <summary>Returns the address of a partition's leader, or null if it is unknown.</summary>
@@ -67,7 +67,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
     public void Avoid(Uri address) => caller.Nodes.Failed(address);
 
     /// <summary>Applies a leader hint. Returns false if it is not newer than the cached leader.</summary>
-    public bool Heard(string topic, int partition, LeaderHint leader)
+    public bool ApplyLeaderHint(string topic, int partition, LeaderHint leader)
     {
         caller.Nodes.Learn(leader.Node, leader.Endpoint);
         lock (gate)
@@ -108,7 +108,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
 
     public ValueTask DisposeAsync() => feed.DisposeAsync();
 
-    private async Task AskAsync(string topic, TaskCompletionSource<TopicLayout> answer)
+    private async Task FetchAsync(string topic, TaskCompletionSource<TopicLayout> response)
     {
         try
         {
@@ -124,7 +124,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
 
             TopicLayout layout = Adopt(said.Topics[0], said.Version);
             asking.TryRemove(topic, out _);
-            answer.SetResult(layout);
+            response.SetResult(layout);
         }
         catch (Exception failure)
         {
@@ -134,7 +134,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
             }
 
             asking.TryRemove(topic, out _);
-            answer.SetException(failure);
+            response.SetException(failure);
         }
     }
 
@@ -147,7 +147,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         }
 
         known[layout.Name] = layout;
-        feed.Tell(layout);
+        feed.NotifyWatchers(layout);
         return true;
     }
 }

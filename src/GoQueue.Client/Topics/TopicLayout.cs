@@ -31,7 +31,7 @@ internal sealed class TopicLayout
         Visibility = topic.Configuration.Visibility ?? DefaultVisibility;
         RetryBackoff = topic.Configuration.RetryBackoff ?? DefaultRetryBackoff;
         IsBackoffLinear = topic.Configuration.RetryBackoffType == TopicRetryBackoff.Linear;
-        PlacesAsKafka = topic.Configuration.Partitioner == TopicPartitioner.Murmur2;
+        UsesMurmur2 = topic.Configuration.Partitioner == TopicPartitioner.Murmur2;
         PartitionDescription[] byHash = [.. topic.Partitions.OrderBy(partition => partition.FirstHash)];
         firstHashes = [.. byHash.Select(partition => partition.FirstHash)];
         partitionsByHash = [.. byHash.Select(partition => partition.Index)];
@@ -53,7 +53,7 @@ internal sealed class TopicLayout
         Visibility = other.Visibility;
         RetryBackoff = other.RetryBackoff;
         IsBackoffLinear = other.IsBackoffLinear;
-        PlacesAsKafka = other.PlacesAsKafka;
+        UsesMurmur2 = other.UsesMurmur2;
         Partitions = other.Partitions;
         firstHashes = other.firstHashes;
         partitionsByHash = other.partitionsByHash;
@@ -88,7 +88,7 @@ internal sealed class TopicLayout
     public bool IsBackoffLinear { get; }
 
     /// <summary>Keys are placed by murmur2 modulo the partitions, and not by ranges of hashes.</summary>
-    private bool PlacesAsKafka { get; }
+    private bool UsesMurmur2 { get; }
 
     /// <summary>Ticks of the client's clock.</summary>
     public long FetchedAt { get; }
@@ -107,7 +107,7 @@ internal sealed class TopicLayout
     /// <summary>The partition whose range of key hashes holds this key's, unless the topic places keys as Kafka does. Ranges cover the whole space without overlap (docs/rules.md Z1).</summary>
     public int PartitionOf(ReadOnlySpan<byte> key)
     {
-        if (PlacesAsKafka)
+        if (UsesMurmur2)
         {
             return Partitions[Murmur2.PartitionOf(key, Partitions.Length)];
         }
@@ -119,7 +119,7 @@ internal sealed class TopicLayout
     /// Returns the partition that owned this partition's keys in an earlier layout. With modulo partitioning, all partitions share one
     /// origin.
     /// </summary>
-    public int OriginOf(int partition, TopicLayout before) => PlacesAsKafka ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
+    public int OriginOf(int partition, TopicLayout before) => UsesMurmur2 ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
 
     /// <summary>Returns a copy with an updated version and fetch time.</summary>
     public TopicLayout Confirmed(long metadataVersion, long fetchedAt) => new(this, Math.Max(MetadataVersion, metadataVersion), fetchedAt, leaders);

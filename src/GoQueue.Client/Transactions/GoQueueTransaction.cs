@@ -24,7 +24,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     private readonly int timeoutMillis;
     private readonly UsedPartitions used;
     private readonly Lock gate = new();
-    private readonly List<Task> underWay = [];
+    private readonly List<Task> inFlight = [];
     private Exception? failure;
     private TransactionalProducer? producer;
     private bool isEnded;
@@ -120,9 +120,9 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         }
 
         Array.ForEach(inOrder, message => used.Add(message.Lease.Partition.Name));
-        GroupsAckRequest request = new() { Group = inOrder[0].Lease.Lane.Group, Transaction = transaction, Leases = { SettleRequest.Leases(Parts(inOrder)) } };
-        GroupsAckResponse answer = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return answer.Results.FirstOrDefault(static result => result.Error != 0) is { } refused ? throw Refused((int)refused.Error, refused.Detail) : answer;
+        GroupsAckRequest request = new() { Group = inOrder[0].Lease.Batcher.Group, Transaction = transaction, Leases = { SettleRequest.Leases(Parts(inOrder)) } };
+        GroupsAckResponse response = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken).ConfigureAwait(false);
+        return response.Results.FirstOrDefault(static result => result.Error != 0) is { } refused ? throw Refused((int)refused.Error, refused.Detail) : response;
     });
 
     /// <summary>Commits an offset for a group that has no members, if the transaction commits.</summary>
@@ -190,7 +190,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
             {
                 return await caller.CallAsync(method, request, parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
             }
-            catch (GoQueueException refused) when (IsUndone(refused) && options.Time.GetElapsedTime(started) < options.RequestTimeout)
+            catch (GoQueueException refused) when (HadNoEffect(refused) && options.Time.GetElapsedTime(started) < options.RequestTimeout)
             {
                 await Task.Delay(Backoff.After(failures, options), options.Time, cancellationToken).ConfigureAwait(false);
             }
@@ -207,14 +207,14 @@ public sealed class GoQueueTransaction : IAsyncDisposable
                 throw new InvalidOperationException($"transaction {transaction.ProducerId}/{transaction.Epoch} of {TransactionalId} has already ended; begin a new one");
             }
 
-            Task<T> running = NoteAsync(work);
-            underWay.RemoveAll(static task => task.IsCompleted);
-            underWay.Add(running);
+            Task<T> running = TrackFailureAsync(work);
+            inFlight.RemoveAll(static task => task.IsCompleted);
+            inFlight.Add(running);
             return running;
         }
     }
 
-    private async Task<T> NoteAsync<T>(Func<Task<T>> work)
+    private async Task<T> TrackFailureAsync<T>(Func<Task<T>> work)
     {
         try
         {
@@ -241,7 +241,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         lock (gate)
         {
             isEnded = true;
-            return [.. underWay];
+            return [.. inFlight];
         }
     }
 
@@ -264,7 +264,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         return [.. parts];
     }
 
-    private static bool IsUndone(GoQueueException failure) => failure.IsRetriable && !ErrorCodes.IsOutcomeUnknown(failure.Code) && (failure.Code != ErrorCode.Unreachable || GrpcChannel.NeverConnected(failure));
+    private static bool HadNoEffect(GoQueueException failure) => failure.IsRetriable && !ErrorCodes.IsOutcomeUnknown(failure.Code) && (failure.Code != ErrorCode.Unreachable || GrpcChannel.NeverConnected(failure));
 
     private static GoQueueException Refused(int code, string detail)
     {

@@ -26,12 +26,12 @@ public sealed class GoQueueTransactions
     private volatile bool isClosed;
 
     /// <summary>A transaction that begins within this time of the previous one counts as part of a series.</summary>
-    private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SeriesGap = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the client relies on the partitions kept for the next transaction. The broker keeps them twice as long.</summary>
     private static readonly TimeSpan NextWait = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<string, Following> next = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, CachedNextTransaction> next = new(StringComparer.Ordinal);
 
     internal GoQueueTransactions(ClusterCaller caller, GoQueueClientOptions options, Func<ProducerOptions, GoQueueProducer> createProducer)
     {
@@ -52,9 +52,9 @@ public sealed class GoQueueTransactions
     public async Task<GoQueueTransaction> BeginAsync(string transactionalId, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         int timeoutMillis = (int)Math.Clamp(timeout?.TotalMilliseconds ?? 0, 0, int.MaxValue);
-        if (next.TryRemove(transactionalId, out Following? known) && known.TimeoutMillis == timeoutMillis && options.Time.GetElapsedTime(known.Ended) is var since && (known.Partitions.Count == 0 || since < NextWait))
+        if (next.TryRemove(transactionalId, out CachedNextTransaction? known) && known.TimeoutMillis == timeoutMillis && options.Time.GetElapsedTime(known.Ended) is var since && (known.Partitions.Count == 0 || since < NextWait))
         {
-            return new GoQueueTransaction(this, caller, options, known.Transaction, timeoutMillis, new UsedPartitions(known.Partitions, isSeries: since < AtOnce));
+            return new GoQueueTransaction(this, caller, options, known.Transaction, timeoutMillis, new UsedPartitions(known.Partitions, isSeries: since < SeriesGap));
         }
 
         TransactionsBeginRequest request = new() { TransactionalId = transactionalId, TimeoutMs = timeoutMillis };
@@ -138,7 +138,7 @@ public sealed class GoQueueTransactions
         Transaction following = isCommit
             ? (await RetryAsync("Commit", new TransactionsCommitRequest { Transaction = transaction, GoesOn = goesOn }, TransactionsCommitResponse.Parser, cancellationToken).ConfigureAwait(false)).Next
             : (await RetryAsync("Abort", new TransactionsAbortRequest { Transaction = transaction, GoesOn = goesOn }, TransactionsAbortResponse.Parser, cancellationToken).ConfigureAwait(false)).Next;
-        next[transaction.TransactionalId] = new Following(following, timeoutMillis, options.Time.GetTimestamp(), kept);
+        next[transaction.TransactionalId] = new CachedNextTransaction(following, timeoutMillis, options.Time.GetTimestamp(), kept);
     }
 
     /// <summary>Retries an idempotent call.</summary>

@@ -11,15 +11,15 @@ namespace GoQueue.Client.Transactions;
 internal sealed class TransactionalProducer : IAsyncDisposable
 {
     private readonly GoQueueProducer producer;
-    private readonly ConcurrentDictionary<int, PublishedMessages> underWay = new();
+    private readonly ConcurrentDictionary<int, PublishedMessages> inFlight = new();
     private int lastNumber;
 
     /// <param name="create">Creates a producer with the given options.</param>
     /// <param name="client">The client's options.</param>
     public TransactionalProducer(Func<ProducerOptions, GoQueueProducer> create, GoQueueClientOptions client)
     {
-        TimeSpan patience = TimeSpan.FromTicks(Math.Min(client.RequestTimeout.Ticks * 2, TimeSpan.TicksPerDay));
-        producer = create(new ProducerOptions { Linger = TimeSpan.Zero, OnDelivery = Delivered, DeliveryTimeout = patience, MaxBlock = patience, CloseTimeout = TimeSpan.FromSeconds(1) });
+        TimeSpan timeout = TimeSpan.FromTicks(Math.Min(client.RequestTimeout.Ticks * 2, TimeSpan.TicksPerDay));
+        producer = create(new ProducerOptions { Linger = TimeSpan.Zero, OnDelivery = Delivered, DeliveryTimeout = timeout, MaxBlock = timeout, CloseTimeout = TimeSpan.FromSeconds(1) });
     }
 
     public void Enter(long producerId, int epoch) => producer.Enter(new ProducerTransaction(new ProducerIdentity(producerId, (short)epoch)));
@@ -27,10 +27,10 @@ internal sealed class TransactionalProducer : IAsyncDisposable
     /// <summary>Fails the transaction's pending messages, so that none remain.</summary>
     public async Task LeaveAsync()
     {
-        if (!underWay.IsEmpty)
+        if (!inFlight.IsEmpty)
         {
             await producer.LeaveTransactionAsync(new GoQueueException(ErrorCode.TransactionEnded, "the transaction ended before the message was acknowledged")).ConfigureAwait(false);
-            underWay.Clear(); // calls whose messages were not all accepted
+            inFlight.Clear(); // calls whose messages were not all accepted
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
         PublishedMessages sent = new(messages.Count);
         int number = Interlocked.Increment(ref lastNumber);
         long firstTag = (long)number << 32;
-        underWay[number] = sent;
+        inFlight[number] = sent;
         try
         {
             int next = producer.EnqueueTogether(topic, messages, 0, firstTag);
@@ -51,9 +51,9 @@ internal sealed class TransactionalProducer : IAsyncDisposable
                 next = producer.EnqueueTogether(topic, messages, next + 1, firstTag);
             }
         }
-        catch (Exception refusal)
+        catch (Exception rejection)
         {
-            sent.Fail(refusal); // earlier messages are in flight and are settled when the transaction ends
+            sent.Fail(rejection); // earlier messages are in flight and are settled when the transaction ends
         }
 
         return await sent.Reports.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -72,7 +72,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
             if (sent is null || (int)(tag >> 32) != number)
             {
                 number = (int)(tag >> 32);
-                underWay.TryGetValue(number, out sent);
+                inFlight.TryGetValue(number, out sent);
             }
 
             DeliveryReport report = new(delivery.Topic, delivery.Partition, delivery.BaseOffset < 0 ? -1 : delivery.BaseOffset + i, delivery.Timestamp, delivery.Replicas, delivery.Flushed);
@@ -84,7 +84,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
 
             if (sent?.Settle((int)tag, report, delivery.Error) == true)
             {
-                underWay.TryRemove(number, out _);
+                inFlight.TryRemove(number, out _);
             }
         }
     }

@@ -29,9 +29,9 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
             Uri address = nodes.Any;
             try
             {
-                TResponse answer = await ChannelTo(address).CallAsync(method, request, parser, cancellationToken).ConfigureAwait(false);
-                nodes.Answered(address);
-                return answer;
+                TResponse response = await ChannelTo(address).CallAsync(method, request, parser, cancellationToken).ConfigureAwait(false);
+                nodes.Responded(address);
+                return response;
             }
             catch (GoQueueException failure) when (failure.Code is ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.Timeout)
             {

@@ -7,20 +7,20 @@ namespace GoQueue.Client.Transport;
 internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<Uri> given)
 {
     private readonly Lock gate = new();
-    private volatile Known known = new([], [], [.. given]);
+    private volatile Known entry = new([], [], [.. given]);
     private volatile Circuit[] circuits = []; // nodes that did not respond to their last request
 
     /// <summary>The preferred address for requests that any node can serve.</summary>
-    public Uri Any => known.InLine[0];
+    public Uri Any => entry.InLine[0];
 
     /// <summary>Addresses known.</summary>
-    public int Count => known.InLine.Length;
+    public int Count => entry.InLine.Length;
 
     /// <summary>Returns a node's address, or null if it is unknown.</summary>
-    public Uri? Find(string node) => known.ById.GetValueOrDefault(node);
+    public Uri? Find(string node) => entry.ById.GetValueOrDefault(node);
 
     /// <summary>Returns a node's rack, or null if it reported none.</summary>
-    public string? RackOf(string node) => known.Racks.GetValueOrDefault(node);
+    public string? RackOf(string node) => entry.Racks.GetValueOrDefault(node);
 
     /// <summary>Replaces the node list. The bootstrap addresses are kept as a last resort.</summary>
     public void Learn(IEnumerable<(string Node, string Endpoint, string Rack)> nodes)
@@ -42,14 +42,14 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
                 }
             }
 
-            if (byId.Count == 0 || (AreSame(byId, known.ById) && AreSame(racks, known.Racks)))
+            if (byId.Count == 0 || (AreSame(byId, entry.ById) && AreSame(racks, entry.Racks)))
             {
                 return;
             }
 
             // Keep the existing order, which reflects past failures.
             Uri[] wanted = [.. byId.Values.Concat(given).Distinct()];
-            known = new Known(byId, racks, [.. known.InLine.Intersect(wanted), .. wanted.Except(known.InLine)]);
+            entry = new Known(byId, racks, [.. entry.InLine.Intersect(wanted), .. wanted.Except(entry.InLine)]);
             circuits = [.. circuits.Where(one => wanted.Contains(one.Address))];
         }
     }
@@ -64,9 +64,9 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
 
         lock (gate)
         {
-            if (known.ById.GetValueOrDefault(node) != address)
+            if (entry.ById.GetValueOrDefault(node) != address)
             {
-                known = known with { ById = new Dictionary<string, Uri>(known.ById, StringComparer.Ordinal) { [node] = address }, InLine = [.. known.InLine.Union([address])] };
+                entry = entry with { ById = new Dictionary<string, Uri>(entry.ById, StringComparer.Ordinal) { [node] = address }, InLine = [.. entry.InLine.Union([address])] };
             }
         }
 
@@ -93,19 +93,19 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
             }
 
             Circuit circuit = circuits[at];
-            if (options.Time.GetTimestamp() < circuit.RestsUntil)
+            if (options.Time.GetTimestamp() < circuit.OpenUntil)
             {
                 return false;
             }
 
             // in case the probe's outcome is never reported
-            circuits = [.. circuits[..at], circuit with { RestsUntil = After(options.RetryBackoffMax) }, .. circuits[(at + 1)..]];
+            circuits = [.. circuits[..at], circuit with { OpenUntil = After(options.RetryBackoffMax) }, .. circuits[(at + 1)..]];
             return true;
         }
     }
 
     /// <summary>Records a response and closes the address's circuit breaker.</summary>
-    public void Answered(Uri address)
+    public void Responded(Uri address)
     {
         if (circuits.Length > 0)
         {
@@ -123,10 +123,10 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         {
             int failures = 1 + (circuits.FirstOrDefault(one => one.Address == address)?.Failures ?? 0);
             circuits = [.. circuits.Where(one => one.Address != address), new Circuit(address, failures, After(Backoff.After(failures, options)))];
-            Uri[] line = known.InLine;
+            Uri[] line = entry.InLine;
             if (line.Length > 1 && line.Contains(address))
             {
-                known = known with { InLine = [.. line.Where(other => other != address), address] };
+                entry = entry with { InLine = [.. line.Where(other => other != address), address] };
             }
         }
     }
@@ -140,7 +140,7 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
 
     private long After(TimeSpan pause) => options.Time.GetTimestamp() + (long)(pause.TotalSeconds * options.Time.TimestampFrequency);
 
-    private sealed record Circuit(Uri Address, int Failures, long RestsUntil);
+    private sealed record Circuit(Uri Address, int Failures, long OpenUntil);
 
     private sealed record Known(Dictionary<string, Uri> ById, Dictionary<string, string> Racks, Uri[] InLine);
 }

@@ -24,7 +24,7 @@ internal sealed class GrpcChannel : IDisposable
     /// The maximum unary response size. It fits a Fetch response with one maximum-size message (64 MiB) plus its key, headers and envelope.
     /// A list of 10,000 topics is far smaller.
     /// </summary>
-    private const int MaxAnswerBytes = 80 << 20;
+    private const int MaxResponseBytes = 80 << 20;
 
     private const string ServicePath = "/goqueue.v1.GoQueue/";
 
@@ -65,7 +65,7 @@ internal sealed class GrpcChannel : IDisposable
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
         where TResponse : IMessage<TResponse> =>
-        CallAsync(method, request, answer => parser.ParseFrom(answer.Span), options.RequestTimeout, cancellationToken);
+        CallAsync(method, request, response => parser.ParseFrom(response.Span), options.RequestTimeout, cancellationToken);
 
     /// <summary>
     /// Makes a unary call and parses the response in place. <paramref name="read"/> must take its own reference to keep the buffer.
@@ -114,10 +114,10 @@ internal sealed class GrpcChannel : IDisposable
             Stream body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
             await using (body.ConfigureAwait(false))
             {
-                using MessageStream messages = new(body, MaxAnswerBytes);
-                using SharedBuffer? answer = await messages.ReadAsync(both.Token).ConfigureAwait(false);
+                using MessageStream messages = new(body, MaxResponseBytes);
+                using SharedBuffer? reply = await messages.ReadAsync(both.Token).ConfigureAwait(false);
                 await ReadToEndAsync(messages, response, both.Token).ConfigureAwait(false);
-                return answer is not null ? read(answer) : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without a response");
+                return reply is not null ? read(reply) : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without a response");
             }
         }
         catch (Exception failure) when (failure is not GoQueueException)
@@ -132,7 +132,7 @@ internal sealed class GrpcChannel : IDisposable
     /// <summary>
     /// Whether streaming calls use <see cref="Http2Channel"/>. False if it is disabled or has hit a protocol error with this node.
     /// </summary>
-    private bool IsLean => !options.UsesHttpClient && streams.IsUsable;
+    private bool UsesBuiltInHttp2 => !options.UsesHttpClient && streams.IsUsable;
 
     /// <summary>Opens a server-streaming call. Completes when the response headers arrive.</summary>
     /// <param name="method">Name of the method.</param>
@@ -140,15 +140,15 @@ internal sealed class GrpcChannel : IDisposable
     /// <param name="maxMessageBytes">The size limit of a response; a larger one fails the call.</param>
     /// <param name="cancellationToken">Cancels the call, even after it has opened.</param>
     /// <exception cref="GoQueueException">The call was rejected immediately or could not connect.</exception>
-    public async Task<IAnswerStream> OpenStreamAsync(string method, IMessage request, int maxMessageBytes, CancellationToken cancellationToken)
+    public async Task<IResponseStream> OpenStreamAsync(string method, IMessage request, int maxMessageBytes, CancellationToken cancellationToken)
     {
-        if (!IsLean)
+        if (!UsesBuiltInHttp2)
         {
             HttpResponseMessage response = await OpenAsync(method, FramedContent(request), cancellationToken).ConfigureAwait(false);
-            return await HttpAnswerStream.OverAsync(response, maxMessageBytes, cancellationToken).ConfigureAwait(false);
+            return await HttpClientResponseStream.OverAsync(response, maxMessageBytes, cancellationToken).ConfigureAwait(false);
         }
 
-        Http2AnswerStream? stream = null;
+        Http2ResponseStream? stream = null;
         try
         {
             stream = await streams.OpenAsync(ServicePath + method, Framed(request), maxMessageBytes, cancellationToken).ConfigureAwait(false);
@@ -173,7 +173,7 @@ internal sealed class GrpcChannel : IDisposable
     /// <param name="take">Processes a response in place. Must return quickly.</param>
     /// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
     public IDuplexCall NewDuplexCall(string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) =>
-        IsLean ? streams.NewDuplexCall(ServicePath + method, maxAnswerBytes, take, wake) : new HttpDuplexCall(this, method, maxAnswerBytes, take, wake);
+        UsesBuiltInHttp2 ? streams.NewDuplexCall(ServicePath + method, maxAnswerBytes, take, wake) : new HttpDuplexCall(this, method, maxAnswerBytes, take, wake);
 
     /// <summary>
     /// Opens a call with a streamed response and completes when the headers arrive. The caller disposes the response, which ends the call.
@@ -270,8 +270,8 @@ internal sealed class GrpcChannel : IDisposable
                 $"{address.Authority} returned HTTP {(int)response.StatusCode} with content type '{response.Content.Headers.ContentType}', which is not gRPC");
         }
 
-        return GrpcStatusReader.Read(response.Headers) is { Code: not ErrorCode.None } refusal
-            ? throw new GoQueueException(refusal.Code, refusal.Detail) { Leader = LeaderHint.Read(response.Headers), Divergence = DivergenceTrailers.Read(response.Headers) }
+        return GrpcStatusReader.Read(response.Headers) is { Code: not ErrorCode.None } rejection
+            ? throw new GoQueueException(rejection.Code, rejection.Detail) { Leader = LeaderHint.Read(response.Headers), Divergence = DivergenceTrailers.Read(response.Headers) }
             : response;
     }
 

@@ -23,7 +23,7 @@ internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int max
             Stream body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
             await using (body.ConfigureAwait(false))
             {
-                await ReadAnswersAsync(body, cancellationToken).ConfigureAwait(false);
+                await ReadResponsesAsync(body, cancellationToken).ConfigureAwait(false);
             }
 
             return response;
@@ -47,7 +47,7 @@ internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int max
         return Task.CompletedTask;
     }
 
-    private async Task ReadAnswersAsync(Stream body, CancellationToken cancellationToken)
+    private async Task ReadResponsesAsync(Stream body, CancellationToken cancellationToken)
     {
         using MessageStream messages = new(body, maxAnswerBytes);
         while (await messages.VisitAsync(take, cancellationToken).ConfigureAwait(false))

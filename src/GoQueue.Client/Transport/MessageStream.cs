@@ -106,7 +106,7 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
     {
         while (end - start < count)
         {
-            MakeRoom(count);
+            EnsureBufferSpace(count);
             int read = await body.ReadAsync(buffer.AsMemory(end), cancellationToken).ConfigureAwait(false);
             if (read == 0)
             {
@@ -119,7 +119,7 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
         return true;
     }
 
-    private void MakeRoom(int count)
+    private void EnsureBufferSpace(int count)
     {
         if (start == end)
         {

@@ -31,7 +31,7 @@ internal interface IRaftCore
     /// <summary>The latest configuration in the log, committed or not.</summary>
     RaftConfiguration Configuration { get; }
 
-    bool HasDecidedInTerm { get; }
+    bool HasCommittedInTerm { get; }
 
     /// <summary>The end of the leader lease. As far as the protocol can guarantee, no other member leads before this time.</summary>
     TimeSpan LeaseUntil { get; }
@@ -40,7 +40,7 @@ internal interface IRaftCore
     MemberId? TransferTarget { get; }
 
     /// <summary>The error with which proposals are currently rejected; null if they are accepted.</summary>
-    Error? RefusesProposals { get; }
+    Error? ProposalError { get; }
 
     /// <summary>Returns the configuration in effect at <paramref name="index"/>, which must not be below the log's base index.</summary>
     RaftConfiguration ConfigurationAt(long index);

@@ -53,7 +53,7 @@ internal sealed class MemberProgress(QuorumMember member, bool isVoter)
     public int InflightCount => inflight.Count;
 
     /// <summary>The last heartbeat round that the member acknowledged.</summary>
-    public long AnsweredRound { get; set; }
+    public long AcknowledgedRound { get; set; }
 
     public TimeSpan LastContact { get; set; }
 

@@ -29,7 +29,7 @@ internal sealed partial class RaftCore
 
     private int VotesNeeded => Configuration.Majority - (Has(RaftFaults.LeadWithoutMajority) ? 1 : 0);
 
-    private bool HasEvidence => lostLeader is { } lost && lost.Term == Term;
+    private bool HasLostLeader => lostLeader is { } lost && lost.Term == Term;
 
     private TimeSpan ElectionTimeout() => Draw(options.ElectionTimeoutMin, options.ElectionTimeoutMax);
 
@@ -40,7 +40,7 @@ internal sealed partial class RaftCore
         if (!MayCampaign)
         {
             electionDeadline = now + ElectionTimeout();
-            if (Role != RaftRole.Follower || (Leader is not null && !HearsLeader))
+            if (Role != RaftRole.Follower || (Leader is not null && !HasLiveLeader))
             {
                 BecomeFollower(Term, null);
             }
@@ -64,17 +64,17 @@ internal sealed partial class RaftCore
             return;
         }
 
-        AskVoters(new RaftMessage.PreVote(Term + 1, Log.LastIndex, Log.LastTerm));
+        SendToVoters(new RaftMessage.PreVote(Term + 1, Log.LastIndex, Log.LastTerm));
     }
 
     /// <summary>
     /// Returns true, for a limited number of attempts, if the election should be retried early because the leader's connection broke.
     /// </summary>
-    private bool IsQuick() => HasEvidence && quickTries++ < MaxQuickTries;
+    private bool IsQuick() => HasLostLeader && quickTries++ < MaxQuickTries;
 
     private void StartElection(bool isTransfer)
     {
-        bool isQuick = HasEvidence || isTransfer;
+        bool isQuick = HasLostLeader || isTransfer;
         Role = RaftRole.Candidate;
         Leader = null;
         hard = new HardState(Term + 1, Self);
@@ -92,16 +92,16 @@ internal sealed partial class RaftCore
             return;
         }
 
-        AskVoters(new RaftMessage.Vote(Term, Log.LastIndex, Log.LastTerm, isTransfer));
+        SendToVoters(new RaftMessage.Vote(Term, Log.LastIndex, Log.LastTerm, isTransfer));
     }
 
-    private void AskVoters(RaftMessage question)
+    private void SendToVoters(RaftMessage query)
     {
         foreach (QuorumMember voter in Configuration.Voters)
         {
             if (MemberId.Of(voter) != Self)
             {
-                Send(MemberId.Of(voter), question);
+                Send(MemberId.Of(voter), query);
             }
         }
     }
@@ -114,21 +114,21 @@ internal sealed partial class RaftCore
         }
 
         bool isNewer = ask.Term > Term || (ask.Term == Term && Leader is null && (hard.Vote is null || hard.Vote == from));
-        bool isGranted = isNewer && IsUpToDate(ask.LastIndex, ask.LastTerm) && !HearsLeader;
-        Send(from, new RaftMessage.PreVoteAnswer(isGranted ? ask.Term : Term, isGranted));
+        bool isGranted = isNewer && IsUpToDate(ask.LastIndex, ask.LastTerm) && !HasLiveLeader;
+        Send(from, new RaftMessage.PreVoteReply(isGranted ? ask.Term : Term, isGranted));
     }
 
-    private void OnPreVoteAnswer(MemberId from, RaftMessage.PreVoteAnswer answer)
+    private void OnPreVoteReply(MemberId from, RaftMessage.PreVoteReply reply)
     {
-        if (!answer.IsGranted && answer.Term > Term)
+        if (!reply.IsGranted && reply.Term > Term)
         {
-            BecomeFollower(answer.Term, null);
+            BecomeFollower(reply.Term, null);
             return;
         }
 
-        if (Role == RaftRole.PreCandidate && (!answer.IsGranted || answer.Term == Term + 1))
+        if (Role == RaftRole.PreCandidate && (!reply.IsGranted || reply.Term == Term + 1))
         {
-            votes[from] = answer.IsGranted;
+            votes[from] = reply.IsGranted;
             if (CountVotes(true) >= VotesNeeded)
             {
                 StartElection(isTransfer: false);
@@ -140,11 +140,11 @@ internal sealed partial class RaftCore
     {
         if (ask.Term < Term)
         {
-            Send(from, new RaftMessage.VoteAnswer(Term, false));
+            Send(from, new RaftMessage.VoteReply(Term, false));
             return;
         }
 
-        if (!mayVote || (ask.Term > Term && !ask.IsTransfer && HearsLeader))
+        if (!mayVote || (ask.Term > Term && !ask.IsTransfer && HasLiveLeader))
         {
             return; // A removed or partly partitioned member must not disrupt the leader (Raft paper, section 6).
         }
@@ -162,17 +162,17 @@ internal sealed partial class RaftCore
             electionDeadline = now + ElectionTimeout();
         }
 
-        Send(from, new RaftMessage.VoteAnswer(Term, isGranted));
+        Send(from, new RaftMessage.VoteReply(Term, isGranted));
     }
 
-    private void OnVoteAnswer(MemberId from, RaftMessage.VoteAnswer answer)
+    private void OnVoteReply(MemberId from, RaftMessage.VoteReply reply)
     {
-        if (Role != RaftRole.Candidate || answer.Term != Term)
+        if (Role != RaftRole.Candidate || reply.Term != Term)
         {
             return;
         }
 
-        votes[from] = answer.IsGranted;
+        votes[from] = reply.IsGranted;
         if (CountVotes(true) >= VotesNeeded)
         {
             BecomeLeader();
@@ -190,8 +190,8 @@ internal sealed partial class RaftCore
     private bool IsUpToDate(long lastIndex, long lastTerm) => lastTerm > Log.LastTerm || (lastTerm == Log.LastTerm && lastIndex >= Log.LastIndex);
 
     /// <summary>True if a known leader made contact within the minimum election timeout and its connection has not broken since.</summary>
-    private bool HearsLeader =>
-        Role == RaftRole.Leader || (Leader is not null && !HasEvidence && now - lastLeaderContact < options.ElectionTimeoutMin);
+    private bool HasLiveLeader =>
+        Role == RaftRole.Leader || (Leader is not null && !HasLostLeader && now - lastLeaderContact < options.ElectionTimeoutMin);
 
     private void OnLinkLost(MemberId peer)
     {
@@ -215,7 +215,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Records a message from the current term's leader and resets the election timer.</summary>
-    private void HeardLeader(MemberId from)
+    private void RecordLeaderContact(MemberId from)
     {
         if (Leader != from || Role != RaftRole.Follower)
         {

@@ -20,12 +20,12 @@ internal sealed partial class RaftCore
         }
 
         Invariant.Check(Role != RaftRole.Leader, "a term has one leader");
-        if (!IsSound(append))
+        if (!IsWellFormed(append))
         {
             return;
         }
 
-        HeardLeader(from);
+        RecordLeaderContact(from);
         if (installing is not null)
         {
             return;
@@ -59,7 +59,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Returns true if the message is internally consistent, as every message from a correct member is.</summary>
-    private static bool IsSound(RaftMessage.Append append)
+    private static bool IsWellFormed(RaftMessage.Append append)
     {
         long index = append.PreviousIndex;
         long term = append.PreviousTerm;
@@ -101,7 +101,7 @@ internal sealed partial class RaftCore
         for (int i = first; i < entries.Count; i++)
         {
             Log.Append(entries[i]);
-            NoteConfiguration(entries[i]);
+            RecordConfiguration(entries[i]);
             added.Add(entries[i]);
         }
 
@@ -131,12 +131,12 @@ internal sealed partial class RaftCore
     {
         if (heartbeat.Term < Term)
         {
-            Send(from, new RaftMessage.HeartbeatAnswer(Term, 0, mayVote));
+            Send(from, new RaftMessage.HeartbeatAck(Term, 0, mayVote));
             return;
         }
 
         Invariant.Check(Role != RaftRole.Leader, "a term has one leader");
-        HeardLeader(from);
+        RecordLeaderContact(from);
         // The leader's commit index is capped at what this member acknowledged. The local log can still be shorter if the disk has since
         // lost data.
         if (installing is null)
@@ -144,7 +144,7 @@ internal sealed partial class RaftCore
             RaiseCommit(Math.Min(heartbeat.Commit, Log.LastIndex));
         }
 
-        Send(from, new RaftMessage.HeartbeatAnswer(Term, heartbeat.Round, mayVote));
+        Send(from, new RaftMessage.HeartbeatAck(Term, heartbeat.Round, mayVote));
     }
 
     private void OnAppendFailed(long from)

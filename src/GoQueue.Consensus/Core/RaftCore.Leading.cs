@@ -27,10 +27,10 @@ internal sealed partial class RaftCore
     /// <summary>
     /// True if the leader has committed an entry in its term and therefore knows all earlier commits (Raft paper, section 8).
     /// </summary>
-    public bool HasDecidedInTerm => Role == RaftRole.Leader && (Commit >= termStart || Configuration.IsSoleVoter(Self));
+    public bool HasCommittedInTerm => Role == RaftRole.Leader && (Commit >= termStart || Configuration.IsSoleVoter(Self));
 
     /// <summary>The error with which proposals are currently rejected; null if they are accepted.</summary>
-    public Error? RefusesProposals => Role != RaftRole.Leader
+    public Error? ProposalError => Role != RaftRole.Leader
         ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
         : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
             "a leadership transfer of the metadata quorum is in progress; retry") : null;
@@ -57,7 +57,7 @@ internal sealed partial class RaftCore
         leaseUntil = TimeSpan.MinValue;
         isLeaseVoid = false;
         AppendOwn([new RaftEntry(termStart, Term, RaftEntryKind.NoOp, default)]);
-        Ask();
+        SendHeartbeats();
         AdvanceCommit();
     }
 
@@ -65,7 +65,7 @@ internal sealed partial class RaftCore
     {
         peers.Clear();
         transfer = null;
-        RefuseReads();
+        RejectReads();
     }
 
     /// <summary>Keeps one progress entry for each other member of the latest configuration.</summary>
@@ -86,7 +86,7 @@ internal sealed partial class RaftCore
                 continue;
             }
 
-            MemberProgress added = new(member, isVoter) { LastContact = now, LastMovement = now, AnsweredRound = 0 };
+            MemberProgress added = new(member, isVoter) { LastContact = now, LastMovement = now, AcknowledgedRound = 0 };
             added.BecomeProbe(Log.LastIndex + 1);
             peers.Add(added);
         }
@@ -107,16 +107,16 @@ internal sealed partial class RaftCore
             return;
         }
 
-        if (!HearsMajority())
+        if (!HasLiveMajority())
         {
             BecomeFollower(Term, null); // Otherwise clients would wait on a leader that cannot commit (Raft thesis, section 6.2).
             return;
         }
 
-        Ask();
+        SendHeartbeats();
     }
 
-    private bool HearsMajority()
+    private bool HasLiveMajority()
     {
         int heard = Configuration.IsVoter(Self) ? 1 : 0;
         foreach (MemberProgress peer in peers)
@@ -129,7 +129,7 @@ internal sealed partial class RaftCore
 
     private void OnPropose(IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
-        Invariant.Check(RefusesProposals is null, "only a leader that accepts proposals gets them");
+        Invariant.Check(ProposalError is null, "only a leader that accepts proposals gets them");
         List<RaftEntry> entries = new(commands.Count);
         long index = Log.LastIndex;
         foreach (ReadOnlyMemory<byte> command in commands)
@@ -145,7 +145,7 @@ internal sealed partial class RaftCore
         foreach (RaftEntry entry in entries)
         {
             Log.Append(entry);
-            NoteConfiguration(entry);
+            RecordConfiguration(entry);
         }
 
         effects.Add(new RaftEffect.AppendEntries(entries));
@@ -216,7 +216,7 @@ internal sealed partial class RaftCore
 
     private void OnAppendAccepted(MemberId from, RaftMessage.AppendAccepted accepted)
     {
-        if (!TryHear(from, accepted.Term, out MemberProgress? peer))
+        if (!TryRecordContact(from, accepted.Term, out MemberProgress? peer))
         {
             return;
         }
@@ -227,7 +227,7 @@ internal sealed partial class RaftCore
             return; // The member acknowledges entries that were never sent to it.
         }
 
-        NoteMatch(peer, accepted.Match);
+        RecordMatch(peer, accepted.Match);
         AdvanceCommit();
         if (Role == RaftRole.Leader)
         {
@@ -236,7 +236,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private void NoteMatch(MemberProgress peer, long match)
+    private void RecordMatch(MemberProgress peer, long match)
     {
         bool isNews = match > peer.Match;
         if (isNews)
@@ -256,7 +256,7 @@ internal sealed partial class RaftCore
 
     private void OnAppendRejected(MemberId from, RaftMessage.AppendRejected rejected)
     {
-        if (!TryHear(from, rejected.Term, out MemberProgress? peer) || peer.State == ProgressState.Snapshot)
+        if (!TryRecordContact(from, rejected.Term, out MemberProgress? peer) || peer.State == ProgressState.Snapshot)
         {
             return;
         }
@@ -275,7 +275,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Records contact with a member. Returns false if the message is from an earlier term or from a non-member.</summary>
-    private bool TryHear(MemberId from, long term, [NotNullWhen(true)] out MemberProgress? peer)
+    private bool TryRecordContact(MemberId from, long term, [NotNullWhen(true)] out MemberProgress? peer)
     {
         peer = Role == RaftRole.Leader && term == Term ? peers.Find(known => known.Id == from) : null;
         if (peer is not null)

@@ -18,7 +18,7 @@ internal sealed partial class RaftCore
     /// </summary>
     public Error? Check(MembershipChange change)
     {
-        if (RefusesProposals is { } refused)
+        if (ProposalError is { } refused)
         {
             return refused;
         }

@@ -24,7 +24,7 @@ internal sealed partial class RaftCore
     public TimeSpan LeaseUntil => Role != RaftRole.Leader ? TimeSpan.MinValue : Configuration.IsSoleVoter(Self) ? TimeSpan.MaxValue : leaseUntil;
 
     /// <summary>Starts a new heartbeat round with all members.</summary>
-    private void Ask()
+    private void SendHeartbeats()
     {
         round++;
         heartbeatDue = now + options.HeartbeatInterval;
@@ -42,20 +42,20 @@ internal sealed partial class RaftCore
         ConfirmRounds();
     }
 
-    private void OnHeartbeatAnswer(MemberId from, RaftMessage.HeartbeatAnswer answer)
+    private void OnHeartbeatAck(MemberId from, RaftMessage.HeartbeatAck ack)
     {
-        if (!TryHear(from, answer.Term, out MemberProgress? peer))
+        if (!TryRecordContact(from, ack.Term, out MemberProgress? peer))
         {
             return;
         }
 
-        peer.IsCounted = answer.IsCounted;
-        if (answer.Round > round)
+        peer.IsCounted = ack.IsCounted;
+        if (ack.Round > round)
         {
             return; // This round was never sent.
         }
 
-        peer.AnsweredRound = Math.Max(peer.AnsweredRound, answer.Round);
+        peer.AcknowledgedRound = Math.Max(peer.AcknowledgedRound, ack.Round);
         ConfirmRounds();
         ResendLost(peer);
     }
@@ -69,7 +69,7 @@ internal sealed partial class RaftCore
         {
             if (peer.IsVoter)
             {
-                answered[voters++] = peer.IsCounted ? peer.AnsweredRound : 0;
+                answered[voters++] = peer.IsCounted ? peer.AcknowledgedRound : 0;
             }
         }
 
@@ -102,7 +102,7 @@ internal sealed partial class RaftCore
         {
             foreach (long ticket in tickets)
             {
-                effects.Add(new RaftEffect.ReadRefused(ticket));
+                effects.Add(new RaftEffect.ReadRejected(ticket));
             }
 
             return;
@@ -119,7 +119,7 @@ internal sealed partial class RaftCore
 
         if (needed > 0)
         {
-            Ask();
+            SendHeartbeats();
         }
 
         ServeReads();
@@ -131,7 +131,7 @@ internal sealed partial class RaftCore
     /// </summary>
     private void ServeReads()
     {
-        if (reads.Count == 0 || !HasDecidedInTerm)
+        if (reads.Count == 0 || !HasCommittedInTerm)
         {
             return;
         }
@@ -153,11 +153,11 @@ internal sealed partial class RaftCore
         reads.RemoveRange(kept, reads.Count - kept);
     }
 
-    private void RefuseReads()
+    private void RejectReads()
     {
         foreach ((long ticket, _) in reads)
         {
-            effects.Add(new RaftEffect.ReadRefused(ticket));
+            effects.Add(new RaftEffect.ReadRejected(ticket));
         }
 
         reads.Clear();

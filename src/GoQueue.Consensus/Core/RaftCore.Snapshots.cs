@@ -45,27 +45,27 @@ internal sealed partial class RaftCore
             Term, snapshot.Index, snapshot.Term, snapshot.Bytes.Length, snapshot.Checksum, peer.SnapshotPosition, Crc32C.Compute(data.Span), data));
     }
 
-    private void OnSnapshotAnswer(MemberId from, RaftMessage.SnapshotAnswer answer)
+    private void OnSnapshotAck(MemberId from, RaftMessage.SnapshotAck ack)
     {
-        if (!TryHear(from, answer.Term, out MemberProgress? peer) || peer.Snapshot is not { } sent || sent.Index != answer.Index)
+        if (!TryRecordContact(from, ack.Term, out MemberProgress? peer) || peer.Snapshot is not { } sent || sent.Index != ack.Index)
         {
             return;
         }
 
-        peer.IsCounted = answer.IsCounted;
-        if (answer.Match > 0)
+        peer.IsCounted = ack.IsCounted;
+        if (ack.Match > 0)
         {
-            if (answer.Match <= Log.LastIndex)
+            if (ack.Match <= Log.LastIndex)
             {
-                peer.BecomeProbe(answer.Match + 1);
-                NoteMatch(peer, answer.Match);
+                peer.BecomeProbe(ack.Match + 1);
+                RecordMatch(peer, ack.Match);
                 AdvanceCommit();
                 SendEntries(peer);
             }
         }
-        else if (answer.NextPosition >= 0 && answer.NextPosition < sent.Bytes.Length)
+        else if (ack.NextPosition >= 0 && ack.NextPosition < sent.Bytes.Length)
         {
-            peer.SnapshotPosition = answer.NextPosition;
+            peer.SnapshotPosition = ack.NextPosition;
             SendChunk(peer);
         }
     }
@@ -79,7 +79,7 @@ internal sealed partial class RaftCore
         }
 
         Invariant.Check(Role != RaftRole.Leader, "a term has one leader");
-        HeardLeader(from);
+        RecordLeaderContact(from);
         if (installing is not null)
         {
             return;
@@ -95,7 +95,7 @@ internal sealed partial class RaftCore
             // This member already has everything that the snapshot covers, and those entries are committed.
             verified = Math.Max(verified, chunk.Index);
             RaiseCommit(chunk.Index);
-            Send(from, new RaftMessage.SnapshotAnswer(Term, chunk.Index, 0, Math.Min(chunk.Index, Durable), mayVote));
+            Send(from, new RaftMessage.SnapshotAck(Term, chunk.Index, 0, Math.Min(chunk.Index, Durable), mayVote));
             return;
         }
 
@@ -118,7 +118,7 @@ internal sealed partial class RaftCore
             }
         }
 
-        Send(from, new RaftMessage.SnapshotAnswer(Term, chunk.Index, assembling?.IsOf(chunk) == true ? assembling.Length : 0, 0, mayVote));
+        Send(from, new RaftMessage.SnapshotAck(Term, chunk.Index, assembling?.IsOf(chunk) == true ? assembling.Length : 0, 0, mayVote));
     }
 
     private void Install(MemberId from, Assembly complete)
@@ -127,7 +127,7 @@ internal sealed partial class RaftCore
         RaftSnapshot? snapshot = complete.Verify();
         if (snapshot is null)
         {
-            Send(from, new RaftMessage.SnapshotAnswer(Term, complete.Index, 0, 0, mayVote)); // Restarts the transfer from the beginning.
+            Send(from, new RaftMessage.SnapshotAck(Term, complete.Index, 0, 0, mayVote)); // Restarts the transfer from the beginning.
             return;
         }
 
@@ -150,7 +150,7 @@ internal sealed partial class RaftCore
         acknowledged = snapshot.Index;
         if (Leader is { } leader && leader != Self)
         {
-            Send(leader, new RaftMessage.SnapshotAnswer(Term, snapshot.Index, 0, snapshot.Index, mayVote));
+            Send(leader, new RaftMessage.SnapshotAck(Term, snapshot.Index, 0, snapshot.Index, mayVote));
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class RaftCore : IRaftCore
             Log.Append(entry);
             if (entry.Index > (start.Snapshot?.Index ?? 0))
             {
-                NoteConfiguration(entry);
+                RecordConfiguration(entry);
             }
         }
 
@@ -189,8 +189,8 @@ internal sealed partial class RaftCore : IRaftCore
             case RaftMessage.PreVote ask:
                 OnPreVote(from, ask);
                 return;
-            case RaftMessage.PreVoteAnswer answer:
-                OnPreVoteAnswer(from, answer);
+            case RaftMessage.PreVoteReply reply:
+                OnPreVoteReply(from, reply);
                 return;
             case RaftMessage.Vote ask:
                 OnVote(from, ask);
@@ -205,8 +205,8 @@ internal sealed partial class RaftCore : IRaftCore
 
         switch (message)
         {
-            case RaftMessage.VoteAnswer answer:
-                OnVoteAnswer(from, answer);
+            case RaftMessage.VoteReply voteReply:
+                OnVoteReply(from, voteReply);
                 break;
             case RaftMessage.Append append:
                 OnAppend(from, append);
@@ -220,14 +220,14 @@ internal sealed partial class RaftCore : IRaftCore
             case RaftMessage.Heartbeat heartbeat:
                 OnHeartbeat(from, heartbeat);
                 break;
-            case RaftMessage.HeartbeatAnswer answer:
-                OnHeartbeatAnswer(from, answer);
+            case RaftMessage.HeartbeatAck ack:
+                OnHeartbeatAck(from, ack);
                 break;
             case RaftMessage.SnapshotChunk chunk:
                 OnSnapshotChunk(from, chunk);
                 break;
-            case RaftMessage.SnapshotAnswer answer:
-                OnSnapshotAnswer(from, answer);
+            case RaftMessage.SnapshotAck snapshotAck:
+                OnSnapshotAck(from, snapshotAck);
                 break;
             case RaftMessage.TimeoutNow handOver:
                 OnTimeoutNow(from, handOver);
@@ -238,7 +238,7 @@ internal sealed partial class RaftCore : IRaftCore
     }
 
     /// <summary>Adopts a configuration as soon as it is in the log (Raft paper, section 6).</summary>
-    private void NoteConfiguration(in RaftEntry entry)
+    private void RecordConfiguration(in RaftEntry entry)
     {
         if (entry.Kind == RaftEntryKind.Configuration)
         {

@@ -22,7 +22,7 @@ internal abstract record RaftEffect
     public sealed record Send(MemberId To, RaftMessage Message) : RaftEffect;
 
     /// <summary>Invokes a callback once the preceding hard states are durable, even if appending entries failed on a full disk.</summary>
-    public sealed record Tell(Action What) : RaftEffect;
+    public sealed record InvokeCallback(Action What) : RaftEffect;
 
     /// <summary>Applies the entries up to the index, which are committed and locally durable.</summary>
     public sealed record Apply(long UpTo) : RaftEffect;
@@ -31,7 +31,7 @@ internal abstract record RaftEffect
     public sealed record ReadReady(long Ticket, long Index) : RaftEffect;
 
     /// <summary>Rejects a read because this member is not the leader.</summary>
-    public sealed record ReadRefused(long Ticket) : RaftEffect;
+    public sealed record ReadRejected(long Ticket) : RaftEffect;
 
     /// <summary>
     /// Persists a snapshot, discards the log and adopts the snapshot's state. The loop then reports

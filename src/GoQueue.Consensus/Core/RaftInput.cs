@@ -25,7 +25,7 @@ internal abstract record RaftInput
     /// </summary>
     public sealed record AppendFailed(long FromIndex) : RaftInput;
 
-    /// <summary>Commands to append. Valid only on a leader that accepts proposals (<see cref="RaftCore.RefusesProposals"/>).</summary>
+    /// <summary>Commands to append. Valid only on a leader that accepts proposals (<see cref="RaftCore.ProposalError"/>).</summary>
     public sealed record Propose(IReadOnlyList<ReadOnlyMemory<byte>> Commands) : RaftInput;
 
     /// <summary>A batch of reads, each identified by a ticket.</summary>

@@ -8,12 +8,12 @@ internal abstract record RaftMessage(long Term)
     public sealed record PreVote(long Term, long LastIndex, long LastTerm) : RaftMessage(Term);
 
     /// <param name="Term">The request's term if granted; otherwise the responder's term.</param>
-    public sealed record PreVoteAnswer(long Term, bool IsGranted) : RaftMessage(Term);
+    public sealed record PreVoteReply(long Term, bool IsGranted) : RaftMessage(Term);
 
     /// <param name="IsTransfer">True if the leader requested this election to transfer leadership.</param>
     public sealed record Vote(long Term, long LastIndex, long LastTerm, bool IsTransfer) : RaftMessage(Term);
 
-    public sealed record VoteAnswer(long Term, bool IsGranted) : RaftMessage(Term);
+    public sealed record VoteReply(long Term, bool IsGranted) : RaftMessage(Term);
 
     public sealed record Append(long Term, long PreviousIndex, long PreviousTerm, long Commit, IReadOnlyList<RaftEntry> Entries) : RaftMessage(Term);
 
@@ -32,7 +32,7 @@ internal abstract record RaftMessage(long Term)
     /// <param name="Commit">The commit index, capped at the receiver's match index.</param>
     public sealed record Heartbeat(long Term, long Round, long Commit) : RaftMessage(Term);
 
-    public sealed record HeartbeatAnswer(long Term, long Round, bool IsCounted) : RaftMessage(Term);
+    public sealed record HeartbeatAck(long Term, long Round, bool IsCounted) : RaftMessage(Term);
 
     /// <param name="TotalBytes">The size of the whole snapshot.</param>
     /// <param name="TotalChecksum">CRC-32C of the whole snapshot.</param>
@@ -42,7 +42,7 @@ internal abstract record RaftMessage(long Term)
 
     /// <summary>Reports how much of a snapshot the member has received.</summary>
     /// <param name="Match">0 while the snapshot is incomplete; afterwards as in <see cref="AppendAccepted"/>.</param>
-    public sealed record SnapshotAnswer(long Term, long Index, long NextPosition, long Match, bool IsCounted) : RaftMessage(Term);
+    public sealed record SnapshotAck(long Term, long Index, long NextPosition, long Match, bool IsCounted) : RaftMessage(Term);
 
     /// <summary>Asks the target of a leadership transfer to start an election immediately (Raft thesis, section 3.10).</summary>
     public sealed record TimeoutNow(long Term) : RaftMessage(Term);

@@ -102,18 +102,18 @@ internal static class PeerCalls
         return isKnown && from.IsAtEnd ? request : null;
     }
 
-    public static SharedBuffer WriteAnswer(Result<long> answer)
+    public static SharedBuffer WriteResponse(Result<long> response)
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteByte(Version);
-        to.WriteInt32((int)answer.Error.Code);
-        if (answer.IsOk)
+        to.WriteInt32((int)response.Error.Code);
+        if (response.IsOk)
         {
-            to.WriteInt64(answer.Value);
+            to.WriteInt64(response.Value);
         }
         else
         {
-            byte[] detail = System.Text.Encoding.UTF8.GetBytes(answer.Error.Detail);
+            byte[] detail = System.Text.Encoding.UTF8.GetBytes(response.Error.Detail);
             to.WriteBlob(detail.AsSpan(0, Math.Min(detail.Length, MaxDetailBytes)));
         }
 
@@ -124,7 +124,7 @@ internal static class PeerCalls
     /// Parses a response. A malformed response yields <see cref="ErrorCode.OutcomeUnknown"/>, because the leader may have executed the
     /// request.
     /// </summary>
-    public static Result<long> ReadAnswer(ReadOnlySpan<byte> bytes)
+    public static Result<long> ReadResponse(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == Version;

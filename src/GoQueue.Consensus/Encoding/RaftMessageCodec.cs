@@ -46,16 +46,16 @@ internal static class RaftMessageCodec
                 bytes.WriteInt64(ask.LastIndex);
                 bytes.WriteInt64(ask.LastTerm);
                 break;
-            case RaftMessage.PreVoteAnswer answer:
-                bytes.WriteBoolean(answer.IsGranted);
+            case RaftMessage.PreVoteReply reply:
+                bytes.WriteBoolean(reply.IsGranted);
                 break;
             case RaftMessage.Vote ask:
                 bytes.WriteInt64(ask.LastIndex);
                 bytes.WriteInt64(ask.LastTerm);
                 bytes.WriteBoolean(ask.IsTransfer);
                 break;
-            case RaftMessage.VoteAnswer answer:
-                bytes.WriteBoolean(answer.IsGranted);
+            case RaftMessage.VoteReply voteReply:
+                bytes.WriteBoolean(voteReply.IsGranted);
                 break;
             case RaftMessage.Append append:
                 WriteAppend(append, bytes);
@@ -73,18 +73,18 @@ internal static class RaftMessageCodec
                 bytes.WriteInt64(heartbeat.Round);
                 bytes.WriteInt64(heartbeat.Commit);
                 break;
-            case RaftMessage.HeartbeatAnswer answer:
-                bytes.WriteInt64(answer.Round);
-                bytes.WriteBoolean(answer.IsCounted);
+            case RaftMessage.HeartbeatAck ack:
+                bytes.WriteInt64(ack.Round);
+                bytes.WriteBoolean(ack.IsCounted);
                 break;
             case RaftMessage.SnapshotChunk chunk:
                 WriteChunk(chunk, bytes);
                 break;
-            case RaftMessage.SnapshotAnswer answer:
-                bytes.WriteInt64(answer.Index);
-                bytes.WriteInt64(answer.NextPosition);
-                bytes.WriteInt64(answer.Match);
-                bytes.WriteBoolean(answer.IsCounted);
+            case RaftMessage.SnapshotAck snapshotAck:
+                bytes.WriteInt64(snapshotAck.Index);
+                bytes.WriteInt64(snapshotAck.NextPosition);
+                bytes.WriteInt64(snapshotAck.Match);
+                bytes.WriteBoolean(snapshotAck.IsCounted);
                 break;
             case RaftMessage.TimeoutNow:
                 break;
@@ -110,16 +110,16 @@ internal static class RaftMessageCodec
         RaftMessage? message = type switch
         {
             MessageType.PreVote => new RaftMessage.PreVote(term, from.ReadNumber(), from.ReadNumber()),
-            MessageType.PreVoteAnswer => new RaftMessage.PreVoteAnswer(term, from.ReadBoolean()),
+            MessageType.PreVoteAnswer => new RaftMessage.PreVoteReply(term, from.ReadBoolean()),
             MessageType.Vote => new RaftMessage.Vote(term, from.ReadNumber(), from.ReadNumber(), from.ReadBoolean()),
-            MessageType.VoteAnswer => new RaftMessage.VoteAnswer(term, from.ReadBoolean()),
+            MessageType.VoteAnswer => new RaftMessage.VoteReply(term, from.ReadBoolean()),
             MessageType.Append => ReadAppend(term, ref from),
             MessageType.AppendAccepted => new RaftMessage.AppendAccepted(term, from.ReadNumber(), from.ReadBoolean()),
             MessageType.AppendRejected => new RaftMessage.AppendRejected(term, from.ReadNumber(), from.ReadNumber(), from.ReadNumber()),
             MessageType.Heartbeat => new RaftMessage.Heartbeat(term, from.ReadNumber(), from.ReadNumber()),
-            MessageType.HeartbeatAnswer => new RaftMessage.HeartbeatAnswer(term, from.ReadNumber(), from.ReadBoolean()),
+            MessageType.HeartbeatAnswer => new RaftMessage.HeartbeatAck(term, from.ReadNumber(), from.ReadBoolean()),
             MessageType.SnapshotChunk => ReadChunk(term, ref from),
-            MessageType.SnapshotAnswer => new RaftMessage.SnapshotAnswer(term, from.ReadNumber(), from.ReadNumber(), from.ReadNumber(), from.ReadBoolean()),
+            MessageType.SnapshotAnswer => new RaftMessage.SnapshotAck(term, from.ReadNumber(), from.ReadNumber(), from.ReadNumber(), from.ReadBoolean()),
             MessageType.TimeoutNow => new RaftMessage.TimeoutNow(term),
             _ => null,
         };
@@ -129,16 +129,16 @@ internal static class RaftMessageCodec
     private static MessageType TypeOf(RaftMessage message) => message switch
     {
         RaftMessage.PreVote => MessageType.PreVote,
-        RaftMessage.PreVoteAnswer => MessageType.PreVoteAnswer,
+        RaftMessage.PreVoteReply => MessageType.PreVoteAnswer,
         RaftMessage.Vote => MessageType.Vote,
-        RaftMessage.VoteAnswer => MessageType.VoteAnswer,
+        RaftMessage.VoteReply => MessageType.VoteAnswer,
         RaftMessage.Append => MessageType.Append,
         RaftMessage.AppendAccepted => MessageType.AppendAccepted,
         RaftMessage.AppendRejected => MessageType.AppendRejected,
         RaftMessage.Heartbeat => MessageType.Heartbeat,
-        RaftMessage.HeartbeatAnswer => MessageType.HeartbeatAnswer,
+        RaftMessage.HeartbeatAck => MessageType.HeartbeatAnswer,
         RaftMessage.SnapshotChunk => MessageType.SnapshotChunk,
-        RaftMessage.SnapshotAnswer => MessageType.SnapshotAnswer,
+        RaftMessage.SnapshotAck => MessageType.SnapshotAnswer,
         RaftMessage.TimeoutNow => MessageType.TimeoutNow,
         _ => throw new InvariantViolationException($"message {message.GetType().Name} has no number"),
     };

@@ -12,11 +12,11 @@ namespace GoQueue.Consensus.Formation;
 /// </summary>
 public sealed class ClusterFormation
 {
-    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan FindEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SayFirst = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SayEvery = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExchangeInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan DiscoveryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstLogDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
     private readonly FormationOptions options;
@@ -24,7 +24,7 @@ public sealed class ClusterFormation
     private readonly FormationFile file;
     private readonly FormationMachine machine;
     private readonly long started;
-    private readonly SortedSet<NodeId> beingAsked = [];
+    private readonly SortedSet<NodeId> inFlight = [];
     private readonly SortedDictionary<NodeId, PeerAddress> known = [];
     private FormationRecord? saved;
     private Exception? broken;
@@ -44,7 +44,7 @@ public sealed class ClusterFormation
             known[member.Node] = member;
         }
 
-        environment.Transport.OnCall(PeerMessageKind.FormationView, AnswerAsync);
+        environment.Transport.OnCall(PeerMessageKind.FormationView, HandleViewAsync);
         environment.Transport.OnLinkChange(_ => Wake());
     }
 
@@ -109,7 +109,7 @@ public sealed class ClusterFormation
 
     private async Task<FormationRecord> AgreeAsync(CancellationToken cancellationToken)
     {
-        TimeSpan sayAt = SayFirst;
+        TimeSpan sayAt = FirstLogDelay;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -131,24 +131,24 @@ public sealed class ClusterFormation
 
             if (record is { IsDecided: true })
             {
-                await TaskWaiting.AllAsync(AskAll(cancellationToken)); // Announce the decision so that other nodes need not poll for it.
+                await TaskWaiting.AllAsync(ExchangeWithAll(cancellationToken)); // Announce the decision so that other nodes need not poll for it.
                 Log.Formed(environment.Logger, record.Genesis.ClusterId, record.Stage, string.Join(", ", record.Genesis.Voters.Select(member => member.Node)));
                 return record;
             }
 
             if (Now >= sayAt)
             {
-                sayAt = Now + SayEvery;
+                sayAt = Now + LogInterval;
                 Log.StillForming(environment.Logger, problem);
             }
 
-            _ = AskAll(cancellationToken);
-            await TaskWaiting.EitherAsync(change, Task.Delay(AskEvery, environment.Time, cancellationToken));
+            _ = ExchangeWithAll(cancellationToken);
+            await TaskWaiting.EitherAsync(change, Task.Delay(ExchangeInterval, environment.Time, cancellationToken));
         }
     }
 
     /// <summary>Exchanges views with every known node that has no request outstanding.</summary>
-    private Task[] AskAll(CancellationToken cancellationToken)
+    private Task[] ExchangeWithAll(CancellationToken cancellationToken)
     {
         List<Task> asked = [];
         SharedBuffer view;
@@ -163,7 +163,7 @@ public sealed class ClusterFormation
             view = machine.View.Encode();
             foreach (NodeId node in known.Keys)
             {
-                if (node != options.Self && beingAsked.Add(node))
+                if (node != options.Self && inFlight.Add(node))
                 {
                     nodes.Add(node);
                 }
@@ -172,7 +172,7 @@ public sealed class ClusterFormation
 
         foreach (NodeId node in nodes)
         {
-            asked.Add(AskAsync(node, view.Retain(), cancellationToken));
+            asked.Add(ExchangeAsync(node, view.Retain(), cancellationToken));
         }
 
         view.Release();
@@ -180,19 +180,19 @@ public sealed class ClusterFormation
     }
 
     /// <summary>Exchanges views with one node. Never throws; an unresponsive node is retried later.</summary>
-    private async Task AskAsync(NodeId node, SharedBuffer view, CancellationToken cancellationToken)
+    private async Task ExchangeAsync(NodeId node, SharedBuffer view, CancellationToken cancellationToken)
     {
-        Guid? diskBefore = DiskOf(node);
+        Guid? diskBefore = IncarnationOf(node);
         try
         {
-            Result<SharedBuffer> answer = await environment.Transport.CallAsync(node, PeerMessageKind.FormationView, PeerChannel.Control, view, AnswerWithin, cancellationToken);
-            Answered(node); // Clear the outstanding request first, so that any resulting change is also sent to that node.
-            if (answer.IsOk)
+            Result<SharedBuffer> response = await environment.Transport.CallAsync(node, PeerMessageKind.FormationView, PeerChannel.Control, view, RequestTimeout, cancellationToken);
+            EndExchange(node); // Clear the outstanding request first, so that any resulting change is also sent to that node.
+            if (response.IsOk)
             {
-                using SharedBuffer bytes = answer.Value;
+                using SharedBuffer bytes = response.Value;
                 if (FormationView.Decode(bytes.Span).TryGet(out FormationView? theirs, out _) && theirs.Node == node)
                 {
-                    ObserveAnswer(theirs, diskBefore);
+                    ObserveResponse(theirs, diskBefore);
                 }
             }
         }
@@ -206,19 +206,19 @@ public sealed class ClusterFormation
         }
         finally
         {
-            Answered(node);
+            EndExchange(node);
         }
     }
 
-    private void Answered(NodeId node)
+    private void EndExchange(NodeId node)
     {
         lock (gate)
         {
-            beingAsked.Remove(node);
+            inFlight.Remove(node);
         }
     }
 
-    private ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken)
+    private ValueTask<Result<PeerReply>> HandleViewAsync(PeerMessage message, CancellationToken cancellationToken)
     {
         if (!FormationView.Decode(message.Payload.Span).TryGet(out FormationView? theirs, out Error damaged))
         {
@@ -244,11 +244,11 @@ public sealed class ClusterFormation
     /// Processes a response, unless it is stale because another incarnation of the node has made contact over its own connection in the
     /// meantime.
     /// </summary>
-    private void ObserveAnswer(FormationView view, Guid? diskBefore)
+    private void ObserveResponse(FormationView view, Guid? diskBefore)
     {
         lock (gate)
         {
-            Guid? diskNow = machine.DiskOf(view.Node);
+            Guid? diskNow = machine.IncarnationOf(view.Node);
             if (diskNow == diskBefore || diskNow == view.Incarnation)
             {
                 Observe(view);
@@ -256,11 +256,11 @@ public sealed class ClusterFormation
         }
     }
 
-    private Guid? DiskOf(NodeId node)
+    private Guid? IncarnationOf(NodeId node)
     {
         lock (gate)
         {
-            return machine.DiskOf(node);
+            return machine.IncarnationOf(node);
         }
     }
 
@@ -321,7 +321,7 @@ public sealed class ClusterFormation
             while (environment.Finder is { } finder)
             {
                 Found(await finder.FindAsync(cancellationToken));
-                await Task.Delay(FindEvery, environment.Time, cancellationToken);
+                await Task.Delay(DiscoveryInterval, environment.Time, cancellationToken);
             }
 
             Found([]);
@@ -340,7 +340,7 @@ public sealed class ClusterFormation
             foreach (PeerAddress address in found)
             {
                 known[address.Node] = address;
-                machine.Know(address);
+                machine.AddAddress(address);
             }
 
             environment.Transport.SetPeers([.. known.Values]);

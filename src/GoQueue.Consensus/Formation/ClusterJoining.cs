@@ -19,14 +19,14 @@ public static class ClusterJoining
     /// <summary>
     /// An incarnation seen within this time is considered alive, so another one with the same node id is a duplicate node.
     /// </summary>
-    private static readonly TimeSpan Alive = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LivenessWindow = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Starts serving join requests.</summary>
     public static void Serve(IPeerTransport transport, IMetadataQuorum quorum, ILogger log) =>
-        transport.OnCall(PeerMessageKind.FormationGenesis, (message, cancellationToken) => TakeInAsync(transport, quorum, log, message, cancellationToken));
+        transport.OnCall(PeerMessageKind.FormationGenesis, (message, cancellationToken) => HandleJoinAsync(transport, quorum, log, message, cancellationToken));
 
     /// <summary>
     /// Retries until the cluster accepts this incarnation. This node's Raft log must be open, because replication starts immediately.
@@ -39,28 +39,28 @@ public static class ClusterJoining
         {
             foreach (NodeId contact in contacts())
             {
-                Result<SharedBuffer> answer = contact == self.Node
+                Result<SharedBuffer> response = contact == self.Node
                     ? new Error(ErrorCode.Unreachable, "this node")
-                    : await transport.CallAsync(contact, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(self, isPassedOn: false), AnswerWithin, cancellationToken);
-                if (answer.IsOk)
+                    : await transport.CallAsync(contact, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(self, isPassedOn: false), RequestTimeout, cancellationToken);
+                if (response.IsOk)
                 {
-                    answer.Value.Release();
+                    response.Value.Release();
                     Log.Joined(log, contact);
                     return;
                 }
 
-                if (answer.Error.Code is not (ErrorCode.Unreachable or ErrorCode.MetadataUnavailable) && said != answer.Error.Detail)
+                if (response.Error.Code is not (ErrorCode.Unreachable or ErrorCode.MetadataUnavailable) && said != response.Error.Detail)
                 {
-                    said = answer.Error.Detail;
-                    Log.NotTakenIn(log, contact, answer.Error.ToString());
+                    said = response.Error.Detail;
+                    Log.NotTakenIn(log, contact, response.Error.ToString());
                 }
             }
 
-            await Task.Delay(AskAgainAfter, time, cancellationToken);
+            await Task.Delay(RetryDelay, time, cancellationToken);
         }
     }
 
-    private static async ValueTask<Result<PeerReply>> TakeInAsync(IPeerTransport transport, IMetadataQuorum quorum, ILogger log, PeerMessage message, CancellationToken cancellationToken)
+    private static async ValueTask<Result<PeerReply>> HandleJoinAsync(IPeerTransport transport, IMetadataQuorum quorum, ILogger log, PeerMessage message, CancellationToken cancellationToken)
     {
         if (!Decode(message.Payload.Span).TryGet(out (QuorumMember Member, bool IsPassedOn) asked, out Error damaged))
         {
@@ -75,7 +75,7 @@ public static class ClusterJoining
         QuorumStatus status = quorum.Status;
         if (status.IsLeader)
         {
-            return await AddAsync(quorum, status, asked.Member, log, cancellationToken) is { } refusal ? refusal : new PeerReply(SharedBuffer.Rent(0));
+            return await AddAsync(quorum, status, asked.Member, log, cancellationToken) is { } rejection ? rejection : new PeerReply(SharedBuffer.Rent(0));
         }
 
         if (asked.IsPassedOn || status.Leader is not { } leader || leader == transport.Self)
@@ -84,9 +84,9 @@ public static class ClusterJoining
                 $"node {transport.Self} is not the leader of the metadata quorum and knows no leader");
         }
 
-        Result<SharedBuffer> answer = await transport.CallAsync(
-            leader, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(asked.Member, isPassedOn: true), AnswerWithin, cancellationToken);
-        return answer.IsOk ? new PeerReply(answer.Value) : answer.Error;
+        Result<SharedBuffer> response = await transport.CallAsync(
+            leader, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(asked.Member, isPassedOn: true), RequestTimeout, cancellationToken);
+        return response.IsOk ? new PeerReply(response.Value) : response.Error;
     }
 
     /// <summary>Adds a learner. First removes a previous incarnation with the same node id, or fails if that one is still alive.</summary>
@@ -95,7 +95,7 @@ public static class ClusterJoining
         QuorumMemberStatus? before = status.Members.FirstOrDefault(other => other.Member.Node == member.Node);
         if (before is not null && before.Member.Incarnation != member.Incarnation)
         {
-            if (before.SinceLastContact < Alive)
+            if (before.SinceLastContact < LivenessWindow)
             {
                 return new Error(ErrorCode.PreconditionFailed,
                     $"node {member.Node} is running with incarnation {before.Member.Incarnation}, but the joining node has "
@@ -103,9 +103,9 @@ public static class ClusterJoining
             }
 
             Log.ReplacingDisk(log, member.Node, before.Member.Incarnation, member.Incarnation);
-            if (await quorum.RemoveAsync(member.Node, before.Member.Incarnation, cancellationToken) is { } refusal)
+            if (await quorum.RemoveAsync(member.Node, before.Member.Incarnation, cancellationToken) is { } rejection)
             {
-                return refusal;
+                return rejection;
             }
         }
 
@@ -132,6 +132,6 @@ public static class ClusterJoining
             return new Error(ErrorCode.MalformedRequest, "the join request is corrupt or has an unsupported version");
         }
 
-        return MemberRules.Validate(member) is { } refused ? refused : (member, isPassedOn);
+        return MemberRules.Validate(member) is { } error ? error : (member, isPassedOn);
     }
 }

@@ -59,9 +59,9 @@ public sealed partial class FormationMachine
         Guid id = newId();
         int voters = Math.Min(set.Count, Genesis.MaxVoters);
         Genesis genesis = new(options.ClusterId ?? newId().ToString("N"), set[..voters], set[voters..]) { Engine = options.Engine };
-        if (genesis.Validate() is { } refused)
+        if (genesis.Validate() is { } error)
         {
-            waitingFor = $"the available nodes cannot form a cluster: {refused.Detail}";
+            waitingFor = $"the available nodes cannot form a cluster: {error.Detail}";
             return;
         }
 

@@ -44,7 +44,7 @@ public sealed partial class FormationMachine
         Record = record;
         foreach (PeerAddress member in options.Members)
         {
-            Know(member);
+            AddAddress(member);
         }
     }
 
@@ -64,10 +64,10 @@ public sealed partial class FormationMachine
     private MemberOf Self => new(options.Self, options.Incarnation);
 
     /// <summary>Records a configured or discovered node address.</summary>
-    public void Know(PeerAddress address) => addresses[address.Node] = address;
+    public void AddAddress(PeerAddress address) => addresses[address.Node] = address;
 
     /// <summary>Returns the last incarnation seen for a node; null if the node has not made contact.</summary>
-    public Guid? DiskOf(NodeId node) => others.TryGetValue(node, out Seen seen) ? seen.View.Incarnation : null;
+    public Guid? IncarnationOf(NodeId node) => others.TryGetValue(node, out Seen seen) ? seen.View.Incarnation : null;
 
     /// <summary>
     /// Processes another node's view. Views may be late or duplicated. A view from an older incarnation never follows one from a newer

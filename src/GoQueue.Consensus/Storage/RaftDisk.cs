@@ -21,7 +21,7 @@ internal sealed class RaftDisk : IDisposable
     private PartitionLog log;
     private readonly StoredHardState first;
     private long boot;
-    private long? owedCut; // The start of a truncation deferred by a full disk. Entries from here on are logically removed.
+    private long? pendingTruncation; // The start of a truncation deferred by a full disk. Entries from here on are logically removed.
 
     public RaftDisk(ILogDirectory directory, Guid incarnation, RaftOptions options, HardStateFile hardState, in StoredHardState stored, PartitionLog log)
     {
@@ -38,7 +38,7 @@ internal sealed class RaftDisk : IDisposable
     public bool IsFailed => log.IsFailed;
 
     /// <summary>The index of the last entry written, excluding entries with a pending truncation.</summary>
-    public long LastIndex => owedCut is { } from ? from - 1 : log.EndOffset.Value;
+    public long LastIndex => pendingTruncation is { } from ? from - 1 : log.EndOffset.Value;
 
     /// <summary>Durably saves the hard state, unless a deliberate bug skips the flush.</summary>
     public void SaveHardState(HardState state, long commit, bool isFlushed)
@@ -67,7 +67,7 @@ internal sealed class RaftDisk : IDisposable
     /// </exception>
     public void Append(IReadOnlyList<RaftEntry> entries, UnixMillis now)
     {
-        if (owedCut is { } from)
+        if (pendingTruncation is { } from)
         {
             TruncateFrom(from);
         }
@@ -101,9 +101,9 @@ internal sealed class RaftDisk : IDisposable
     /// </exception>
     public void TruncateFrom(long index)
     {
-        owedCut = Math.Min(index, owedCut ?? index);
-        log.TruncateTo(new Offset(owedCut.Value - 1));
-        owedCut = null;
+        pendingTruncation = Math.Min(index, pendingTruncation ?? index);
+        log.TruncateTo(new Offset(pendingTruncation.Value - 1));
+        pendingTruncation = null;
     }
 
     /// <summary>Durably saves a snapshot. May run concurrently with all other methods.</summary>
@@ -130,7 +130,7 @@ internal sealed class RaftDisk : IDisposable
         PartitionLog next = LogGenerations.Create(directory, incarnation, options.Log, snapshot.Index, now);
         log.Dispose();
         log = next;
-        owedCut = null;
+        pendingTruncation = null;
         LogGenerations.DeleteOthers(directory, snapshot.Index);
         SnapshotFiles.Prune(directory);
     }

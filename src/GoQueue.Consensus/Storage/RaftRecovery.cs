@@ -51,9 +51,9 @@ internal sealed class RaftRecovery
 
     private RecoveredRaft Run()
     {
-        OldProgramGuard.RefuseItsFiles(directory);
+        LegacyFormatGuard.ThrowIfLegacyFormat(directory);
         Sweep();
-        OldProgramGuard.Place(directory);
+        LegacyFormatGuard.WriteGuardFile(directory);
         bool isEmpty = SnapshotFiles.Find(directory).Count == 0 && LogGenerations.Find(directory).Count == 0;
         HardStateFile? hardState = HardStateFile.TryOpen(directory, out StoredHardState stored);
         PartitionLog? log = null;
@@ -184,8 +184,8 @@ internal sealed class RaftRecovery
                 }
             }
 
-            CheckSound(log);
-            if (snapshot is null || GoesOnFrom(log, snapshot))
+            CheckIntact(log);
+            if (snapshot is null || ContinuesFrom(log, snapshot))
             {
                 LogGenerations.DeleteOthers(directory, behind);
                 return log;
@@ -217,8 +217,8 @@ internal sealed class RaftRecovery
         {
             if (log.EndOffset.Value > snapshot.Index)
             {
-                CheckSound(log);
-                if (GoesOnFrom(log, snapshot))
+                CheckIntact(log);
+                if (ContinuesFrom(log, snapshot))
                 {
                     return log;
                 }
@@ -234,7 +234,7 @@ internal sealed class RaftRecovery
         return null;
     }
 
-    private void CheckSound(PartitionLog log)
+    private void CheckIntact(PartitionLog log)
     {
         if (log.Recovery.CorruptRanges is [CorruptRange damage, ..])
         {
@@ -244,7 +244,7 @@ internal sealed class RaftRecovery
         }
     }
 
-    private bool GoesOnFrom(PartitionLog log, RaftSnapshot snapshot)
+    private bool ContinuesFrom(PartitionLog log, RaftSnapshot snapshot)
     {
         if (log.StartOffset.Value > snapshot.Index)
         {
@@ -353,6 +353,6 @@ internal sealed class RaftRecovery
         return last;
     }
 
-    private MetadataLogUnusableException Unusable(string why) =>
-        new($"the metadata log in {directory.Path} cannot be used: {why}. Nothing was changed.");
+    private MetadataLogUnusableException Unusable(string reason) =>
+        new($"the metadata log in {directory.Path} cannot be used: {reason}. Nothing was changed.");
 }

@@ -13,8 +13,8 @@ namespace GoQueue.Core;
 /// </remarks>
 public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 {
-    private readonly Lock making = new();
-    private readonly Lock listing = new();
+    private readonly Lock evictionLock = new();
+    private readonly Lock cacheListLock = new();
     private readonly LinkedList<IYieldingCache> caches = new(); // The non-empty caches, in eviction order.
     private long cached;
     private long others;
@@ -56,7 +56,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
             return true;
         }
 
-        MakeRoom(bytes);
+        Evict(bytes);
         if (HeldBytes + bytes <= maxBytes)
         {
             return true;
@@ -86,7 +86,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>Registers a cache that has become non-empty.</summary>
     public void Enter(LinkedListNode<IYieldingCache> cache)
     {
-        lock (listing)
+        lock (cacheListLock)
         {
             caches.AddLast(cache);
         }
@@ -95,7 +95,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>Unregisters a cache that has become empty.</summary>
     public void Leave(LinkedListNode<IYieldingCache> cache)
     {
-        lock (listing)
+        lock (cacheListLock)
         {
             caches.Remove(cache);
         }
@@ -109,14 +109,14 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     {
         if (CachedBytes > MaxCachedBytes || HeldBytes > maxBytes)
         {
-            MakeRoom(0);
+            Evict(0);
         }
     }
 
     /// <summary>Evicts until usage is an eighth below the limits, so that not every addition triggers an eviction.</summary>
-    private void MakeRoom(long bytes)
+    private void Evict(long bytes)
     {
-        lock (making)
+        lock (evictionLock)
         {
             while ((CachedBytes > MaxCachedBytes / 8 * 7 || HeldBytes + bytes > maxBytes / 8 * 7) && Next() is { } cache)
             {
@@ -127,7 +127,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 
     private IYieldingCache? Next()
     {
-        lock (listing)
+        lock (cacheListLock)
         {
             if (caches.First is not { } first)
             {

@@ -12,27 +12,27 @@ public static class PendingMerge
         IEnumerator<PendingEntry>[] runs = [.. newestFirst.Select(static run => run.GetEnumerator())];
         try
         {
-            PriorityQueue<int, Place> next = new(runs.Length);
+            PriorityQueue<int, MergeCursor> next = new(runs.Length);
             for (int age = 0; age < runs.Length; age++)
             {
                 if (runs[age].MoveNext())
                 {
-                    next.Enqueue(age, new Place(runs[age].Current.Key, age));
+                    next.Enqueue(age, new MergeCursor(runs[age].Current.Key, age));
                 }
             }
 
             PendingKey? last = null;
-            while (next.TryPeek(out int age, out Place place))
+            while (next.TryPeek(out int age, out MergeCursor position))
             {
-                if (place.Key != last)
+                if (position.Key != last)
                 {
-                    last = place.Key;
+                    last = position.Key;
                     yield return runs[age].Current;
                 }
 
                 if (runs[age].MoveNext())
                 {
-                    next.DequeueEnqueue(age, new Place(runs[age].Current.Key, age));
+                    next.DequeueEnqueue(age, new MergeCursor(runs[age].Current.Key, age));
                 }
                 else
                 {
@@ -50,8 +50,8 @@ public static class PendingMerge
     }
 
     /// <summary>Orders runs by their current key. For equal keys, the newest run is first.</summary>
-    private readonly record struct Place(PendingKey Key, int Age) : IComparable<Place>
+    private readonly record struct MergeCursor(PendingKey Key, int Age) : IComparable<MergeCursor>
     {
-        public int CompareTo(Place other) => Key.CompareTo(other.Key) is var order and not 0 ? order : Age.CompareTo(other.Age);
+        public int CompareTo(MergeCursor other) => Key.CompareTo(other.Key) is var order and not 0 ? order : Age.CompareTo(other.Age);
     }
 }

@@ -39,22 +39,22 @@ public static class RecordId
     }
 
     /// <summary>Returns null for a valid id, and otherwise <see cref="ErrorCode.InvalidArgument"/>.</summary>
-    public static Error? Check(ReadOnlySpan<byte> id) => id.Length is > 0 and <= MaxBytes ? null : Refuse(id.Length);
+    public static Error? Check(ReadOnlySpan<byte> id) => id.Length is > 0 and <= MaxBytes ? null : InvalidLength(id.Length);
 
     /// <summary>Validates an id that is given as a string.</summary>
     public static Error? Check(string id) =>
         id.Length is > 0 and <= MaxBytes / 3 ? null // A UTF-16 code unit needs at most three bytes.
-        : id.Length > MaxBytes ? Refuse(id.Length)
-        : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null : Refuse(length);
+        : id.Length > MaxBytes ? InvalidLength(id.Length)
+        : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null : InvalidLength(length);
 
     /// <summary>Validates an id and encodes it as UTF-8.</summary>
     public static Error? Check(string id, out byte[] bytes)
     {
         bytes = id.Length > MaxBytes ? [] : Encoding.UTF8.GetBytes(id);
-        return id.Length > MaxBytes ? Refuse(id.Length) : Check(bytes);
+        return id.Length > MaxBytes ? InvalidLength(id.Length) : Check(bytes);
     }
 
-    private static Error Refuse(int length) => new(
+    private static Error InvalidLength(int length) => new(
         ErrorCode.InvalidArgument,
         length == 0 ? "the message id is empty: omit it, or use a unique id" : $"the message id has {length} bytes; the limit is {MaxBytes}");
 }

@@ -12,7 +12,7 @@ namespace GoQueue.Kafka.Groups;
 /// </summary>
 internal sealed partial class ConsumerGroupDescribeRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         ConsumerGroupDescribeResponse.Group[] groups = new ConsumerGroupDescribeResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
@@ -44,12 +44,12 @@ internal sealed partial class ConsumerGroupDescribeRequest
             Epoch = member.Epoch,
             ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
             Host = member.ClientHost,
-            Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)],
+            Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = assigned,
             Target = assigned,
         };
     }
 
     private static ConsumerGroupDescribeResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic, ClientNames names) =>
-        new() { Id = topic.Key.Value, Name = names.ShowsTopic(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+        new() { Id = topic.Key.Value, Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
 }

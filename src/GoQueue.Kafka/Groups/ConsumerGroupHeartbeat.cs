@@ -6,7 +6,7 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class ConsumerGroupHeartbeatRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
         MemberHeartbeat beat = new(Group, MemberId, Epoch, InstanceId, Topics)
         {
@@ -14,15 +14,15 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
             Assignor = Subscription.AssignorOf(Assignor),
             Owned = Owned is null ? null : [.. Owned.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(new TopicId(topic.Id), new PartitionIndex(partition))))],
         };
-        MemberNews news = await beat.HearAsync(broker, names, client, gone);
+        MemberHeartbeatResult result = await beat.ProcessAsync(broker, names, client, gone);
         new ConsumerGroupHeartbeatResponse
         {
-            Error = news.Error,
-            Why = names.InText(news.Why),
+            Error = result.Error,
+            Why = names.ToExternalText(result.ErrorMessage),
             MemberId = MemberId,
-            Epoch = news.Epoch,
+            Epoch = result.Epoch,
             IntervalMillis = MemberHeartbeat.IntervalMillis,
-            Assigned = news.Assigned is null ? null : new ConsumerGroupHeartbeatResponse.Assignment { Topics = [.. news.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
+            Assigned = result.Assigned is null ? null : new ConsumerGroupHeartbeatResponse.Assignment { Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
         }.Write(to);
     }
 

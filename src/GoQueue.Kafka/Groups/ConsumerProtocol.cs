@@ -63,7 +63,7 @@ internal readonly partial struct Assignment
 
     public static byte[] Write(ClientNames names, IEnumerable<TopicPartition> partitions)
     {
-        IEnumerable<IGrouping<string, TopicPartition>> topics = partitions.GroupBy(one => names.ShowsTopic(one.Topic, out string name) ? name : string.Empty).Where(static topic => topic.Key.Length > 0);
-        return Answer.Pack(new Assignment { Topics = [.. topics.Select(static topic => new Topic { Name = topic.Key, Partitions = [.. topic.Select(static one => one.Partition.Value)] })] });
+        IEnumerable<IGrouping<string, TopicPartition>> topics = partitions.GroupBy(one => names.IsTopicVisible(one.Topic, out string name) ? name : string.Empty).Where(static topic => topic.Key.Length > 0);
+        return ResponseWriter.Pack(new Assignment { Topics = [.. topics.Select(static topic => new Topic { Name = topic.Key, Partitions = [.. topic.Select(static one => one.Partition.Value)] })] });
     }
 }

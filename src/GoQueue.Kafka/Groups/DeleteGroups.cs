@@ -7,7 +7,7 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class DeleteGroupsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         DeleteGroupsResponse.Group[] groups = new DeleteGroupsResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)

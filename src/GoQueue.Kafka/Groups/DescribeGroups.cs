@@ -11,7 +11,7 @@ internal sealed partial class DescribeGroupsRequest
     /// <summary>The first version that returns an error for an unknown group. Earlier versions report the group as Dead.</summary>
     private const short FirstWithMissing = 6;
 
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         DescribeGroupsResponse.Group[] groups = new DescribeGroupsResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
@@ -53,7 +53,7 @@ internal sealed partial class DescribeGroupsRequest
         InstanceId = member.InstanceId,
         ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
         Host = member.ClientHost,
-        Subscription = Answer.Pack(new Subscription { Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)] }),
+        Subscription = ResponseWriter.Pack(new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }),
         Assignment = Assignment.Write(names, member.Assignment),
     };
 }

@@ -11,7 +11,7 @@ internal sealed partial class FindCoordinatorRequest
 {
     private const byte Transactions = 1;
 
-    public void Write(Answer to, ClusterNodes nodes)
+    public void Write(ResponseWriter to, ClusterNodes nodes)
     {
         ReachableNode? node = NodeFor(Key, nodes);
         new FindCoordinatorResponse

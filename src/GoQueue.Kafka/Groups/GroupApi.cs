@@ -13,7 +13,7 @@ namespace GoQueue.Kafka.Groups;
 /// <summary>
 /// Implements the classic consumer protocol on the broker's native groups, which REST and gRPC consumers also use. The group epoch serves
 /// as the generation. A member's assignment for a generation is derived from the metadata; later assignments and revocations make the
-/// member rejoin. Groups with client-side assignment are delegated to <see cref="RoundApi"/>.
+/// member rejoin. Groups with client-side assignment are delegated to <see cref="ClientAssignmentApi"/>.
 /// </summary>
 internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 {
@@ -21,10 +21,10 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// How long a join waits for other members to release the joining member's partitions. After that, the member learns of them through a
     /// heartbeat.
     /// </summary>
-    private static readonly TimeSpan LongestJoin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxJoinWait = TimeSpan.FromSeconds(10);
 
     /// <summary>The interval of heartbeats sent on behalf of a waiting member.</summary>
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The first version in which clients join again with the member ID from the first response. This distinguishes a retried join from a
@@ -32,22 +32,22 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// </summary>
     private const short FirstWithMemberIds = 4;
 
-    private const string Drawn = "joining-";
+    private const string PendingMemberPrefix = "joining-";
 
-    private readonly RoundApi rounds = new(broker);
+    private readonly ClientAssignmentApi rounds = new(broker);
 
-    public async ValueTask JoinAsync(JoinGroupRequest request, Answer to, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask JoinAsync(JoinGroupRequest request, ResponseWriter to, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         if (error == KafkaError.None && request is { MemberId.Length: 0, InstanceId: null } && to.Version >= FirstWithMemberIds)
         {
-            request.Write(to, KafkaError.MemberIdRequired, -1, $"{Drawn}{Guid.NewGuid():N}");
+            request.Write(to, KafkaError.MemberIdRequired, -1, $"{PendingMemberPrefix}{Guid.NewGuid():N}");
             return;
         }
 
-        if (error == KafkaError.None && rounds.Takes(request, group))
+        if (error == KafkaError.None && rounds.Handles(request, group))
         {
-            await rounds.JoinAsync(request, isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(Drawn, StringComparison.Ordinal), group, to, client, gone);
+            await rounds.JoinAsync(request, isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(PendingMemberPrefix, StringComparison.Ordinal), group, to, client, gone);
             return;
         }
 
@@ -57,8 +57,8 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         List<TopicImage> topics = [];
         foreach (string name in error == KafkaError.None ? subscription!.Value.Topics : [])
         {
-            KafkaError refusal = names.Find(name, AccessActions.Consume, out TopicImage? topic);
-            error = refusal == KafkaError.TopicAuthorizationFailed ? refusal : error;
+            KafkaError rejection = names.Find(name, AccessActions.Consume, out TopicImage? topic);
+            error = rejection == KafkaError.TopicAuthorizationFailed ? rejection : error;
             if (topic is not null)
             {
                 topics.Add(topic);
@@ -67,7 +67,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         if (error == KafkaError.None && topics.Count == 0)
         {
-            await WaitForChangeAsync(broker.Image, LongestJoin, gone);
+            await WaitForChangeAsync(broker.Image, MaxJoinWait, gone);
             error = KafkaError.RebalanceInProgress; // the client rejoins; a topic may exist by then
         }
 
@@ -80,7 +80,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         string[] subscribed = [.. topics.Select(static topic => topic.Name).Distinct().Order(StringComparer.Ordinal)];
         string member = request.MemberId;
         string? joinId = member.Length > 0 ? member : null;
-        if (member.StartsWith(Drawn, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
+        if (member.StartsWith(PendingMemberPrefix, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
         {
             member = string.Empty; // a new member, or one that this node has not seen yet
         }
@@ -90,7 +90,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             bool readsOthers = TryFind(group, member, out _, out MemberImage? before) && !before.Topics.SequenceEqual(subscribed);
             error = readsOthers
                 ? (await broker.Groups.LeaveAsync(group, member, gone)).Code.ToGroupError()
-                : await ComeAgainAsync(request.MemberId, subscription!.Value, group, names, gone);
+                : await RejoinAsync(request.MemberId, subscription!.Value, group, names, gone);
             member = readsOthers ? string.Empty : member; // a member's subscription is immutable
         }
 
@@ -102,15 +102,15 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                 : (refused.Code.ToGroupError(), string.Empty);
         }
 
-        int generation = error == KafkaError.None ? await SettleAsync(group, member, gone) : -1;
+        int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, gone) : -1;
         request.Write(to, error, generation, member);
     }
 
-    public async ValueTask SyncAsync(SyncGroupRequest request, Answer to, ClientNames names, CancellationToken gone)
+    public async ValueTask SyncAsync(SyncGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await HearAsync(group, request.MemberId, request.Generation, null, gone) : error;
-        if (error == KafkaError.None && rounds.Takes(group))
+        error = error == KafkaError.None ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone) : error;
+        if (error == KafkaError.None && rounds.Handles(group))
         {
             await rounds.SyncAsync(request, group, to, names, gone);
             return;
@@ -122,11 +122,11 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         new SyncGroupResponse { Error = error, ProtocolType = request.ProtocolType, Protocol = request.Protocol, Partitions = error == KafkaError.None ? Assignment.Write(names, assigned) : [] }.Write(to);
     }
 
-    public async ValueTask HeartbeatAsync(HeartbeatRequest request, Answer to, ClientNames names, CancellationToken gone)
+    public async ValueTask HeartbeatAsync(HeartbeatRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await HearAsync(group, request.MemberId, request.Generation, null, gone) : error;
-        if (error == KafkaError.None && rounds.Takes(group))
+        error = error == KafkaError.None ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone) : error;
+        if (error == KafkaError.None && rounds.Handles(group))
         {
             error = await rounds.CheckAsync(group, request.MemberId, request.Generation, gone);
         }
@@ -140,7 +140,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         new HeartbeatResponse { Error = error }.Write(to);
     }
 
-    public async ValueTask LeaveAsync(LeaveGroupRequest request, Answer to, ClientNames names, CancellationToken gone)
+    public async ValueTask LeaveAsync(LeaveGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         LeaveGroupRequest.Member[] members = to.Version <= 2 ? [new LeaveGroupRequest.Member { Id = request.MemberId }] : request.Members;
@@ -159,11 +159,11 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     }
 
     /// <summary>Handles a rejoin. Revoked partitions that the member no longer lists as owned count as released.</summary>
-    private async ValueTask<KafkaError> ComeAgainAsync(string id, Subscription subscription, string group, ClientNames names, CancellationToken gone)
+    private async ValueTask<KafkaError> RejoinAsync(string id, Subscription subscription, string group, ClientNames names, CancellationToken gone)
     {
         if (!TryFind(group, id, out GroupImage? image, out MemberImage? member))
         {
-            return await HearAsync(group, id, 0, null, gone); // checks with the quorum before reporting an unknown member
+            return await SendHeartbeatAsync(group, id, 0, null, gone); // checks with the quorum before reporting an unknown member
         }
 
         HashSet<TopicPartition> kept = [];
@@ -174,10 +174,10 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }
 
         MemberPartitions has = image.PartitionsOf(member.Id.Number);
-        return await HearAsync(group, id, image.Epoch, [.. has.Assigned, .. has.Revoked.Where(kept.Contains)], gone);
+        return await SendHeartbeatAsync(group, id, image.Epoch, [.. has.Assigned, .. has.Revoked.Where(kept.Contains)], gone);
     }
 
-    private async ValueTask<KafkaError> HearAsync(string group, string member, int epoch, IReadOnlyList<TopicPartition>? owned, CancellationToken gone) =>
+    private async ValueTask<KafkaError> SendHeartbeatAsync(string group, string member, int epoch, IReadOnlyList<TopicPartition>? owned, CancellationToken gone) =>
         (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)).Error.Code switch
         {
             ErrorCode.FencedMember => KafkaError.UnknownMemberId, // evicted; must join as a new member
@@ -187,22 +187,22 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// <summary>
     /// Waits for the rebalance to finish, unless this member has partitions to release. Returns the generation for the response.
     /// </summary>
-    private async ValueTask<int> SettleAsync(string group, string member, CancellationToken gone)
+    private async ValueTask<int> WaitForRebalanceAsync(string group, string member, CancellationToken gone)
     {
         long began = time.GetTimestamp();
         while (true)
         {
             MetadataImage image = broker.Image;
             bool isMoving = TryFind(group, member, out GroupImage? now, out MemberImage? known) && now.IsRebalancing && now.PartitionsOf(known.Id.Number).Revoked.Count == 0;
-            TimeSpan left = LongestJoin - time.GetElapsedTime(began);
+            TimeSpan left = MaxJoinWait - time.GetElapsedTime(began);
             if (!isMoving || left <= TimeSpan.Zero || broker.Stopping.IsCancellationRequested)
             {
                 return now?.Epoch ?? 0;
             }
 
-            if (!await WaitForChangeAsync(image, left < Beat ? left : Beat, gone))
+            if (!await WaitForChangeAsync(image, left < HeartbeatInterval ? left : HeartbeatInterval, gone))
             {
-                await HearAsync(group, member, now!.Epoch, null, gone);
+                await SendHeartbeatAsync(group, member, now!.Epoch, null, gone);
             }
         }
     }
@@ -210,8 +210,8 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// <summary>Waits for a metadata change. Returns false on timeout.</summary>
     private async ValueTask<bool> WaitForChangeAsync(MetadataImage seen, TimeSpan atMost, CancellationToken gone)
     {
-        using CancellationTokenSource patience = new(atMost, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, gone, broker.Stopping);
+        using CancellationTokenSource timeout = new(atMost, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, gone, broker.Stopping);
         try
         {
             await broker.WaitForChangeAsync(seen.Version, either.Token);

@@ -8,7 +8,7 @@ internal sealed partial class JoinGroupRequest
     public Subscription? ReadSubscription() => ProtocolType == Subscription.ProtocolType && Offers.Length > 0 ? Subscription.Read(Offers[0].Metadata) : null;
 
     /// <param name="generation">The group epoch; -1 on error.</param>
-    public void Write(Answer to, KafkaError error, int generation, string member) => new JoinGroupResponse
+    public void Write(ResponseWriter to, KafkaError error, int generation, string member) => new JoinGroupResponse
     {
         Error = error,
         Generation = generation,

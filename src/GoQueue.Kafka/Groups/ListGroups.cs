@@ -11,14 +11,14 @@ namespace GoQueue.Kafka.Groups;
 /// <remarks>Tools query every node and merge the results, so each group is listed by exactly one node.</remarks>
 internal sealed partial class ListGroupsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, ClusterNodes nodes, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, ClusterNodes nodes, CancellationToken gone)
     {
         Result<IReadOnlyList<GroupSummary>> all = await broker.Groups.ListAsync(gone);
-        IEnumerable<GroupSummary> mine = all.IsOk ? all.Value.Where(group => IsMine(group.Group, nodes) && names.ShowsGroup(group.Group) && IsAskedFor(group)) : [];
+        IEnumerable<GroupSummary> mine = all.IsOk ? all.Value.Where(group => IsMine(group.Group, nodes) && names.IsGroupVisible(group.Group) && IsAskedFor(group)) : [];
         new ListGroupsResponse
         {
             Error = all.Error.Code.ToGroupError(),
-            Groups = [.. mine.Select(group => new ListGroupsResponse.Group { Name = names.Of(group.Group), ProtocolType = Subscription.ProtocolType, State = StateOf(group.State), Type = TypeOf(group) })],
+            Groups = [.. mine.Select(group => new ListGroupsResponse.Group { Name = names.ToExternal(group.Group), ProtocolType = Subscription.ProtocolType, State = StateOf(group.State), Type = TypeOf(group) })],
         }.Write(to);
     }
 

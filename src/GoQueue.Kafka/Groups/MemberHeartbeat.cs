@@ -33,19 +33,19 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
     private static readonly TimeSpan Session = TimeSpan.FromSeconds(45);
 
-    public async ValueTask<MemberNews> HearAsync(IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask<MemberHeartbeatResult> ProcessAsync(IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
         error = error == KafkaError.None && HasPattern ? KafkaError.InvalidRegularExpression : error;
-        return error == KafkaError.None ? await HearAsync(group, broker, names, client, gone) : new MemberNews(error, null, 0, null);
+        return error == KafkaError.None ? await ProcessAsync(group, broker, names, client, gone) : new MemberHeartbeatResult(error, null, 0, null);
     }
 
-    private async ValueTask<MemberNews> HearAsync(string group, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    private async ValueTask<MemberHeartbeatResult> ProcessAsync(string group, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
         if (Epoch < 0)
         {
             Error left = await broker.Groups.LeaveAsync(group, MemberId, gone);
-            return new MemberNews(IsOut(left) ? KafkaError.None : left.Code.ToGroupError(), null, Epoch, null);
+            return new MemberHeartbeatResult(IsEvicted(left) ? KafkaError.None : left.Code.ToGroupError(), null, Epoch, null);
         }
 
         string[]? wanted = null;
@@ -56,7 +56,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             {
                 if (names.Find(name, AccessActions.Consume, out TopicImage? topic) == KafkaError.TopicAuthorizationFailed)
                 {
-                    return new MemberNews(KafkaError.TopicAuthorizationFailed, null, 0, null);
+                    return new MemberHeartbeatResult(KafkaError.TopicAuthorizationFailed, null, 0, null);
                 }
 
                 there.Add(topic?.Name ?? string.Empty);
@@ -70,25 +70,25 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             Result<HeartbeatResult> beat = await BeatAsync(Epoch, Owned);
             if (!beat.TryGet(out HeartbeatResult? news, out Error lost))
             {
-                return new MemberNews(IsOut(lost) ? KafkaError.UnknownMemberId : lost.Code.ToGroupError(), lost.Detail, 0, null);
+                return new MemberHeartbeatResult(IsEvicted(lost) ? KafkaError.UnknownMemberId : lost.Code.ToGroupError(), lost.Detail, 0, null);
             }
 
             if (wanted is null || !TryFind(out _, out MemberImage? known) || known.Topics.SequenceEqual(wanted))
             {
-                return new MemberNews(KafkaError.None, null, news.Epoch, news.Assignment);
+                return new MemberHeartbeatResult(KafkaError.None, null, news.Epoch, news.Assignment);
             }
         }
 
         if (wanted is not { Length: > 0 })
         {
             // the client retries shortly
-            return new MemberNews(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null);
+            return new MemberHeartbeatResult(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null);
         }
 
         JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address) { Client = client.Software, JoinId = MemberId, Assignor = Assignor };
-        if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused))
+        if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
         {
-            return new MemberNews(refused.Code.ToGroupError(), refused.Detail, 0, null);
+            return new MemberHeartbeatResult(error.Code.ToGroupError(), error.Detail, 0, null);
         }
 
         if (TryFind(out GroupImage? now, out MemberImage? self) && now.PartitionsOf(self.Id.Number).Revoked.Count > 0)
@@ -97,7 +97,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             await BeatAsync(joined.Epoch, joined.Assignment);
         }
 
-        return new MemberNews(KafkaError.None, null, joined.Epoch, joined.Assignment);
+        return new MemberHeartbeatResult(KafkaError.None, null, joined.Epoch, joined.Assignment);
 
         ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
 
@@ -108,8 +108,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         }
     }
 
-    private static bool IsOut(Error error) => error.Code is ErrorCode.FencedMember or ErrorCode.UnknownMember or ErrorCode.UnknownGroup;
+    private static bool IsEvicted(Error error) => error.Code is ErrorCode.FencedMember or ErrorCode.UnknownMember or ErrorCode.UnknownGroup;
 }
 
 /// <param name="Assigned">Null on error, or if the member left.</param>
-internal readonly record struct MemberNews(KafkaError Error, string? Why, int Epoch, IReadOnlyList<TopicPartition>? Assigned);
+internal readonly record struct MemberHeartbeatResult(KafkaError Error, string? ErrorMessage, int Epoch, IReadOnlyList<TopicPartition>? Assigned);

@@ -9,7 +9,7 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class OffsetCommitRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError all = names.Group(Group, AccessActions.Consume, out string group);
         KafkaError[] errors = new KafkaError[Topics.Length];
@@ -53,13 +53,13 @@ internal sealed partial class OffsetCommitRequest
                     continue;
                 }
 
-                KafkaError refusal = names.Group(Group, AccessActions.Alter, out _);
-                if (refusal != KafkaError.None)
+                KafkaError rejection = names.Group(Group, AccessActions.Alter, out _);
+                if (rejection != KafkaError.None)
                 {
-                    return refusal;
+                    return rejection;
                 }
 
-                ResetOffsetsRequest reset = new(group, names.Inner(positions[i].Partition.Topic), new ResetTarget.ToOffset(positions[i].Next), IsDryRun: false) { Partition = positions[i].Partition.Partition };
+                ResetOffsetsRequest reset = new(group, names.ToInternal(positions[i].Partition.Topic), new ResetTarget.ToOffset(positions[i].Next), IsDryRun: false) { Partition = positions[i].Partition.Partition };
                 if ((await groups.ResetOffsetsAsync(reset, gone)).Error is { Code: not ErrorCode.None } failed)
                 {
                     return failed.Code == ErrorCode.GroupNotEmpty ? KafkaError.UnknownMemberId : failed.Code.ToGroupError();

@@ -10,15 +10,15 @@ namespace GoQueue.Kafka.Groups;
 /// <remarks>Requires an empty group, because active members would continue from their current positions.</remarks>
 internal sealed partial class OffsetDeleteRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(Group, AccessActions.Alter, out string group);
         OffsetDeleteResponse.Topic[] topics = new OffsetDeleteResponse.Topic[error == KafkaError.None ? Topics.Length : 0];
         for (int i = 0; i < topics.Length; i++)
         {
-            KafkaError refusal = names.Find(Topics[i].Name, AccessActions.Consume, out TopicImage? topic);
-            OffsetDeleteResponse.Partition[] partitions = Array.ConvertAll(Topics[i].Partitions, one => new OffsetDeleteResponse.Partition { Index = one.Index, Error = refusal });
-            for (int j = 0; j < partitions.Length && refusal == KafkaError.None; j++)
+            KafkaError rejection = names.Find(Topics[i].Name, AccessActions.Consume, out TopicImage? topic);
+            OffsetDeleteResponse.Partition[] partitions = Array.ConvertAll(Topics[i].Partitions, one => new OffsetDeleteResponse.Partition { Index = one.Index, Error = rejection });
+            for (int j = 0; j < partitions.Length && rejection == KafkaError.None; j++)
             {
                 int index = partitions[j].Index;
                 ResetOffsetsRequest reset = new(group, topic!.Name, new ResetTarget.Unread(), IsDryRun: false) { Partition = new PartitionIndex(index) };

@@ -13,7 +13,7 @@ namespace GoQueue.Kafka.Groups;
 /// </remarks>
 internal sealed partial class OffsetFetchRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         if (to.Version <= 7)
         {
@@ -38,25 +38,25 @@ internal sealed partial class OffsetFetchRequest
     private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(string name, Topic[]? topics, bool isErrorBeside, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
-        List<Stand> stands = Find(topics ?? [], names);
+        List<PartitionCommit> stands = Find(topics ?? [], names);
         error = error != KafkaError.None ? error
             : topics is null ? await FindAllAsync(group, stands, broker.Groups, names, gone)
-            : await LookAsync(group, stands, broker.Groups, gone);
+            : await LoadOffsetsAsync(group, stands, broker.Groups, gone);
         // otherwise the next owner would reprocess the messages (KIP-447)
-        stands = stands.ConvertAll(stand => IsStable && stand.IsUndecided ? stand with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : stand);
-        return (error, Show(error == KafkaError.None ? stands : isErrorBeside ? [] : stands.ConvertAll(stand => stand with { Error = error })));
+        stands = stands.ConvertAll(commit => IsStable && commit.IsUndecided ? commit with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : commit);
+        return (error, Show(error == KafkaError.None ? stands : isErrorBeside ? [] : stands.ConvertAll(partitionCommit => partitionCommit with { Error = error })));
     }
 
-    private static List<Stand> Find(Topic[] topics, ClientNames names)
+    private static List<PartitionCommit> Find(Topic[] topics, ClientNames names)
     {
-        List<Stand> stands = [];
+        List<PartitionCommit> stands = [];
         foreach (Topic asked in topics)
         {
             KafkaError error = names.Find(asked.Name, AccessActions.Describe, out TopicImage? topic);
             foreach (int partition in asked.Partitions)
             {
                 bool isThere = topic is not null && (uint)partition < (uint)topic.Partitions.Count;
-                stands.Add(new Stand(asked.Name, partition, error == KafkaError.None && !isThere ? KafkaError.UnknownTopicOrPartition : error, isThere ? new TopicPartition(topic!.Id, new PartitionIndex(partition)) : default, Offset.None));
+                stands.Add(new PartitionCommit(asked.Name, partition, error == KafkaError.None && !isThere ? KafkaError.UnknownTopicOrPartition : error, isThere ? new TopicPartition(topic!.Id, new PartitionIndex(partition)) : default, Offset.None));
             }
         }
 
@@ -64,12 +64,12 @@ internal sealed partial class OffsetFetchRequest
     }
 
     /// <summary>Fills in the committed offsets. An unknown group has no offsets, which is not an error.</summary>
-    private static async ValueTask<KafkaError> LookAsync(string group, List<Stand> stands, IGroupRequests groups, CancellationToken gone)
+    private static async ValueTask<KafkaError> LoadOffsetsAsync(string group, List<PartitionCommit> stands, IGroupRequests groups, CancellationToken gone)
     {
         int[] known = [.. Enumerable.Range(0, stands.Count).Where(i => stands[i].Error == KafkaError.None)];
-        if (!(await groups.PositionsAsync(group, [.. known.Select(i => stands[i].Id)], gone)).TryGet(out IReadOnlyList<CommittedPosition>? positions, out Error refused))
+        if (!(await groups.PositionsAsync(group, [.. known.Select(i => stands[i].Id)], gone)).TryGet(out IReadOnlyList<CommittedPosition>? positions, out Error error))
         {
-            return refused.Code == ErrorCode.UnknownGroup ? KafkaError.None : refused.Code.ToGroupError();
+            return error.Code == ErrorCode.UnknownGroup ? KafkaError.None : error.Code.ToGroupError();
         }
 
         for (int i = 0; i < known.Length; i++)
@@ -80,20 +80,20 @@ internal sealed partial class OffsetFetchRequest
         return KafkaError.None;
     }
 
-    private static async ValueTask<KafkaError> FindAllAsync(string group, List<Stand> stands, IGroupRequests groups, ClientNames names, CancellationToken gone)
+    private static async ValueTask<KafkaError> FindAllAsync(string group, List<PartitionCommit> stands, IGroupRequests groups, ClientNames names, CancellationToken gone)
     {
-        if (!(await groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? described, out Error refused))
+        if (!(await groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? described, out Error error))
         {
-            return refused.Code == ErrorCode.UnknownGroup ? KafkaError.None : refused.Code.ToGroupError();
+            return error.Code == ErrorCode.UnknownGroup ? KafkaError.None : error.Code.ToGroupError();
         }
 
         foreach (GroupPartition one in described.Partitions)
         {
             // Kafka tools compute lag from committed offsets. The broker, not the client, decides where a shared group starts.
             Offset next = one.Committed.IsNone && described.Type == Metadata.Groups.GroupType.Shared ? one.Start : one.Done;
-            if (!next.IsNone && names.ShowsTopic(one.Partition.Topic, out string topic))
+            if (!next.IsNone && names.IsTopicVisible(one.Partition.Topic, out string topic))
             {
-                stands.Add(new Stand(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
+                stands.Add(new PartitionCommit(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
                 { IsUndecided = one.IsUndecided });
             }
         }
@@ -101,12 +101,12 @@ internal sealed partial class OffsetFetchRequest
         return KafkaError.None;
     }
 
-    private static OffsetFetchResponse.Topic[] Show(List<Stand> stands) =>
-        [.. stands.GroupBy(static stand => stand.Topic).Select(static topic => new OffsetFetchResponse.Topic { Name = topic.Key, Partitions = [.. topic.Select(Show)] })];
+    private static OffsetFetchResponse.Topic[] Show(List<PartitionCommit> stands) =>
+        [.. stands.GroupBy(static commit => commit.Topic).Select(static topic => new OffsetFetchResponse.Topic { Name = topic.Key, Partitions = [.. topic.Select(Show)] })];
 
-    private static OffsetFetchResponse.Partition Show(Stand stand) => new() { Index = stand.Partition, Offset = stand.Committed.Value, Note = string.Empty, Error = stand.Error };
+    private static OffsetFetchResponse.Partition Show(PartitionCommit commit) => new() { Index = commit.Partition, Offset = commit.Committed.Value, Note = string.Empty, Error = commit.Error };
 
-    private readonly record struct Stand(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed)
+    private readonly record struct PartitionCommit(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed)
     {
         public bool IsUndecided { get; init; }
     }

@@ -23,7 +23,7 @@ internal sealed record Api(ApiKey Key, short Oldest, short Newest, short FirstFl
     public string Name { get; } = Key.ToString();
 
     /// <summary>Whether the API is an administrative operation that changes shared state.</summary>
-    public bool IsAct { get; init; }
+    public bool IsAudited { get; init; }
 
     public bool IsFlexible(short version) => FirstFlexible >= 0 && version >= FirstFlexible;
 

@@ -4,8 +4,8 @@ namespace GoQueue.Kafka.Protocol;
 
 /// <summary>A received request: its header and, if valid, its body.</summary>
 /// <param name="Request">Null if the request is rejected.</param>
-/// <param name="Refusal">The reason for the rejection, for the log.</param>
-internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaRequest? Request, string? Refusal)
+/// <param name="RejectionReason">The reason for the rejection, for the log.</param>
+internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaRequest? Request, string? RejectionReason)
 {
     /// <summary>The number of bytes after the last field. Zero if the client and the broker agree on the schema.</summary>
     public long Unread { get; init; }
@@ -48,7 +48,7 @@ internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaReque
             return new Frame(header, api, null, $"a {api.Key} request of version {header.Version} and {bytes.Length} bytes is malformed");
         }
 
-        request.Keep();
+        request.CopyBuffers();
         return new Frame(header, api, request, null) { Unread = body.Rest.Length };
     }
 }

@@ -6,5 +6,5 @@ internal interface IMessage<TSelf>
 {
     static abstract TSelf Read(ref BodyReader from);
 
-    void Write(Answer to);
+    void Write(ResponseWriter to);
 }

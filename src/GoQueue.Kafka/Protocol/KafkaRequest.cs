@@ -4,7 +4,7 @@ namespace GoQueue.Kafka.Protocol;
 internal abstract class KafkaRequest
 {
     /// <summary>Copies data that still references the input buffer, before the buffer is released. Only records need this.</summary>
-    public virtual void Keep()
+    public virtual void CopyBuffers()
     {
     }
 }

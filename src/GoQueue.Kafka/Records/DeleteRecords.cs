@@ -12,10 +12,10 @@ internal sealed partial class DeleteRecordsRequest
 {
     private const long Everything = -1;
 
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
-        DeleteRecordsResponse.Topic[] answers = new DeleteRecordsResponse.Topic[Topics.Length];
-        for (int i = 0; i < answers.Length; i++)
+        DeleteRecordsResponse.Topic[] responses = new DeleteRecordsResponse.Topic[Topics.Length];
+        for (int i = 0; i < responses.Length; i++)
         {
             Topic asked = Topics[i];
             KafkaError error = names.Find(asked.Name, AccessActions.Delete, out TopicImage? topic);
@@ -25,16 +25,16 @@ internal sealed partial class DeleteRecordsRequest
                 await TaskWaiting.AllAsync(asked.Partitions.Select(async (one, at) => partitions[at] = await DeleteAsync(broker.Partitions, new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), one.Before, gone)));
             }
 
-            answers[i] = new DeleteRecordsResponse.Topic { Name = asked.Name, Partitions = partitions };
+            responses[i] = new DeleteRecordsResponse.Topic { Name = asked.Name, Partitions = partitions };
         }
 
-        new DeleteRecordsResponse { Topics = answers }.Write(to);
+        new DeleteRecordsResponse { Topics = responses }.Write(to);
     }
 
     private static async Task<DeleteRecordsResponse.Partition> DeleteAsync(IPartitionRequests partitions, TopicPartition partition, long before, CancellationToken gone)
     {
         Result<Offset> start = before < Everything ? new Error(ErrorCode.OffsetOutOfRange, "the offset must be 0 or more") : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
-        return start.TryGet(out Offset first, out Error refused) ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
-            : new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, Error = refused.Code == ErrorCode.PreconditionFailed ? KafkaError.PolicyViolation : refused.Code.ToKafka() };
+        return start.TryGet(out Offset first, out Error error) ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
+            : new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, Error = error.Code == ErrorCode.PreconditionFailed ? KafkaError.PolicyViolation : error.Code.ToKafka() };
     }
 }

@@ -13,13 +13,13 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
     private const byte CommittedOnly = 1;
     private const int LongestWaitMillis = 5 * 60 * 1000;
 
-    public async ValueTask AnswerAsync(FetchRequest request, Answer to, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(FetchRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         PartitionRead[] reads = Find(request, names);
         try
         {
             await ReadAsync(request, reads, gone);
-            await ahead.BeginAsync(reads.Select(read => read.Following(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(), to.Left);
+            await ahead.BeginAsync(reads.Select(read => read.PredictNextFetch(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(), to.Sent);
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
             AuthorizeAgain(request, names, reads);
             Write(request, to, reads);
@@ -107,14 +107,14 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         gone.ThrowIfCancellationRequested();
     }
 
-    private static void Write(FetchRequest request, Answer to, PartitionRead[] reads)
+    private static void Write(FetchRequest request, ResponseWriter to, PartitionRead[] reads)
     {
         FetchResponse.Topic[] topics = new FetchResponse.Topic[request.Topics.Length];
         int from = 0;
         for (int i = 0; i < topics.Length; i++)
         {
             FetchRequest.Topic asked = request.Topics[i];
-            topics[i] = new FetchResponse.Topic { Name = asked.Name, Id = asked.Id, Partitions = Array.ConvertAll(reads[from..(from += asked.Partitions.Length)], static read => read.Answer()) };
+            topics[i] = new FetchResponse.Topic { Name = asked.Name, Id = asked.Id, Partitions = Array.ConvertAll(reads[from..(from += asked.Partitions.Length)], static read => read.ToResponse()) };
         }
 
         // no fetch session: the client sends a full request each time

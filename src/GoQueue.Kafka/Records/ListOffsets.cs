@@ -15,7 +15,7 @@ internal sealed partial class ListOffsetsRequest
     private const long LargestTimestamp = -3;
     private const long EarliestHere = -4;
 
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         ListOffsetsResponse.Topic[] topics = new ListOffsetsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
@@ -50,7 +50,7 @@ internal sealed partial class ListOffsetsRequest
         }
 
         Result<Offset> found = await partitions.OffsetForTimeAsync(partition, new UnixMillis(time), gone);
-        return !found.TryGet(out Offset offset, out Error refused) ? new Found(refused.Code.ToKafka())
+        return !found.TryGet(out Offset offset, out Error error) ? new Found(error.Code.ToKafka())
             : offset.IsNone ? new Found(KafkaError.None)
             : new Found(KafkaError.None, offset, await TimeOfAsync(partitions, partition, offset, gone));
     }

@@ -9,7 +9,7 @@ namespace GoQueue.Kafka.Records;
 
 internal sealed partial class OffsetForLeaderEpochRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         OffsetForLeaderEpochResponse.Topic[] topics = new OffsetForLeaderEpochResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
@@ -39,9 +39,9 @@ internal sealed partial class OffsetForLeaderEpochRequest
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
             LastEpoch = new LeaderEpoch(Math.Max(0, asked.Epoch)),
         };
-        using FetchResult answer = await partitions.FetchAsync(beyond, gone);
-        return answer.Error.Code == ErrorCode.LogTruncated
-            ? new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Epoch = answer.LastEpoch.Value, End = answer.NextOffset.Value }
-            : new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Error = answer.Error.Code.ToKafka() };
+        using FetchResult response = await partitions.FetchAsync(beyond, gone);
+        return response.Error.Code == ErrorCode.LogTruncated
+            ? new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Epoch = response.LastEpoch.Value, End = response.NextOffset.Value }
+            : new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Error = response.Error.Code.ToKafka() };
     }
 }

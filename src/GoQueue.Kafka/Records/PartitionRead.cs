@@ -32,7 +32,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     public int Length { get; private set; }
 
     /// <summary>Predicts the client's next fetch. Returns null if no more data is available.</summary>
-    public Broker.Operations.FetchRequest? Following(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
+    public Broker.Operations.FetchRequest? PredictNextFetch(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
 
     /// <summary>Reads the batches that arrived since the previous call.</summary>
     /// <param name="room">The bytes left in the response. If there are none, only the end offset is looked up.</param>
@@ -82,7 +82,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     }
 
     /// <summary>Builds the partition's response from whole batches. The caller takes ownership of their references.</summary>
-    public FetchResponse.Partition Answer()
+    public FetchResponse.Partition ToResponse()
     {
         BufferSlice[] all = [.. batches];
         batches.Clear();

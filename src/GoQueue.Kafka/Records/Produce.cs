@@ -19,7 +19,7 @@ internal sealed partial class ProduceRequest
     /// <summary>The total size of the batches.</summary>
     public int Bytes { get; private set; }
 
-    public override void Keep()
+    public override void CopyBuffers()
     {
         int count = 0;
         foreach (Topic topic in Topics)
@@ -57,15 +57,15 @@ internal sealed partial class ProduceRequest
     /// <param name="isRaised">
     /// The client uses a new epoch for each transaction. The leader then registers the partition with the coordinator.
     /// </param>
-    public async ValueTask EnterAsync(IKafkaBroker broker, ClientNames names, bool isRaised)
+    public async ValueTask ResolveTransactionsAsync(IKafkaBroker broker, ClientNames names, bool isRaised)
     {
-        KafkaError refusal = names.Transaction(TransactionalId!, out string id);
+        KafkaError rejection = names.Transaction(TransactionalId!, out string id);
         for (int i = 0; i < Batches.Length; i++)
         {
             ProducedBatch batch = Batches[i];
-            if (refusal != KafkaError.None || !batch.IsTransactional || names.Find(batch.Topic, AccessActions.Publish, out TopicImage? topic) != KafkaError.None)
+            if (rejection != KafkaError.None || !batch.IsTransactional || names.Find(batch.Topic, AccessActions.Publish, out TopicImage? topic) != KafkaError.None)
             {
-                Batches[i] = batch with { Refusal = refusal };
+                Batches[i] = batch with { TransactionError = rejection };
                 continue;
             }
 
@@ -74,14 +74,14 @@ internal sealed partial class ProduceRequest
             if (isRaised)
             {
                 Error wrong = await broker.Transactions.CheckAsync(new TransactionReference(id, client), CancellationToken.None);
-                Batches[i] = batch with { Refusal = wrong.Code == ErrorCode.None ? KafkaError.None : wrong.Code.ToRaisedError() };
+                Batches[i] = batch with { TransactionError = wrong.Code == ErrorCode.None ? KafkaError.None : wrong.Code.ToV2Error() };
                 continue;
             }
 
             Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
                 broker.Transactions, broker.Image.Transactions, new TransactionReference(id, client), partition, CancellationToken.None);
             Batches[i] = open.IsOk && TryStamp(batch.Records, open.Value) ? batch with { Since = client.Epoch }
-                : batch with { Refusal = open.IsOk ? KafkaError.CorruptMessage : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId : open.Error.Code.ToKafka() };
+                : batch with { TransactionError = open.IsOk ? KafkaError.CorruptMessage : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId : open.Error.Code.ToKafka() };
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed partial class ProduceRequest
 internal readonly record struct ProducedBatch(string Topic, int Partition, SharedBuffer Records)
 {
     /// <summary>The error if the batch is not valid for its transaction.</summary>
-    public KafkaError Refusal { get; init; }
+    public KafkaError TransactionError { get; init; }
 
     /// <summary>See the property of the same name on <see cref="PublishRequest"/>.</summary>
     public short Since { get; init; } = -1;
@@ -128,7 +128,7 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
 internal sealed class ProduceApi(IKafkaBroker broker)
 {
     /// <summary>Handles a Produce request. Submits all batches before the first await.</summary>
-    public async ValueTask AnswerAsync(ProduceRequest request, Answer to, ClientNames names)
+    public async ValueTask HandleAsync(ProduceRequest request, ResponseWriter to, ClientNames names)
     {
         Acks? acks = request.Acks switch
         {
@@ -148,13 +148,13 @@ internal sealed class ProduceApi(IKafkaBroker broker)
                 error = acks is null ? KafkaError.InvalidRequiredAcks : names.Find(batch.Topic, AccessActions.Publish, out topic);
             }
 
-            KafkaError refusal = error != KafkaError.None ? error
+            KafkaError rejection = error != KafkaError.None ? error
                 : request.TransactionalId is null && batch.IsTransactional ? KafkaError.TransactionalIdAuthorizationFailed
-                : batch.Refusal;
-            if (refusal != KafkaError.None)
+                : batch.TransactionError;
+            if (rejection != KafkaError.None)
             {
                 batch.Records.Release();
-                stored[i] = new Stored(refusal, default, default);
+                stored[i] = new Stored(rejection, default, default);
                 continue;
             }
 
@@ -172,7 +172,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
         }
     }
 
-    private async ValueTask WriteAsync(ProduceRequest request, Answer to, Stored[] stored, ClientNames names)
+    private async ValueTask WriteAsync(ProduceRequest request, ResponseWriter to, Stored[] stored, ClientNames names)
     {
         ProduceResponse.Topic[] topics = new ProduceResponse.Topic[request.Topics.Length];
         int at = 0;
@@ -182,7 +182,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             for (int j = 0; j < partitions.Length; j++, at++)
             {
                 PublishReceipt receipt = stored[at].Error == KafkaError.None ? await stored[at].Receipt : default;
-                stored[at] = stored[at] with { Error = stored[at].Error != KafkaError.None ? stored[at].Error : to.Version >= RaisedTransaction.FirstProduce ? receipt.Error.Code.ToRaisedError() : receipt.Error.Code.ToKafka() };
+                stored[at] = stored[at] with { Error = stored[at].Error != KafkaError.None ? stored[at].Error : to.Version >= TransactionProtocolV2.FirstProduce ? receipt.Error.Code.ToV2Error() : receipt.Error.Code.ToKafka() };
                 partitions[j] = await ShowAsync(request.Batches[at].Partition, stored[at], receipt, to.Version, names);
             }
 
@@ -204,7 +204,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             Offset = stored.Error == KafkaError.None ? receipt.BaseOffset.Value : -1,
             Time = stored is { HasAppendTime: true, Error: KafkaError.None } ? receipt.Timestamp.Value : -1,
             LogStart = start.IsOk ? start.Value.Value : -1,
-            Why = stored.Error == KafkaError.None || receipt.Error.Detail is not { Length: > 0 } why ? null : names.InText(why),
+            Why = stored.Error == KafkaError.None || receipt.Error.Detail is not { Length: > 0 } reason ? null : names.ToExternalText(reason),
         };
     }
 

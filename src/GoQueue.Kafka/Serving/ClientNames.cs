@@ -19,9 +19,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Resolves and authorizes a topic by its client-facing name.</summary>
     public KafkaError Find(string name, AccessActions action, out TopicImage? topic)
     {
-        string inner = client.Enter(name);
+        string inner = client.ToInternal(name);
         topic = null;
-        return client.Refuse(action, ResourceKind.Topic, inner) is not null ? KafkaError.TopicAuthorizationFailed
+        return client.Authorize(action, ResourceKind.Topic, inner) is not null ? KafkaError.TopicAuthorizationFailed
             : broker.Image.TryGetTopic(inner, out topic) ? KafkaError.None
             : TopicName.ValidateQualified(inner) is not null ? KafkaError.InvalidTopic
             : KafkaError.UnknownTopicOrPartition;
@@ -31,7 +31,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     public KafkaError Find(Guid id, AccessActions action, out TopicImage? topic)
     {
         bool isAllowed = broker.Image.TryGetTopic(new TopicId(id), out TopicImage? found)
-            && client.Refuse(action, ResourceKind.Topic, found.Name) is null;
+            && client.Authorize(action, ResourceKind.Topic, found.Name) is null;
         topic = isAllowed ? found : null; // a response must not reveal the name of a denied topic
         return isAllowed ? KafkaError.None : KafkaError.UnknownTopicId;
     }
@@ -40,44 +40,44 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) => name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
 
     /// <summary>Returns all topics visible to the client.</summary>
-    public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.Shows(ResourceKind.Topic, topic.Name));
+    public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.IsVisible(ResourceKind.Topic, topic.Name));
 
     /// <summary>Returns whether the topic is visible to the client, along with its client-facing name.</summary>
-    public bool ShowsTopic(TopicId id, out string name)
+    public bool IsTopicVisible(TopicId id, out string name)
     {
-        name = broker.Image.TryGetTopic(id, out TopicImage? topic) ? Of(topic.Name) : string.Empty;
-        return topic is not null && client.Shows(ResourceKind.Topic, topic.Name);
+        name = broker.Image.TryGetTopic(id, out TopicImage? topic) ? ToExternal(topic.Name) : string.Empty;
+        return topic is not null && client.IsVisible(ResourceKind.Topic, topic.Name);
     }
 
-    public bool ShowsTopic(string topic) => client.Shows(ResourceKind.Topic, topic);
+    public bool IsTopicVisible(string topic) => client.IsVisible(ResourceKind.Topic, topic);
 
     /// <summary>Converts a client-facing name to the internal name.</summary>
-    public string Inner(string name) => client.Enter(name);
+    public string ToInternal(string name) => client.ToInternal(name);
 
-    public string Inner(TopicId id) => broker.Image.TryGetTopic(id, out TopicImage? topic) ? topic.Name : string.Empty;
+    public string ToInternal(TopicId id) => broker.Image.TryGetTopic(id, out TopicImage? topic) ? topic.Name : string.Empty;
 
     /// <summary>Resolves and authorizes a group name. The group need not exist.</summary>
     /// <param name="group">The internal name.</param>
     public KafkaError Group(string name, AccessActions action, out string group)
     {
-        group = client.Enter(name);
-        return client.Refuse(action, ResourceKind.Group, group) is null ? KafkaError.None : KafkaError.GroupAuthorizationFailed;
+        group = client.ToInternal(name);
+        return client.Authorize(action, ResourceKind.Group, group) is null ? KafkaError.None : KafkaError.GroupAuthorizationFailed;
     }
 
-    public bool ShowsGroup(string group) => client.Shows(ResourceKind.Group, group);
+    public bool IsGroupVisible(string group) => client.IsVisible(ResourceKind.Group, group);
 
     /// <summary>Resolves and authorizes a transactional ID. The ID need not exist.</summary>
     /// <param name="transaction">The internal name.</param>
     public KafkaError Transaction(string name, out string transaction)
     {
-        transaction = client.Enter(name);
-        return client.Refuse(AccessActions.Publish, ResourceKind.Transaction, transaction) is null ? KafkaError.None : KafkaError.TransactionalIdAuthorizationFailed;
+        transaction = client.ToInternal(name);
+        return client.Authorize(AccessActions.Publish, ResourceKind.Transaction, transaction) is null ? KafkaError.None : KafkaError.TransactionalIdAuthorizationFailed;
     }
 
     /// <summary>Converts an internal name to the client-facing name.</summary>
-    public string Of(string inner) => client.Leave(inner);
+    public string ToExternal(string inner) => client.ToExternal(inner);
 
     /// <summary>Converts the internal names in an error message to client-facing names.</summary>
     [return: NotNullIfNotNull(nameof(text))]
-    public string? InText(string? text) => text is null ? null : client.LeaveText(text);
+    public string? ToExternalText(string? text) => text is null ? null : client.ToExternalText(text);
 }

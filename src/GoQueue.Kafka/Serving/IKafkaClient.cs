@@ -32,7 +32,7 @@ public interface IKafkaClient
     TimeSpan? SessionLifetime { get; }
 
     /// <summary>Null while the credential of the connection is valid; otherwise the connection must close. Code: Unauthenticated.</summary>
-    Error? RefuseSession();
+    Error? CheckSession();
 
     /// <summary>
     /// A fetch returns no records if the session ended while it waited. The connection stays open until the next request, because that
@@ -54,19 +54,19 @@ public interface IKafkaClient
     ValueTask<Result<string>> ContinueScramAsync(bool isLong, string message, CancellationToken cancellationToken);
 
     /// <summary>Converts a client-facing name to the internal name.</summary>
-    string Enter(string name);
+    string ToInternal(string name);
 
     /// <summary>Converts an internal name to the client-facing name.</summary>
-    string Leave(string name);
+    string ToExternal(string name);
 
     /// <summary>Converts all internal names in a message to client-facing names.</summary>
-    string LeaveText(string text);
+    string ToExternalText(string text);
 
     /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
-    Error? Refuse(AccessActions action, ResourceKind kind, string name = "");
+    Error? Authorize(AccessActions action, ResourceKind kind, string name = "");
 
     /// <summary>Returns whether listings may show the resource to the client.</summary>
-    bool Shows(ResourceKind kind, string name);
+    bool IsVisible(ResourceKind kind, string name);
 
     /// <summary>
     /// Applies the connection and request quotas before each request of an authenticated client, and waits if throttled. Returns null to

@@ -23,12 +23,12 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
 
     /// <summary>Serves a connection until it closes.</summary>
     /// <param name="gone">Cancelled when the client disconnects.</param>
-    public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) => new Conversation(this, connection, client, limits, time, log).RunAsync(gone);
+    public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) => new KafkaConnection(this, connection, client, limits, time, log).RunAsync(gone);
 
     internal IKafkaBroker Broker => broker;
 
     /// <summary>Handles one request. The caller is responsible for the order of responses.</summary>
-    internal ValueTask AnswerAsync(KafkaRequest request, Answer to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, ReadAhead ahead, CancellationToken gone)
+    internal ValueTask HandleAsync(KafkaRequest request, ResponseWriter to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, ReadAhead ahead, CancellationToken gone)
     {
         switch (request)
         {
@@ -40,23 +40,23 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 new MetadataApi(broker, nodes).Write(metadata, to, names);
                 return default;
             case ProduceRequest produce:
-                return new ProduceApi(broker).AnswerAsync(produce, to, names);
+                return new ProduceApi(broker).HandleAsync(produce, to, names);
             case InitProducerIdRequest init:
-                return init.AnswerAsync(to, broker, names, client, transactions, gone);
+                return init.HandleAsync(to, broker, names, client, transactions, gone);
             case AddPartitionsToTxnRequest partitions:
-                return partitions.AnswerAsync(to, names, transactions, gone);
+                return partitions.HandleAsync(to, names, transactions, gone);
             case AddOffsetsToTxnRequest group:
-                return group.AnswerAsync(to, names, transactions, gone);
+                return group.HandleAsync(to, names, transactions, gone);
             case EndTxnRequest end:
-                return end.AnswerAsync(to, broker, names, transactions, gone);
+                return end.HandleAsync(to, broker, names, transactions, gone);
             case TxnOffsetCommitRequest commit:
-                return commit.AnswerAsync(to, broker, names, gone);
+                return commit.HandleAsync(to, broker, names, gone);
             case FetchRequest fetch:
-                return new FetchApi(broker, client, ahead, time).AnswerAsync(fetch, to, names, gone);
+                return new FetchApi(broker, client, ahead, time).HandleAsync(fetch, to, names, gone);
             case ListOffsetsRequest offsets:
-                return offsets.AnswerAsync(to, broker, names, gone);
+                return offsets.HandleAsync(to, broker, names, gone);
             case OffsetForLeaderEpochRequest epochs:
-                return epochs.AnswerAsync(to, broker, names, gone);
+                return epochs.HandleAsync(to, broker, names, gone);
             case FindCoordinatorRequest find:
                 find.Write(to, nodes);
                 return default;
@@ -67,49 +67,49 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case HeartbeatRequest beat:
                 return new GroupApi(broker, time).HeartbeatAsync(beat, to, names, gone);
             case ConsumerGroupHeartbeatRequest beat:
-                return beat.AnswerAsync(to, broker, names, client, gone);
+                return beat.HandleAsync(to, broker, names, client, gone);
             case ConsumerGroupDescribeRequest describe:
-                return describe.AnswerAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, gone);
             case ShareGroupHeartbeatRequest beat:
-                return beat.AnswerAsync(to, broker, names, client, gone);
+                return beat.HandleAsync(to, broker, names, client, gone);
             case ShareGroupDescribeRequest describe:
-                return describe.AnswerAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, gone);
             case ShareFetchRequest fetch:
-                return new ShareApi(broker, client, shares).AnswerAsync(fetch.Understood, to, names, gone);
+                return new ShareApi(broker, client, shares).HandleAsync(fetch.Normalized, to, names, gone);
             case ShareAcknowledgeRequest acknowledge:
-                return new ShareApi(broker, client, shares).AnswerAsync(acknowledge.Understood, to, names, gone);
+                return new ShareApi(broker, client, shares).HandleAsync(acknowledge.Normalized, to, names, gone);
             case LeaveGroupRequest leave:
                 return new GroupApi(broker, time).LeaveAsync(leave, to, names, gone);
             case OffsetCommitRequest commit:
-                return commit.AnswerAsync(to, broker, names, gone);
+                return commit.HandleAsync(to, broker, names, gone);
             case OffsetFetchRequest positions:
-                return positions.AnswerAsync(to, broker, names, gone);
+                return positions.HandleAsync(to, broker, names, gone);
             case OffsetDeleteRequest delete:
-                return delete.AnswerAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, gone);
             case ListGroupsRequest list:
-                return list.AnswerAsync(to, broker, names, nodes, gone);
+                return list.HandleAsync(to, broker, names, nodes, gone);
             case DescribeGroupsRequest describe:
-                return describe.AnswerAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, gone);
             case DeleteGroupsRequest delete:
-                return delete.AnswerAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, gone);
             case CreateTopicsRequest create:
-                return create.AnswerAsync(to, broker, names, gone);
+                return create.HandleAsync(to, broker, names, gone);
             case DeleteTopicsRequest delete:
-                return delete.AnswerAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, gone);
             case DeleteRecordsRequest delete:
-                return delete.AnswerAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, gone);
             case DescribeLogDirsRequest sizes:
                 sizes.Write(to, broker, names, client);
                 return default;
             case CreatePartitionsRequest add:
-                return add.AnswerAsync(to, broker, names, gone);
+                return add.HandleAsync(to, broker, names, gone);
             case DescribeConfigsRequest configs:
                 configs.Write(to, broker, names, client, nodes);
                 return default;
             case AlterConfigsRequest alter:
-                return alter.AnswerAsync(to, broker, names, gone);
+                return alter.HandleAsync(to, broker, names, gone);
             case IncrementalAlterConfigsRequest alter:
-                return alter.AnswerAsync(to, broker, names, gone);
+                return alter.HandleAsync(to, broker, names, gone);
             case DescribeAclsRequest:
                 DescribeAclsRequest.Refuse(to);
                 return default;

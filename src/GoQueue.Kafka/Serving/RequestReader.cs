@@ -10,14 +10,14 @@ internal sealed class RequestReader : IDisposable
     private const int SizeBytes = 4;
 
     /// <summary>The request size limit before authentication, which bounds the memory that anonymous clients can use.</summary>
-    private const int MaxStrangerBytes = 64 << 10;
+    private const int MaxUnauthenticatedBytes = 64 << 10;
 
     private static readonly string[] HttpVerbs = ["GET ", "POST", "PUT ", "HEAD", "PRI ", "OPTI", "DELE", "PATC"];
 
     private readonly PipeReader input;
     private readonly IKafkaClient client;
     private readonly KafkaLimits limits;
-    private readonly ITimer patience;
+    private readonly ITimer timeoutTimer;
     private volatile bool isOver;
     private bool hasBegun;
 
@@ -26,11 +26,11 @@ internal sealed class RequestReader : IDisposable
         this.input = input;
         this.client = client;
         this.limits = limits;
-        patience = time.CreateTimer(static reader => ((RequestReader)reader!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timeoutTimer = time.CreateTimer(static reader => ((RequestReader)reader!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The client error that ended reading, if any.</summary>
-    public string? Refusal { get; private set; }
+    public string? RejectionReason { get; private set; }
 
     /// <summary>Stops reading requests. Thread-safe.</summary>
     public void Stop()
@@ -45,7 +45,7 @@ internal sealed class RequestReader : IDisposable
     /// <summary>Returns the next request, or null if there are no more.</summary>
     public async ValueTask<Frame?> NextAsync()
     {
-        patience.Change(hasBegun ? limits.IdleTimeout : limits.RequestTimeout, Timeout.InfiniteTimeSpan);
+        timeoutTimer.Change(hasBegun ? limits.IdleTimeout : limits.RequestTimeout, Timeout.InfiniteTimeSpan);
         int needed = SizeBytes;
         while (!isOver)
         {
@@ -54,7 +54,7 @@ internal sealed class RequestReader : IDisposable
             {
                 if (read.IsCompleted)
                 {
-                    Refusal = read.Buffer.IsEmpty ? null : $"the connection closed in the middle of a request, after {read.Buffer.Length} bytes";
+                    RejectionReason = read.Buffer.IsEmpty ? null : $"the connection closed in the middle of a request, after {read.Buffer.Length} bytes";
                     return null;
                 }
 
@@ -72,14 +72,14 @@ internal sealed class RequestReader : IDisposable
             {
                 client.AcknowledgeReceived(); // otherwise a delayed ACK can stall the rest for 40 ms
                 needed = SizeBytes + size;
-                patience.Change(limits.RequestTimeout, Timeout.InfiniteTimeSpan);
+                timeoutTimer.Change(limits.RequestTimeout, Timeout.InfiniteTimeSpan);
                 // Leave the bytes unexamined, or the next read would wait for that many additional bytes.
                 input.AdvanceTo(read.Buffer.Start);
                 continue;
             }
 
             hasBegun = true;
-            patience.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan); // the client now waits for the broker
+            timeoutTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan); // the client now waits for the broker
             ReadOnlySequence<byte> bytes = read.Buffer.Slice(SizeBytes, size);
             Frame frame = IsTokenNext ? new Frame(default, Api.Find((short)ApiKey.SaslAuthenticate), SaslAuthenticateRequest.ReadBare(bytes), null) : Frame.Read(bytes);
             IsTokenNext = false;
@@ -90,14 +90,14 @@ internal sealed class RequestReader : IDisposable
         return null;
     }
 
-    public void Dispose() => patience.Dispose();
+    public void Dispose() => timeoutTimer.Dispose();
 
     /// <summary>Returns the size of the next request, or -1 if it is invalid.</summary>
     private int SizeOf(ReadOnlySequence<byte> bytes)
     {
         BodyReader head = new(bytes, 0, isFlexible: false);
         int size = head.Int32();
-        int most = client.MustLogIn ? MaxStrangerBytes : limits.MaxRequestBytes;
+        int most = client.MustLogIn ? MaxUnauthenticatedBytes : limits.MaxRequestBytes;
         if (size >= 0 && size <= most)
         {
             return size;
@@ -110,7 +110,7 @@ internal sealed class RequestReader : IDisposable
                 text[i] = (char)((size >> (8 * (text.Length - 1 - i))) & 0xFF);
             }
         });
-        Refusal = size >> 16 == 0x1603 ? "the client uses TLS, but this port does not: configure a certificate on the node (tls.certificate), or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT"
+        RejectionReason = size >> 16 == 0x1603 ? "the client uses TLS, but this port does not: configure a certificate on the node (tls.certificate), or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT"
             : HttpVerbs.Contains(first) ? "the client sent HTTP to the Kafka port; use http-port for REST and grpc-port for gRPC"
             : $"the client declared a request of {size} bytes; the limit is "
                 + $"{most}{(client.MustLogIn ? " before authentication" : string.Empty)}";

@@ -20,14 +20,14 @@ internal sealed partial class SaslAuthenticateRequest
 /// </summary>
 internal sealed class SaslSession(IKafkaClient client)
 {
-    private const string ShortScram = "SCRAM-SHA-256";
-    private const string LongScram = "SCRAM-SHA-512";
+    private const string ScramSha256 = "SCRAM-SHA-256";
+    private const string ScramSha512 = "SCRAM-SHA-512";
     private const string Plain = "PLAIN";
     private const string OAuthBearer = "OAUTHBEARER";
     private const char FieldEnd = '\u0001';
     private const string TokenField = "auth=Bearer ";
 
-    private static readonly string[] Mechanisms = [Plain, ShortScram, LongScram, OAuthBearer];
+    private static readonly string[] Mechanisms = [Plain, ScramSha256, ScramSha512, OAuthBearer];
 
     private string mechanism = string.Empty;
     private string? sessionMechanism; // null until the first authentication has succeeded
@@ -40,7 +40,7 @@ internal sealed class SaslSession(IKafkaClient client)
     /// <summary>Whether authentication failed. The client gets the error, and no further requests are accepted.</summary>
     public bool HasFailed { get; private set; }
 
-    public async ValueTask AnswerAsync(KafkaRequest request, Answer to, CancellationToken gone)
+    public async ValueTask HandleAsync(KafkaRequest request, ResponseWriter to, CancellationToken gone)
     {
         if (request is SaslHandshakeRequest handshake)
         {
@@ -56,17 +56,17 @@ internal sealed class SaslSession(IKafkaClient client)
             return;
         }
 
-        Result<string> answer = await ContinueAsync(Encoding.UTF8.GetString(login.Token), gone);
-        isHalfway = mechanism is ShortScram or LongScram && answer.IsOk && !isHalfway;
+        Result<string> response = await ContinueAsync(Encoding.UTF8.GetString(login.Token), gone);
+        isHalfway = mechanism is ScramSha256 or ScramSha512 && response.IsOk && !isHalfway;
         IsTokenNext = login.IsBare && isHalfway;
-        HasFailed = !answer.IsOk;
-        if (HasFailed && ErrorCodes.IsRetriable(answer.Error.Code))
+        HasFailed = !response.IsOk;
+        if (HasFailed && ErrorCodes.IsRetriable(response.Error.Code))
         {
             // Clients treat SASL_AUTHENTICATION_FAILED as fatal, but they retry after a disconnect.
-            throw new IOException(answer.Error.Detail);
+            throw new IOException(response.Error.Detail);
         }
 
-        bool isComplete = answer.IsOk && !isHalfway;
+        bool isComplete = response.IsOk && !isHalfway;
         if (isComplete)
         {
             (sessionMechanism, hasHandshake) = (mechanism, false);
@@ -74,16 +74,16 @@ internal sealed class SaslSession(IKafkaClient client)
 
         if (login.IsBare)
         {
-            to.Raw(answer.TryGet(out string? token, out _) ? token : throw new IOException(
+            to.Raw(response.TryGet(out string? token, out _) ? token : throw new IOException(
                 "authentication failed; this SASL exchange can report a failure only by closing the connection"));
             return;
         }
 
         new SaslAuthenticateResponse
         {
-            Error = answer.IsOk ? KafkaError.None : KafkaError.SaslAuthenticationFailed,
-            Why = answer.IsOk ? null : answer.Error.Detail,
-            Token = answer.IsOk ? Encoding.UTF8.GetBytes(answer.Value) : [],
+            Error = response.IsOk ? KafkaError.None : KafkaError.SaslAuthenticationFailed,
+            Why = response.IsOk ? null : response.Error.Detail,
+            Token = response.IsOk ? Encoding.UTF8.GetBytes(response.Value) : [],
 
             // 0 means that the session does not expire. The upper bound keeps clients that compute in nanoseconds from overflowing.
             LifetimeMillis = isComplete && client.SessionLifetime is { } left
@@ -99,12 +99,12 @@ internal sealed class SaslSession(IKafkaClient client)
                 ErrorCode.Unauthenticated, $"re-authentication must use the SASL mechanism of the session, {sessionMechanism}");
         }
 
-        return mechanism is ShortScram or LongScram
-            ? await client.ContinueScramAsync(mechanism == LongScram, message, gone)
+        return mechanism is ScramSha256 or ScramSha512
+            ? await client.ContinueScramAsync(mechanism == ScramSha512, message, gone)
             : await LogInAsync(message, gone);
     }
 
-    private void Begin(string wanted, Answer to)
+    private void Begin(string wanted, ResponseWriter to)
     {
         bool isKnown = Mechanisms.Contains(wanted);
         (mechanism, hasHandshake, isHalfway, IsTokenNext) = (wanted, true, false, isKnown && to.Version == 0);
@@ -121,9 +121,9 @@ internal sealed class SaslSession(IKafkaClient client)
         string[] parts = credential.Split('\0');
         string? token = Array.Find(
             credential.Split(FieldEnd), static field => field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase));
-        Error? refusal = mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
+        Error? rejection = mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
             : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], gone)
             : new Error(ErrorCode.Unauthenticated, "malformed SASL message: PLAIN needs a user and a password, OAUTHBEARER a bearer token");
-        return refusal is { } failed ? failed : string.Empty;
+        return rejection is { } failed ? failed : string.Empty;
     }
 }

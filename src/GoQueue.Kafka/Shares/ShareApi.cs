@@ -16,11 +16,11 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     private readonly SortedDictionary<(Guid Topic, int Partition), Outcome> outcomes = []; // grouped by topic
     private TimeSpan lease = TimeSpan.FromSeconds(30);
 
-    public async ValueTask AnswerAsync(ShareRequest request, Answer to, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ShareRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         error = error == KafkaError.None ? await session.EnterAsync(request, group) : error;
-        string? why = null;
+        string? reason = null;
         PollResult? polled = null;
         try
         {
@@ -30,7 +30,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 await SettleAsync(request, names, gone);
                 if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Count > 0)
                 {
-                    (polled, error, why) = await PollAsync(group, request.Member, fetch, topics, gone);
+                    (polled, error, reason) = await PollAsync(group, request.Member, fetch, topics, gone);
                     to.Throttled = await client.CountAsync(QuotaResource.ReadRate, polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0, gone);
                     error = error == KafkaError.None && polled is not null
                         ? await AuthorizeAgainAsync(request.Group, polled, names) : error;
@@ -42,7 +42,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 await session.EndAsync();
             }
 
-            Write(to, !request.IsAcknowledgement, error, names.InText(why));
+            Write(to, !request.IsAcknowledgement, error, names.ToExternalText(reason));
         }
         finally
         {
@@ -121,10 +121,10 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
         try
         {
-            if (!(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out Error refused))
+            if (!(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out Error error))
             {
                 // the client retries
-                return ErrorCodes.IsRetriable(refused.Code) ? default : (null, refused.Code.ToKafka(), refused.Detail);
+                return ErrorCodes.IsRetriable(error.Code) ? default : (null, error.Code.ToKafka(), error.Detail);
             }
 
             foreach (PolledPartition polled in found.Partitions)
@@ -164,7 +164,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     /// <summary>The maximum number of messages per poll.</summary>
     private const int MaxMessages = 10_000;
 
-    private void Write(Answer to, bool isFetch, KafkaError error, string? why)
+    private void Write(ResponseWriter to, bool isFetch, KafkaError error, string? reason)
     {
         IEnumerable<IGrouping<Guid, KeyValuePair<(Guid Topic, int Partition), Outcome>>> topics = outcomes.GroupBy(static one => one.Key.Topic);
         int leaseMillis = (int)lease.TotalMilliseconds;
@@ -174,7 +174,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             {
                 ThrottleMillis = to.ThrottleMillis,
                 Error = error,
-                Why = why,
+                Why = reason,
                 LeaseMillis = leaseMillis,
                 Topics = [.. topics.Select(static topic => new ShareFetchResponse.Topic { Id = topic.Key, Partitions = [.. topic.Select(static one => Show(one.Key.Partition, one.Value))] })],
             }.Write(to);
@@ -185,7 +185,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         {
             ThrottleMillis = to.ThrottleMillis,
             Error = error,
-            Why = why,
+            Why = reason,
             LeaseMillis = leaseMillis,
             Topics = [.. topics.Select(static topic => new ShareAcknowledgeResponse.Topic
             {

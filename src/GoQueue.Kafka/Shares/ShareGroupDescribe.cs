@@ -10,7 +10,7 @@ namespace GoQueue.Kafka.Shares;
 /// <summary>Describes queue groups as Kafka share groups.</summary>
 internal sealed partial class ShareGroupDescribeRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         ShareGroupDescribeResponse.Group[] groups = new ShareGroupDescribeResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
@@ -38,10 +38,10 @@ internal sealed partial class ShareGroupDescribeRequest
         Epoch = member.Epoch,
         ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
         Host = member.ClientHost,
-        Topics = [.. member.Topics.Where(names.ShowsTopic).Select(names.Of)],
+        Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
         Assignment = new ShareGroupDescribeResponse.Assignment { Topics = [.. member.Assignment.GroupBy(static one => one.Topic).Select(topic => Show(topic, names)).Where(static topic => topic.Name.Length > 0)] },
     };
 
     private static ShareGroupDescribeResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic, ClientNames names) =>
-        new() { Id = topic.Key.Value, Name = names.ShowsTopic(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+        new() { Id = topic.Key.Value, Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
 }

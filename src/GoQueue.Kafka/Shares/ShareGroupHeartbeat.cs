@@ -8,17 +8,17 @@ namespace GoQueue.Kafka.Shares;
 
 internal sealed partial class ShareGroupHeartbeatRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
     {
-        MemberNews news = await new MemberHeartbeat(Group, MemberId, Epoch, null, Topics) { Type = GroupType.Shared }.HearAsync(broker, names, client, gone);
+        MemberHeartbeatResult result = await new MemberHeartbeat(Group, MemberId, Epoch, null, Topics) { Type = GroupType.Shared }.ProcessAsync(broker, names, client, gone);
         new ShareGroupHeartbeatResponse
         {
-            Error = news.Error,
-            Why = names.InText(news.Why),
+            Error = result.Error,
+            Why = names.ToExternalText(result.ErrorMessage),
             MemberId = MemberId,
-            Epoch = news.Epoch,
+            Epoch = result.Epoch,
             IntervalMillis = MemberHeartbeat.IntervalMillis,
-            Assigned = news.Assigned is null ? null : new ShareGroupHeartbeatResponse.Assignment { Topics = [.. news.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
+            Assigned = result.Assigned is null ? null : new ShareGroupHeartbeatResponse.Assignment { Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
         }.Write(to);
     }
 

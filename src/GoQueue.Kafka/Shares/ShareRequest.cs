@@ -18,7 +18,7 @@ internal sealed partial class ShareFetchRequest
 {
     private const int LongestWaitMillis = 5 * 60 * 1000;
 
-    public ShareRequest Understood => new(
+    public ShareRequest Normalized => new(
         Group ?? string.Empty,
         MemberId ?? string.Empty,
         Epoch,
@@ -29,7 +29,7 @@ internal sealed partial class ShareFetchRequest
 
 internal sealed partial class ShareAcknowledgeRequest
 {
-    public ShareRequest Understood => new(
+    public ShareRequest Normalized => new(
         Group ?? string.Empty,
         MemberId ?? string.Empty,
         Epoch,

@@ -8,7 +8,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class AlterConfigsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         AlterConfigsResponse.Resource[] resources = new AlterConfigsResponse.Resource[Resources.Length];
         for (int i = 0; i < resources.Length; i++)
@@ -21,8 +21,8 @@ internal sealed partial class AlterConfigsRequest
                 .. TopicConfig.All.Except(SchemaConfigs.All).Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
                 .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value)),
             ];
-            (KafkaError error, string? why) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
-            resources[i] = new AlterConfigsResponse.Resource { Error = error, Why = names.InText(why), Kind = asked.Kind, Name = asked.Name };
+            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+            resources[i] = new AlterConfigsResponse.Resource { Error = error, Why = names.ToExternalText(reason), Kind = asked.Kind, Name = asked.Name };
         }
 
         new AlterConfigsResponse { Resources = resources }.Write(to);
@@ -31,15 +31,15 @@ internal sealed partial class AlterConfigsRequest
 
 internal sealed partial class IncrementalAlterConfigsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         IncrementalAlterConfigsResponse.Resource[] resources = new IncrementalAlterConfigsResponse.Resource[Resources.Length];
         for (int i = 0; i < resources.Length; i++)
         {
             Resource asked = Resources[i];
             IEnumerable<ConfigChange> changes = asked.Configs.Select(static one => new ConfigChange(one.Name, one.Operation, one.Value));
-            (KafkaError error, string? why) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
-            resources[i] = new IncrementalAlterConfigsResponse.Resource { Error = error, Why = names.InText(why), Kind = asked.Kind, Name = asked.Name };
+            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+            resources[i] = new IncrementalAlterConfigsResponse.Resource { Error = error, Why = names.ToExternalText(reason), Kind = asked.Kind, Name = asked.Name };
         }
 
         new IncrementalAlterConfigsResponse { Resources = resources }.Write(to);

@@ -8,7 +8,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class CreatePartitionsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         CreatePartitionsResponse.Topic[] topics = new CreatePartitionsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
@@ -25,7 +25,7 @@ internal sealed partial class CreatePartitionsRequest
             {
                 Name = asked.Name,
                 Error = error == KafkaError.None ? failed.Code.ToAdminError() : error,
-                Why = failed.Code == ErrorCode.None ? null : names.InText(failed.Detail),
+                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
             };
         }
 

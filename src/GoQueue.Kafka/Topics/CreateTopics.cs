@@ -9,18 +9,18 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class CreateTopicsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         CreateTopicsResponse.Topic[] topics = new CreateTopicsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            (KafkaError error, string? why, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, gone);
+            (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, gone);
             topics[i] = new CreateTopicsResponse.Topic
             {
                 Name = Topics[i].Name,
                 Id = topic?.Id.Value ?? default,
                 Error = error,
-                Why = names.InText(why),
+                Why = names.ToExternalText(reason),
                 Partitions = topic?.Partitions.Count ?? -1,
                 Replicas = (short)(topic?.Settings.ReplicationFactor ?? -1),
                 Configs = topic is null ? null : [.. TopicConfig.All.Where(static config => config.IsListed).Select(config => Show(config, topic.Settings))],
@@ -59,11 +59,11 @@ internal sealed partial class CreateTopicsRequest
 
         if (IsDryRun)
         {
-            Error? refusal = patch.ApplyTo(TopicSettings.Default).Validate();
-            return before is not null ? (KafkaError.TopicAlreadyExists, null, null) : refusal is { } no ? (no.Code.ToKafka(), no.Detail, null) : (KafkaError.None, null, null);
+            Error? rejection = patch.ApplyTo(TopicSettings.Default).Validate();
+            return before is not null ? (KafkaError.TopicAlreadyExists, null, null) : rejection is { } no ? (no.Code.ToKafka(), no.Detail, null) : (KafkaError.None, null, null);
         }
 
-        Result<TopicImage> created = await broker.Topics.CreateAsync(new CreateTopic(names.Inner(wanted.Name), wanted.Partitions < 0 ? null : wanted.Partitions, patch) { Creator = names.Creator }, gone);
+        Result<TopicImage> created = await broker.Topics.CreateAsync(new CreateTopic(names.ToInternal(wanted.Name), wanted.Partitions < 0 ? null : wanted.Partitions, patch) { Creator = names.Creator }, gone);
         return created.TryGet(out TopicImage? topic, out Error failed) ? (KafkaError.None, null, topic) : (failed.Code.ToAdminError(), failed.Detail, null);
     }
 }

@@ -8,7 +8,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DeleteTopicsRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         Topic[] asked = to.Version >= 6 ? Topics : Array.ConvertAll(Names, static name => new Topic { Name = name });
         DeleteTopicsResponse.Topic[] topics = new DeleteTopicsResponse.Topic[asked.Length];
@@ -18,10 +18,10 @@ internal sealed partial class DeleteTopicsRequest
             Error failed = error == KafkaError.None ? (await broker.Topics.DeleteAsync(topic!.Name, gone)).Error : default;
             topics[i] = new DeleteTopicsResponse.Topic
             {
-                Name = topic is null || error != KafkaError.None ? asked[i].Name : names.Of(topic.Name),
+                Name = topic is null || error != KafkaError.None ? asked[i].Name : names.ToExternal(topic.Name),
                 Id = topic?.Id.Value ?? asked[i].Id,
                 Error = error == KafkaError.None ? failed.Code.ToAdminError() : error,
-                Why = failed.Code == ErrorCode.None ? null : names.InText(failed.Detail),
+                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
             };
         }
 

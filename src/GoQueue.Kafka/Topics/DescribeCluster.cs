@@ -5,7 +5,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DescribeClusterRequest
 {
-    public void Write(Answer to, IKafkaBroker broker, ClusterNodes nodes) => new DescribeClusterResponse
+    public void Write(ResponseWriter to, IKafkaBroker broker, ClusterNodes nodes) => new DescribeClusterResponse
     {
         Endpoints = Endpoints,
         Cluster = broker.Image.ClusterId ?? string.Empty,

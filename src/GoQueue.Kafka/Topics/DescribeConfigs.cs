@@ -16,7 +16,7 @@ internal sealed partial class DescribeConfigsRequest
     /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
     public static byte SourceOf(TopicConfig config, TopicSettings topic) => config.Read(topic) == config.Default(topic) ? Unset : SetForTopic;
 
-    public void Write(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
+    public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
         new DescribeConfigsResponse { Resources = Array.ConvertAll(Resources, asked => Show(asked, broker, names, client, nodes)) }.Write(to);
 
     private static DescribeConfigsResponse.Resource Show(Resource asked, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes)
@@ -25,7 +25,7 @@ internal sealed partial class DescribeConfigsRequest
         KafkaError error = asked.Kind switch
         {
             OfTopic => names.Find(asked.Name, AccessActions.Describe, out topic),
-            OfNode => client.Refuse(AccessActions.Describe, ResourceKind.Cluster) is null ? KafkaError.None : KafkaError.ClusterAuthorizationFailed,
+            OfNode => client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null ? KafkaError.None : KafkaError.ClusterAuthorizationFailed,
             _ => KafkaError.InvalidRequest,
         };
         IEnumerable<DescribeConfigsResponse.Config> all = error != KafkaError.None ? []

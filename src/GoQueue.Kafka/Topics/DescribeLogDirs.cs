@@ -7,9 +7,9 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DescribeLogDirsRequest
 {
-    public void Write(Answer to, IKafkaBroker broker, ClientNames names, IKafkaClient client)
+    public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client)
     {
-        bool isAllowed = client.Refuse(AccessActions.Describe, ResourceKind.Cluster) is null;
+        bool isAllowed = client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null;
         new DescribeLogDirsResponse { Error = isAllowed ? KafkaError.None : KafkaError.ClusterAuthorizationFailed, Directories = isAllowed ? [Show(broker.Storage(), names)] : [] }.Write(to);
     }
 
@@ -25,7 +25,7 @@ internal sealed partial class DescribeLogDirsRequest
         foreach (IGrouping<Core.TopicId, HeldPartition> topic in storage.Partitions.GroupBy(static one => one.Partition.Topic))
         {
             int[]? partitions = null;
-            if (names.ShowsTopic(topic.Key, out string name) && (Topics is null || asked.TryGetValue(name, out partitions)))
+            if (names.IsTopicVisible(topic.Key, out string name) && (Topics is null || asked.TryGetValue(name, out partitions)))
             {
                 topics.Add(new DescribeLogDirsResponse.Topic { Name = name, Partitions = [.. topic.Where(one => partitions?.Contains(one.Partition.Partition.Value) ?? true).Select(Show)] });
             }

@@ -9,7 +9,7 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
 {
-    public void Write(MetadataRequest request, Answer to, ClientNames names)
+    public void Write(MetadataRequest request, ResponseWriter to, ClientNames names)
     {
         IReadOnlyList<ReachableNode> reachable = nodes.Reachable();
         bool isAboutAll = request.Topics is null || (request.Topics.Length == 0 && to.Version == 0);
@@ -30,11 +30,11 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
     {
         KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
         return error == KafkaError.None ? Show(topic!, names, reachable)
-            : new MetadataResponse.Topic { Error = error, Name = topic is null ? asked.Name : names.Of(topic.Name), Id = topic?.Id.Value ?? asked.Id };
+            : new MetadataResponse.Topic { Error = error, Name = topic is null ? asked.Name : names.ToExternal(topic.Name), Id = topic?.Id.Value ?? asked.Id };
     }
 
     private MetadataResponse.Topic Show(TopicImage topic, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
-        new() { Name = names.Of(topic.Name), Id = topic.Id.Value, Partitions = [.. topic.Partitions.Select(partition => Show(partition, reachable))] };
+        new() { Name = names.ToExternal(topic.Name), Id = topic.Id.Value, Partitions = [.. topic.Partitions.Select(partition => Show(partition, reachable))] };
 
     private MetadataResponse.Partition Show(PartitionImage partition, IReadOnlyList<ReachableNode> reachable)
     {

@@ -11,7 +11,7 @@ namespace GoQueue.Kafka.Topics;
 internal sealed class NodeNumbers
 {
     private const int MaxDigits = 9;
-    private const int FirstMade = 1_000_000_000;
+    private const int FirstHashedId = 1_000_000_000;
 
     private readonly Dictionary<NodeId, int> byNode = [];
     private readonly Dictionary<int, NodeId> byNumber = [];
@@ -23,7 +23,7 @@ internal sealed class NodeNumbers
         foreach (BrokerImage broker in brokers)
         {
             string name = broker.Node.Value;
-            int number = NumberAtEnd(name) is { } own && !byNumber.ContainsKey(own) ? own : FirstMade + (int)(Murmur3.Hash(System.Text.Encoding.UTF8.GetBytes(name)) % FirstMade);
+            int number = NumberAtEnd(name) is { } own && !byNumber.ContainsKey(own) ? own : FirstHashedId + (int)(Murmur3.Hash(System.Text.Encoding.UTF8.GetBytes(name)) % FirstHashedId);
             while (!byNumber.TryAdd(number, broker.Node))
             {
                 number++;

@@ -12,7 +12,7 @@ namespace GoQueue.Kafka.Transactions;
 /// </remarks>
 internal sealed partial class AddOffsetsToTxnRequest
 {
-    public async ValueTask AnswerAsync(Answer to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         error = error == KafkaError.None ? names.Group(Group, AccessActions.Consume, out _) : error;

@@ -10,7 +10,7 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class AddPartitionsToTxnRequest
 {
-    public async ValueTask AnswerAsync(Answer to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
     {
         KafkaError all = names.Transaction(TransactionalId, out string id);
         List<TopicPartition> partitions = [];

@@ -8,11 +8,11 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class EndTxnRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, KeptTransactions transactions, CancellationToken gone)
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         ProducerIdentity identity = new(new ProducerId(Producer), Epoch);
-        if (error == KafkaError.None && to.Version >= RaisedTransaction.FirstEnd)
+        if (error == KafkaError.None && to.Version >= TransactionProtocolV2.FirstEnd)
         {
             Result<ProducerIdentity> next = await broker.Transactions.EndAsync(new TransactionReference(id, identity), IsCommit, gone);
             error = next.Error.Code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : next.Error.Code.ToTransactionError();

@@ -13,7 +13,7 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class TxnOffsetCommitRequest
 {
-    public async ValueTask AnswerAsync(Answer to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
         KafkaError all = names.Transaction(TransactionalId, out string id);
         all = all != KafkaError.None ? all : names.Group(Group, AccessActions.Consume, out _);
@@ -26,7 +26,7 @@ internal sealed partial class TxnOffsetCommitRequest
         }
 
         all = all != KafkaError.None || positions.Count == 0 ? all
-            : await CommitAsync(names.Inner(Group), positions, broker, id, to.Version >= RaisedTransaction.FirstCommit, gone);
+            : await CommitAsync(names.ToInternal(Group), positions, broker, id, to.Version >= TransactionProtocolV2.FirstCommit, gone);
         new TxnOffsetCommitResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))] }.Write(to);
     }
 

@@ -69,7 +69,7 @@ public sealed record AccessKey
             isFine = string.CompareOrdinal(Roles[i - 1], Roles[i]) < 0;
         }
 
-        string? fault = !isFine ? $"a field of key {Id} is out of range" : Roles.Prepend(User).Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>()).Select(AccessSubject.FindFault).FirstOrDefault(static fault => fault is not null);
+        string? fault = !isFine ? $"a field of key {Id} is out of range" : Roles.Prepend(User).Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>()).Select(AccessSubject.CheckName).FirstOrDefault(static fault => fault is not null);
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);
     }
 

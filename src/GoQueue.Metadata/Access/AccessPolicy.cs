@@ -35,7 +35,7 @@ public sealed class AccessPolicy
     public AccessDecision Decide(string user, IReadOnlyList<string> roles, string tenant, AccessActions action, ResourceKind kind, string name)
     {
         // The brokers' own transactions move the dead letters of every tenant, although their ids have no tenant prefix.
-        bool isInternal = kind == ResourceKind.Transaction && TransactionName.IsOwn(name)
+        bool isInternal = kind == ResourceKind.Transaction && TransactionName.IsInternal(name)
             && (action == AccessActions.Publish || tenants.Count > 0);
         if ((isInternal || tenants.OwnerOf(name) != tenant) && !IsAdmin(user, roles, tenant))
         {

@@ -41,7 +41,7 @@ public sealed class AccessRegistry
     internal long NextRule { get; }
 
     /// <summary>True if there is an admin whose access does not expire. Takes linear time in keys and ACLs.</summary>
-    internal bool HasLastingAdmin => Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
+    internal bool HasPermanentAdmin => Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
 
     public bool TryGetKey(string id, [MaybeNullWhen(false)] out AccessKey key) => keys.TryGetValue(id, out key);
 
@@ -93,5 +93,5 @@ public sealed class AccessRegistry
 
     private static Result<AccessRegistry> NoKey(string id) => Failed($"key {id} does not exist");
 
-    private static Result<AccessRegistry> Failed(string why) => new Error(ErrorCode.PreconditionFailed, why);
+    private static Result<AccessRegistry> Failed(string reason) => new Error(ErrorCode.PreconditionFailed, reason);
 }

@@ -31,8 +31,8 @@ public sealed record AccessRule
     {
         string? fault = this switch
         {
-            { Subject.IsValid: false } => AccessSubject.FindFault(Subject.Name) ?? "an ACL for everyone must not have a name",
-            { GrantedRole: { } role } => AccessSubject.FindFault(role)
+            { Subject.IsValid: false } => AccessSubject.CheckName(Subject.Name) ?? "an ACL for everyone must not have a name",
+            { GrantedRole: { } role } => AccessSubject.CheckName(role)
                 ?? (Subject.Kind == SubjectKind.User && !IsDenied && Actions == AccessActions.None && Resource == ResourceKind.Any && Name.Length == 0 && !IsPrefix ? null : "a role must be assigned to a user, without a resource"),
             _ when Actions == AccessActions.None || (Actions & ~AccessActions.All) != 0 =>
                 "an ACL must specify the operations to allow or deny: describe, publish, consume, create, alter, delete or all",

@@ -16,7 +16,7 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
     /// Returns null for a valid user or role name, or else the reason. A name has 1 to 249 characters, no control characters and no leading
     /// or trailing spaces.
     /// </summary>
-    public static string? FindFault(string? name) => name switch
+    public static string? CheckName(string? name) => name switch
     {
         null or "" => "the name is empty",
         { Length: > MaxLength } => $"the name has {name.Length} characters, at most {MaxLength} are allowed",
@@ -25,7 +25,7 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
         _ => null,
     };
 
-    public bool IsValid => Kind == SubjectKind.Everyone ? Name.Length == 0 : Enum.IsDefined(Kind) && FindFault(Name) is null;
+    public bool IsValid => Kind == SubjectKind.Everyone ? Name.Length == 0 : Enum.IsDefined(Kind) && CheckName(Name) is null;
 
     /// <summary>Formats the principal for the CLI and for logs.</summary>
     public override string ToString() => Kind switch

@@ -63,11 +63,11 @@ public static class CommandLevel
             AlterJobCommand job => job with { Evicts = 0 },
             _ => command,
         };
-        return Of(fitting) <= image.Level ? fitting : Refuse(image, levelOf);
+        return Of(fitting) <= image.Level ? fitting : UpgradeRequired(image, levelOf);
     }
 
     /// <summary>Returns the error for an operation that requires nodes to be upgraded first.</summary>
-    public static Error Refuse(MetadataImage image, Func<NodeId, byte?> levelOf)
+    public static Error UpgradeRequired(MetadataImage image, Func<NodeId, byte?> levelOf)
     {
         string[] old = [.. image.Brokers.Where(broker => levelOf(broker.Node) is not { } level || level <= image.Level).Select(static broker => broker.Node.Value)];
         return new Error(

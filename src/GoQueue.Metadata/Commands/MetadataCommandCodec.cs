@@ -183,7 +183,7 @@ public static partial class MetadataCommandCodec
                 to.WriteBoolean(set.IsForced);
                 break;
             case AlterTenantCommand alter:
-                WriteHead(to, CommandType.AlterTenant, alter.Change is TenantChange.SetQuota { Quota: var quota, Subject: var subject } && quota.HasStocksOf(subject) ? (short)2 : (short)1);
+                WriteHead(to, CommandType.AlterTenant, alter.Change is TenantChange.SetQuota { Quota: var quota, Subject: var subject } && quota.HasNonTenantUsageLimits(subject) ? (short)2 : (short)1);
                 to.WriteTenantChange(alter.Change);
                 break;
             case AlterJobCommand alter:

@@ -25,8 +25,8 @@ public sealed record RegisterSchemaCommand(
     public bool BypassesIdCounter { get; init; }
 
     public override Error? Validate() =>
-        SubjectName.Validate(Subject) is { } refused ? refused
-        : SchemaImage.WhyNot(Fingerprint, Type, Text, References) is { } why ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be stored: " + why)
+        SubjectName.Validate(Subject) is { } error ? error
+        : SchemaImage.CheckFields(Fingerprint, Type, Text, References) is { } reason ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be stored: " + reason)
         : ExpectedRevision < 0 || Id < 0 || SubjectVersion < 0 ? new Error(ErrorCode.InvalidArgument, $"a schema cannot have the id {Id} or the version {SubjectVersion}")
         : null;
 }

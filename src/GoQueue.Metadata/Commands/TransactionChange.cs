@@ -63,12 +63,12 @@ public abstract record TransactionChange
     public sealed record End(TransactionId Id, TransactionEnd How) : TransactionChange
     {
         /// <summary>True if the next transaction writes to the same partitions, so the client need not register them again.</summary>
-        public bool GoesOn { get; init; }
+        public bool KeepsPartitions { get; init; }
 
         /// <summary>True if the client continues with its current producer id and epoch.</summary>
         public bool KeepsIdentity { get; init; }
 
-        internal override bool IsValid => IsTransaction(Id) && How != TransactionEnd.None && Enum.IsDefined(How) && (!(GoesOn || KeepsIdentity) || How is TransactionEnd.Committed or TransactionEnd.Aborted);
+        internal override bool IsValid => IsTransaction(Id) && How != TransactionEnd.None && Enum.IsDefined(How) && (!(KeepsPartitions || KeepsIdentity) || How is TransactionEnd.Committed or TransactionEnd.Aborted);
     }
 
     /// <summary>Completes a transaction after every partition has its marker.</summary>
@@ -79,7 +79,7 @@ public abstract record TransactionChange
     }
 
     /// <summary>Records a producer heartbeat. Further heartbeats are then expected while the transaction is open.</summary>
-    public sealed record Hear(TransactionId Id) : TransactionChange
+    public sealed record RecordHeartbeat(TransactionId Id) : TransactionChange
     {
         internal override bool IsValid => IsTransaction(Id);
     }

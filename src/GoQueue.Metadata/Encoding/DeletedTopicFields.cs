@@ -84,7 +84,7 @@ internal static class DeletedTopicFields
         {
             TopicImage? topic = from.ReadTopic(nodes, format);
             DeletedTopic deleted = new(topic!, from.ReadInt64(), new UnixMillis(from.ReadInt64()), new UnixMillis(from.ReadInt64()));
-            bool fits = topic is not null && !from.IsBroken && topic.FindFault(version) is null && topic.Partitions.All(static partition => partition.IsOffline)
+            bool fits = topic is not null && !from.IsBroken && topic.CheckTopic(version) is null && topic.Partitions.All(static partition => partition.IsOffline)
                 && deleted.Version >= topic.Version && deleted.Version <= topic.LastChange && !deleted.DeletedAt.IsNone && deleted.KeptUntil > deleted.DeletedAt
                 && last.CompareTo(topic.Id) < 0 && !topics.TryGet(topic.Id, out _) && !topics.IsDeleted(topic.Id);
             if (!fits)

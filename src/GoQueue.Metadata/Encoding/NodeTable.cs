@@ -11,7 +11,7 @@ namespace GoQueue.Metadata.Encoding;
 /// </summary>
 internal sealed class NodeTableWriter
 {
-    private readonly Dictionary<NodeId, short> places = [];
+    private readonly Dictionary<NodeId, short> indexes = [];
     private readonly List<NodeId> byMention = [];
     private readonly ArrayBufferWriter<byte> body = new();
 
@@ -19,12 +19,12 @@ internal sealed class NodeTableWriter
 
     public void WriteNode(NodeId node)
     {
-        if (places.TryAdd(node, (short)byMention.Count))
+        if (indexes.TryAdd(node, (short)byMention.Count))
         {
             byMention.Add(node);
         }
 
-        body.WriteInt16(places[node]);
+        body.WriteInt16(indexes[node]);
     }
 
     /// <summary>Writes a node's index, or -1 for null.</summary>

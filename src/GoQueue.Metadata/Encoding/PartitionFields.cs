@@ -12,7 +12,7 @@ namespace GoQueue.Metadata.Encoding;
 internal static class PartitionFields
 {
     private const int SmallestPartition = 4 + 4 + 4 + 4 + 1 + 1 + 1 + 2 + (4 * 2);
-    private const byte Nobody = 0xFF;
+    private const byte NoNode = 0xFF;
 
     public static void WritePartitions(this IBufferWriter<byte> to, IReadOnlyList<PartitionImage> partitions)
     {
@@ -26,8 +26,8 @@ internal static class PartitionFields
             table.Body.WriteInt32(partition.LeaderEpoch.Value);
             table.Body.WriteInt32(partition.PartitionEpoch.Value);
             table.WriteNodes(replicas);
-            table.Body.WriteByte(PlaceOf(partition.Leader, replicas));
-            table.Body.WriteByte(PlaceOf(partition.LastKnownLeader, replicas));
+            table.Body.WriteByte(IndexOf(partition.Leader, replicas));
+            table.Body.WriteByte(IndexOf(partition.LastKnownLeader, replicas));
             table.Body.WriteInt16(Bits(partition.InSync, replicas));
             table.Body.WriteInt16(Bits(partition.EligibleLeaders, replicas));
             table.Body.WriteInt16(Bits(partition.Adding, replicas));
@@ -102,12 +102,12 @@ internal static class PartitionFields
         return bits == (1 << of.Count) - 1 ? of : of.Where(node => (bits & (1 << of.IndexOf(node))) != 0);
     }
 
-    private static byte PlaceOf(NodeId? node, NodeList replicas) => node is { } known ? checked((byte)replicas.IndexOf(known)) : Nobody;
+    private static byte IndexOf(NodeId? node, NodeList replicas) => node is { } known ? checked((byte)replicas.IndexOf(known)) : NoNode;
 
     private static NodeId? NodeAt(ref FieldReader from, NodeList replicas)
     {
         byte place = from.ReadByte();
-        if (place == Nobody)
+        if (place == NoNode)
         {
             return null;
         }

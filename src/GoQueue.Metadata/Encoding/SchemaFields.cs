@@ -115,7 +115,7 @@ internal static class SchemaFields
                 Text = from.ReadText(SchemaImage.MaxTextLength),
                 References = from.ReadReferences(),
             };
-            bool isFine = !from.IsBroken && schema.Id > lastId && SchemaImage.WhyNot(schema.Fingerprint, schema.Type, schema.Text, schema.References) is null
+            bool isFine = !from.IsBroken && schema.Id > lastId && SchemaImage.CheckFields(schema.Fingerprint, schema.Type, schema.Text, schema.References) is null
                 && !registry.TryGetSchema(schema.Fingerprint, out _);
             if (!isFine)
             {

@@ -45,7 +45,7 @@ internal static class TenantFields
         if (kind == ChangeKind.SetQuota)
         {
             (QuotaSubject subject, Quota quota) = from.ReadQuota();
-            if (quota.HasStocksOf(subject) != (version == 2))
+            if (quota.HasNonTenantUsageLimits(subject) != (version == 2))
             {
                 from.Break();
             }

@@ -34,7 +34,7 @@ internal static class TopicImageFields
         }
     }
 
-    /// <summary>Reads a topic, or returns null if it is truncated. <see cref="FindFault"/> validates the content.</summary>
+    /// <summary>Reads a topic, or returns null if it is truncated. <see cref="CheckTopic"/> validates the content.</summary>
     public static TopicImage? ReadTopic(this ref FieldReader from, Dictionary<string, NodeId> nodes, byte format)
     {
         TopicImage topic = new()
@@ -75,7 +75,7 @@ internal static class TopicImageFields
 
     /// <summary>Returns null if the topic is valid, or else the reason.</summary>
     /// <param name="version">The image version.</param>
-    public static string? FindFault(this TopicImage topic, long version)
+    public static string? CheckTopic(this TopicImage topic, long version)
     {
         Error? broken = TopicIds.Validate(topic.Id) ?? TopicName.ValidateQualified(topic.Name) ?? topic.Settings.Validate() ?? PartitionLayout.Validate(topic.Partitions);
         if (broken is { } rule)

@@ -15,7 +15,7 @@ internal static class TransactionFields
     private const int PartitionSize = 16 + 4;
 
     /// <summary>A flag bit in the byte that holds a transaction's outcome or the state of an ending transaction.</summary>
-    private const byte GoesOn = 0x10;
+    private const byte KeepsPartitions = 0x10;
 
     /// <summary>A flag bit in the byte that holds a transaction's outcome.</summary>
     private const byte KeepsIdentity = 0x20;
@@ -58,12 +58,12 @@ internal static class TransactionFields
                     break;
                 case TransactionChange.End end:
                     to.WriteHead(ChangeKind.End, end.Id);
-                    to.WriteByte((byte)((int)end.How | (end.GoesOn ? GoesOn : 0) | (end.KeepsIdentity ? KeepsIdentity : 0)));
+                    to.WriteByte((byte)((int)end.How | (end.KeepsPartitions ? KeepsPartitions : 0) | (end.KeepsIdentity ? KeepsIdentity : 0)));
                     break;
                 case TransactionChange.Complete complete:
                     to.WriteHead(ChangeKind.Complete, complete.Markers);
                     break;
-                case TransactionChange.Hear hear:
+                case TransactionChange.RecordHeartbeat hear:
                     to.WriteHead(ChangeKind.Hear, hear.Id);
                     break;
                 case TransactionChange.Expire expire:
@@ -100,10 +100,10 @@ internal static class TransactionFields
             to.WriteName(transaction.Name);
             to.WriteId(new TransactionId(transaction.ProducerId, transaction.Epoch));
             to.WriteInt32(transaction.TimeoutMillis);
-            to.WriteByte((byte)((int)transaction.State | (transaction.GoesOn ? GoesOn : 0)));
+            to.WriteByte((byte)((int)transaction.State | (transaction.KeepsPartitions ? KeepsPartitions : 0)));
             to.WriteName(transaction.ClientHost);
             to.WriteInt64(transaction.StartedAt.Value);
-            to.WriteInt64(transaction.HeardAt.Value);
+            to.WriteInt64(transaction.LastHeartbeat.Value);
             to.WriteInt64(transaction.LastUsed.Value);
             to.WriteInt64(transaction.Version);
             to.WriteInt64(transaction.Successor.Value);
@@ -164,11 +164,11 @@ internal static class TransactionFields
                 return new TransactionChange.Register(id, from.ReadPartitionIds()) { Opens = opens };
             case ChangeKind.End:
                 int how = from.ReadByte();
-                return new TransactionChange.End(id, (TransactionEnd)(how & ~(GoesOn | KeepsIdentity))) { GoesOn = (how & GoesOn) != 0, KeepsIdentity = (how & KeepsIdentity) != 0 };
+                return new TransactionChange.End(id, (TransactionEnd)(how & ~(KeepsPartitions | KeepsIdentity))) { KeepsPartitions = (how & KeepsPartitions) != 0, KeepsIdentity = (how & KeepsIdentity) != 0 };
             case ChangeKind.Complete:
                 return new TransactionChange.Complete(id);
             case ChangeKind.Hear:
-                return new TransactionChange.Hear(id);
+                return new TransactionChange.RecordHeartbeat(id);
             default:
                 if (kind != ChangeKind.Expire)
                 {
@@ -191,11 +191,11 @@ internal static class TransactionFields
             ProducerId = id.Producer,
             Epoch = id.Epoch,
             TimeoutMillis = timeoutMillis,
-            State = (TransactionState)(state & ~GoesOn),
-            GoesOn = (state & GoesOn) != 0,
+            State = (TransactionState)(state & ~KeepsPartitions),
+            KeepsPartitions = (state & KeepsPartitions) != 0,
             ClientHost = from.ReadName(TransactionImage.MaxHostLength),
             StartedAt = new UnixMillis(from.ReadInt64()),
-            HeardAt = new UnixMillis(from.ReadInt64()),
+            LastHeartbeat = new UnixMillis(from.ReadInt64()),
             LastUsed = new UnixMillis(from.ReadInt64()),
             Version = from.ReadInt64(),
             Successor = new ProducerId(from.ReadInt64()),

@@ -85,7 +85,7 @@ public sealed record GroupImage
 
     public bool TryGetMember(int number, [MaybeNullWhen(false)] out MemberImage member)
     {
-        int at = PlaceOf(Members, number, static member => member.Id.Number);
+        int at = BinarySearch(Members, number, static member => member.Id.Number);
         member = at >= 0 ? Members[at] : null;
         return at >= 0;
     }
@@ -131,11 +131,11 @@ public sealed record GroupImage
 
     internal GroupTopic? FindTopic(TopicId id)
     {
-        int at = PlaceOf(Topics, id, static topic => topic.Id);
+        int at = BinarySearch(Topics, id, static topic => topic.Id);
         return at >= 0 ? Topics[at] : null;
     }
 
-    private static int PlaceOf<T, TKey>(IReadOnlyList<T> inOrder, TKey key, Func<T, TKey> keyOf)
+    private static int BinarySearch<T, TKey>(IReadOnlyList<T> inOrder, TKey key, Func<T, TKey> keyOf)
         where TKey : IComparable<TKey>
     {
         int low = 0;

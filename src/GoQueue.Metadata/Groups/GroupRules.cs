@@ -17,9 +17,9 @@ internal static class GroupRules
         }
 
         int epoch = checked(before.Epoch + 1);
-        if (RefuseMembers(before, command) is { } refused)
+        if (CheckMembers(before, command) is { } error)
         {
-            return refused;
+            return error;
         }
 
         GroupImage after = before with
@@ -35,7 +35,7 @@ internal static class GroupRules
         return NextTopics(before, after, command).TryGet(out GroupTopic[]? topics, out Error misplaced) ? after with { Topics = topics } : misplaced;
     }
 
-    private static Error? RefuseMembers(GroupImage before, RebalanceGroupCommand command)
+    private static Error? CheckMembers(GroupImage before, RebalanceGroupCommand command)
     {
         foreach (int number in command.Left)
         {
@@ -105,13 +105,13 @@ internal static class GroupRules
             {
                 topics.Remove(change.Id);
             }
-            else if (Next(after, topics.GetValueOrDefault(change.Id), change).TryGet(out GroupTopic? topic, out Error refused))
+            else if (Next(after, topics.GetValueOrDefault(change.Id), change).TryGet(out GroupTopic? topic, out Error error))
             {
                 topics[change.Id] = topic;
             }
             else
             {
-                return refused;
+                return error;
             }
         }
 
@@ -130,7 +130,7 @@ internal static class GroupRules
         {
             PartitionOwner owner = owners[each.Partition];
             bool isRevocation = each.Member == OwnerChange.Revoke;
-            if (after.Type == GroupType.Shared || (isRevocation ? owner.IsNobody : each.Member > 0 && !after.TryGetMember(each.Member, out _)))
+            if (after.Type == GroupType.Shared || (isRevocation ? owner.IsUnassigned : each.Member > 0 && !after.TryGetMember(each.Member, out _)))
             {
                 return Refused($"partition {each.Partition} of topic {change.Name} cannot go to {each.Member} in group {after.Name}");
             }
@@ -141,5 +141,5 @@ internal static class GroupRules
         return new GroupTopic(change.Id, change.Name, owners);
     }
 
-    private static Error Refused(string why) => new(ErrorCode.PreconditionFailed, why);
+    private static Error Refused(string reason) => new(ErrorCode.PreconditionFailed, reason);
 }

@@ -13,7 +13,7 @@ public sealed record GroupTopic(TopicId Id, string Name, IReadOnlyList<Partition
 /// <param name="RevokedAt">The group epoch in which the partition was revoked; 0 if it is not revoked.</param>
 public readonly record struct PartitionOwner(int Member, int Epoch, int RevokedAt)
 {
-    public bool IsNobody => Member == 0;
+    public bool IsUnassigned => Member == 0;
 
     public bool IsRevoked => RevokedAt != 0;
 }

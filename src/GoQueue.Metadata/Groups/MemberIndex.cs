@@ -49,8 +49,8 @@ internal sealed class MemberIndex
             for (int i = 0; i < topic.Partitions.Count; i++)
             {
                 PartitionOwner owner = topic.Partitions[i];
-                IsRebalancing |= owner.IsNobody || owner.IsRevoked;
-                if (owner.IsNobody)
+                IsRebalancing |= owner.IsUnassigned || owner.IsRevoked;
+                if (owner.IsUnassigned)
                 {
                     continue;
                 }

@@ -19,31 +19,31 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
     /// <summary>
     /// How long after a close a heartbeat may still come from the old process. A restarted process takes longer to register.
     /// </summary>
-    private static readonly TimeSpan late = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan lateHeartbeatWindow = TimeSpan.FromMilliseconds(300);
 
-    private readonly SortedDictionary<NodeId, Known> known = [];
+    private readonly SortedDictionary<NodeId, LivenessEntry> known = [];
 
     /// <summary>Restarts all timeouts. Called when this node becomes the controller or resumes from a pause.</summary>
     public void RenewAll(IEnumerable<BrokerImage> brokers, TimeSpan now)
     {
         foreach (BrokerImage broker in brokers)
         {
-            Known renewed = Of(broker.Node);
-            renewed.LastHeard = now;
-            renewed.HeardEpoch = BrokerEpoch.None; // Unfenced brokers stay unfenced; a fenced broker must send a new heartbeat.
+            LivenessEntry renewed = Of(broker.Node);
+            renewed.LastHeartbeat = now;
+            renewed.HeartbeatEpoch = BrokerEpoch.None; // Unfenced brokers stay unfenced; a fenced broker must send a new heartbeat.
         }
     }
 
     /// <summary>Records a heartbeat.</summary>
     /// <param name="applied">The image version that the broker has applied.</param>
-    public void Heard(NodeId node, BrokerEpoch epoch, long applied, bool wantsToStop, TimeSpan now)
+    public void RecordHeartbeat(NodeId node, BrokerEpoch epoch, long applied, bool wantsToStop, TimeSpan now)
     {
-        Known broker = Of(node);
-        broker.LastHeard = now;
-        broker.HeardEpoch = epoch;
+        LivenessEntry broker = Of(node);
+        broker.LastHeartbeat = now;
+        broker.HeartbeatEpoch = epoch;
         broker.Applied = applied;
         broker.WantsToStop = wantsToStop;
-        bool mayBeLate = broker.ClosedAt is { } closed && now - closed < late;
+        bool mayBeLate = broker.ClosedAt is { } closed && now - closed < lateHeartbeatWindow;
         if (!mayBeLate)
         {
             broker.ClosedAt = null;
@@ -54,13 +54,13 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
     /// <summary>Records a change in the connection to a node.</summary>
     public void LinkChanged(PeerLinkChange change, TimeSpan now)
     {
-        Known broker = Of(change.Peer);
+        LivenessEntry broker = Of(change.Peer);
         broker.Incarnation = Guid.Empty; // The incarnation from a lost connection is stale; the disk may have been replaced since.
         switch (change.State)
         {
             case PeerLinkState.Up:
                 // After a refused connection this is a new process, so the previous process's heartbeats do not apply.
-                broker.HeardEpoch = broker.IsRefused ? BrokerEpoch.None : broker.HeardEpoch;
+                broker.HeartbeatEpoch = broker.IsRefused ? BrokerEpoch.None : broker.HeartbeatEpoch;
                 broker.ClosedAt = null;
                 broker.IsRefused = false;
                 broker.Incarnation = change.Incarnation;
@@ -74,16 +74,16 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         }
     }
 
-    public bool IsGone(NodeId node, TimeSpan now) => known.TryGetValue(node, out Known? broker) && (broker.IsRefused || (broker.LastHeard is { } heard && now - heard >= timeOut));
+    public bool IsGone(NodeId node, TimeSpan now) => known.TryGetValue(node, out LivenessEntry? broker) && (broker.IsRefused || (broker.LastHeartbeat is { } heard && now - heard >= timeOut));
 
     /// <summary>
     /// Returns true if the broker may be unfenced: it sent a heartbeat in its current epoch and has applied its registration.
     /// </summary>
     public bool IsReady(BrokerImage broker, TimeSpan now) =>
-        known.TryGetValue(broker.Node, out Known? heard) && heard.HeardEpoch == broker.Epoch && heard.Applied >= broker.Epoch.Value && !IsGone(broker.Node, now);
+        known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch && heard.Applied >= broker.Epoch.Value && !IsGone(broker.Node, now);
 
     /// <summary>Returns true if the broker requested a controlled shutdown in its current epoch.</summary>
-    public bool WantsToStop(BrokerImage broker) => known.TryGetValue(broker.Node, out Known? heard) && heard.HeardEpoch == broker.Epoch && heard.WantsToStop;
+    public bool WantsToStop(BrokerImage broker) => known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch && heard.WantsToStop;
 
     /// <summary>The incarnation of each connected node, as verified by the peer handshake.</summary>
     public IReadOnlyDictionary<NodeId, Guid> Incarnations
@@ -91,7 +91,7 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         get
         {
             SortedDictionary<NodeId, Guid> proved = [];
-            foreach ((NodeId node, Known broker) in known)
+            foreach ((NodeId node, LivenessEntry broker) in known)
             {
                 if (broker.Incarnation != Guid.Empty)
                 {
@@ -103,27 +103,27 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         }
     }
 
-    private Known Of(NodeId node)
+    private LivenessEntry Of(NodeId node)
     {
-        if (!known.TryGetValue(node, out Known? broker))
+        if (!known.TryGetValue(node, out LivenessEntry? broker))
         {
-            known.Add(node, broker = new Known());
+            known.Add(node, broker = new LivenessEntry());
         }
 
         return broker;
     }
 
-    private sealed class Known
+    private sealed class LivenessEntry
     {
         /// <summary>The time of the last heartbeat. Null means none yet, which does not count as a failure.</summary>
-        public TimeSpan? LastHeard { get; set; }
+        public TimeSpan? LastHeartbeat { get; set; }
 
         /// <summary>When the peer last closed its connection. Null after a reconnect or a later heartbeat.</summary>
         public TimeSpan? ClosedAt { get; set; }
 
         public bool IsRefused { get; set; }
 
-        public BrokerEpoch HeardEpoch { get; set; }
+        public BrokerEpoch HeartbeatEpoch { get; set; }
 
         public long Applied { get; set; }
 

@@ -10,7 +10,7 @@ namespace GoQueue.Metadata.Policy;
 /// </summary>
 internal sealed class BrokerLoads
 {
-    private readonly Dictionary<NodeId, int> places = [];
+    private readonly Dictionary<NodeId, int> indexes = [];
     private readonly int[] replicas;
     private readonly int[] leaders;
 
@@ -21,7 +21,7 @@ internal sealed class BrokerLoads
         leaders = new int[brokers.Count];
         for (int i = 0; i < brokers.Count; i++)
         {
-            places.Add(brokers[i].Node, i);
+            indexes.Add(brokers[i].Node, i);
         }
     }
 
@@ -45,20 +45,20 @@ internal sealed class BrokerLoads
 
     public static BrokerLoads Empty(IReadOnlyList<BrokerImage> brokers) => new(brokers);
 
-    public bool Counts(NodeId node) => places.ContainsKey(node);
+    public bool Counts(NodeId node) => indexes.ContainsKey(node);
 
     public int ReplicasOf(int place) => replicas[place];
 
     /// <summary>Returns the number of partitions for which the broker is the preferred leader.</summary>
     public int LeadersOf(int place) => leaders[place];
 
-    public int PlaceOf(NodeId node) => places[node];
+    public int IndexOf(NodeId node) => indexes[node];
 
     public void Add(NodeList target, int count)
     {
         for (int i = 0; i < target.Count; i++)
         {
-            if (places.TryGetValue(target[i], out int place))
+            if (indexes.TryGetValue(target[i], out int place))
             {
                 replicas[place] += count;
                 leaders[place] += i == 0 ? count : 0;

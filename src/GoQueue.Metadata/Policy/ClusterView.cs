@@ -7,7 +7,7 @@ namespace GoQueue.Metadata.Policy;
 /// <summary>The input for controller decisions: one image and the controller's view of broker liveness. Immutable.</summary>
 public sealed class ClusterView
 {
-    private readonly Dictionary<NodeId, Standing> standings = []; // Used only for lookups, so its order does not matter.
+    private readonly Dictionary<NodeId, BrokerAvailability> availability = []; // Used only for lookups, so its order does not matter.
 
     /// <summary>Creates the view of a node other than the controller, in which every unfenced broker is alive.</summary>
     public ClusterView(MetadataImage image)
@@ -21,27 +21,27 @@ public sealed class ClusterView
         Image = image;
         foreach (BrokerImage broker in image.Brokers)
         {
-            standings.Add(broker.Node, new Standing(broker.IsFenced || isGone(broker), broker.IsStopping, broker.IsDraining));
+            availability.Add(broker.Node, new BrokerAvailability(broker.IsFenced || isGone(broker), broker.IsStopping, broker.IsDraining));
         }
     }
 
     public MetadataImage Image { get; }
 
     /// <summary>Returns true if the broker can be elected leader now.</summary>
-    public bool MayLead(NodeId node) => standings.TryGetValue(node, out Standing standing) && !standing.IsGone && !standing.IsStopping;
+    public bool MayLead(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && !brokerAvailability.IsGone && !brokerAvailability.IsStopping;
 
     /// <summary>Returns true if the broker is fenced, about to be fenced, or unregistered.</summary>
-    public bool IsGone(NodeId node) => !standings.TryGetValue(node, out Standing standing) || standing.IsGone;
+    public bool IsGone(NodeId node) => !availability.TryGetValue(node, out BrokerAvailability brokerAvailability) || brokerAvailability.IsGone;
 
-    public bool IsStopping(NodeId node) => standings.TryGetValue(node, out Standing standing) && standing.IsStopping;
+    public bool IsStopping(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsStopping;
 
-    public bool IsDraining(NodeId node) => standings.TryGetValue(node, out Standing standing) && standing.IsDraining;
+    public bool IsDraining(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsDraining;
 
     /// <summary>
     /// Returns true if the partition needs no change: its leader is staying, all in-sync replicas are alive and staying, and no
     /// reassignment is running. Allocation-free, because it runs for every partition of a topic whenever one of them changes.
     /// </summary>
-    public bool IsAtRest(PartitionImage partition)
+    public bool IsStable(PartitionImage partition)
     {
         if (partition.Leader is not { } leader || partition.IsReassigning || IsDraining(leader))
         {
@@ -60,5 +60,5 @@ public sealed class ClusterView
         return true;
     }
 
-    private readonly record struct Standing(bool IsGone, bool IsStopping, bool IsDraining);
+    private readonly record struct BrokerAvailability(bool IsGone, bool IsStopping, bool IsDraining);
 }

@@ -12,7 +12,7 @@ public static class PartitionPolicy
 {
     /// <summary>Returns the required change, or null. Returns null once that change has been applied.</summary>
     public static PartitionChange? Next(TopicImage topic, PartitionImage partition, ClusterView view) =>
-        view.IsAtRest(partition) ? null : Repair(topic, partition, view) ?? ReassignmentPolicy.Complete(topic, partition, view);
+        view.IsStable(partition) ? null : Repair(topic, partition, view) ?? ReassignmentPolicy.Complete(topic, partition, view);
 
     /// <summary>
     /// Removes failed brokers from the ISR and elects a leader. If the whole ISR has failed, it is left unchanged, and the first member to

@@ -67,7 +67,7 @@ public static class Placement
     {
         private readonly BrokerLoads cluster;
         private readonly BrokerLoads topic;
-        private readonly int[] turn; // The tie-breaker: a broker order that differs per topic.
+        private readonly int[] tieBreak; // The tie-breaker: a broker order that differs per topic.
         private readonly List<NodeId> chosen = [];
         private readonly List<string?> racks = [];
 
@@ -75,11 +75,11 @@ public static class Placement
         {
             cluster = BrokerLoads.Of(image, brokers);
             topic = BrokerLoads.Empty(brokers);
-            turn = new int[brokers.Count];
+            tieBreak = new int[brokers.Count];
             int first = (int)((uint)seed % (uint)brokers.Count);
-            for (int i = 0; i < turn.Length; i++)
+            for (int i = 0; i < tieBreak.Length; i++)
             {
-                turn[i] = (i - first + turn.Length) % turn.Length;
+                tieBreak[i] = (i - first + tieBreak.Length) % tieBreak.Length;
             }
         }
 
@@ -103,7 +103,7 @@ public static class Placement
         private int Best()
         {
             int best = -1;
-            for (int place = 0; place < turn.Length; place++)
+            for (int place = 0; place < tieBreak.Length; place++)
             {
                 if (!chosen.Contains(topic.Brokers[place].Node) && (best < 0 || Cost(place).CompareTo(Cost(best)) < 0))
                 {
@@ -123,7 +123,7 @@ public static class Placement
             BrokerImage broker = topic.Brokers[place];
             bool leads = chosen.Count == 0;
             int first = leads ? topic.LeadersOf(place) : broker.Rack is { } rack ? racks.Count(taken => taken == rack) : 0;
-            return (broker.IsFenced ? 1 : 0, first, topic.ReplicasOf(place), leads ? cluster.LeadersOf(place) : 0, cluster.ReplicasOf(place), turn[place]);
+            return (broker.IsFenced ? 1 : 0, first, topic.ReplicasOf(place), leads ? cluster.LeadersOf(place) : 0, cluster.ReplicasOf(place), tieBreak[place]);
         }
     }
 }

@@ -110,7 +110,7 @@ public sealed class ReassignmentPlan
         NodeId most = nodes[^1];
         for (int i = nodes.Count - 2; i >= 0; i--)
         {
-            most = loads.ReplicasOf(loads.PlaceOf(nodes[i])) > loads.ReplicasOf(loads.PlaceOf(most)) ? nodes[i] : most;
+            most = loads.ReplicasOf(loads.IndexOf(nodes[i])) > loads.ReplicasOf(loads.IndexOf(most)) ? nodes[i] : most;
         }
 
         return most;
@@ -128,7 +128,7 @@ public sealed class ReassignmentPlan
                 continue;
             }
 
-            (int, int) cost = (Crowding(except, node), loads.ReplicasOf(place));
+            (int, int) cost = (CountOnSameRack(except, node), loads.ReplicasOf(place));
             if (best is null || cost.CompareTo(bestCost) < 0)
             {
                 (best, bestCost) = (node, cost);
@@ -139,7 +139,7 @@ public sealed class ReassignmentPlan
     }
 
     /// <summary>Counts the other replicas on this node's rack.</summary>
-    private int Crowding(NodeList replicas, NodeId node) =>
+    private int CountOnSameRack(NodeList replicas, NodeId node) =>
         racks[node] is { } rack ? replicas.Count(other => other != node && racks.GetValueOrDefault(other) == rack) : 0;
 
     private void EvenReplicas()
@@ -155,8 +155,8 @@ public sealed class ReassignmentPlan
                 {
                     NodeList others = target.Without(full);
                     if (LeastLoaded(target, null) is { } empty
-                        && loads.ReplicasOf(loads.PlaceOf(full)) - loads.ReplicasOf(loads.PlaceOf(empty)) > 1
-                        && Crowding(others, empty) <= Crowding(others, full))
+                        && loads.ReplicasOf(loads.IndexOf(full)) - loads.ReplicasOf(loads.IndexOf(empty)) > 1
+                        && CountOnSameRack(others, empty) <= CountOnSameRack(others, full))
                     {
                         Retarget(i, NodeList.From(target.Select(node => node == full ? empty : node)));
                         moved = true;
@@ -176,9 +176,9 @@ public sealed class ReassignmentPlan
             for (int i = 0; i < partitions.Count; i++)
             {
                 NodeList target = partitions[i].Target;
-                int leads = loads.LeadersOf(loads.PlaceOf(target[0]));
-                NodeId best = target.MinBy(node => loads.LeadersOf(loads.PlaceOf(node)));
-                if (leads - loads.LeadersOf(loads.PlaceOf(best)) > 1)
+                int leads = loads.LeadersOf(loads.IndexOf(target[0]));
+                NodeId best = target.MinBy(node => loads.LeadersOf(loads.IndexOf(node)));
+                if (leads - loads.LeadersOf(loads.IndexOf(best)) > 1)
                 {
                     Retarget(i, NodeList.Of(best).With(target));
                     moved = true;

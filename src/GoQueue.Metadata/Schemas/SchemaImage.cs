@@ -26,7 +26,7 @@ public sealed record SchemaImage
     public required IReadOnlyList<SchemaReference> References { get; init; }
 
     /// <summary>Returns null if the fields form a valid schema entry, or else the reason.</summary>
-    internal static string? WhyNot(Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
+    internal static string? CheckFields(Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
         fingerprint == Guid.Empty || !Enum.IsDefined(type) ? "its type or fingerprint is invalid"
         : text.Length is 0 or > MaxTextLength || !SubjectName.IsText(text) ? $"it has {text.Length} characters; use 1 to {MaxTextLength}, in valid Unicode"
         : references.Count > MaxReferences ? $"it has {references.Count} references; the limit is {MaxReferences}"

@@ -25,9 +25,9 @@ internal static class SchemaRules
             }
         }
 
-        if (WhyNot(before, subject, schema, command) is { } refused)
+        if (CheckRegistration(before, subject, schema, command) is { } error)
         {
-            return refused;
+            return error;
         }
 
         SchemaRegistry after = before;
@@ -79,12 +79,12 @@ internal static class SchemaRules
             return new Error(ErrorCode.SchemaNotDeleted, $"{what} must be soft-deleted before it can be deleted permanently");
         }
 
-        if (StillNeeded(before, command) is { } user)
+        if (FindReferrer(before, command) is { } user)
         {
             return new Error(ErrorCode.SchemaReferenced, $"{what} is referenced by the schema with the id {user.Id}; delete that first");
         }
 
-        return command.IsPermanent ? Remove(before, subject, meant, revision) : Hide(before, subject, meant, isWhole: command.Version == 0, revision);
+        return command.IsPermanent ? Remove(before, subject, meant, revision) : SoftDelete(before, subject, meant, isWhole: command.Version == 0, revision);
     }
 
     public static Result<SchemaRegistry> Set(SchemaRegistry before, SetSchemaSettingCommand command, long revision)
@@ -131,7 +131,7 @@ internal static class SchemaRules
         }
     }
 
-    private static Error? WhyNot(SchemaRegistry before, SubjectImage subject, SchemaImage? schema, RegisterSchemaCommand command)
+    private static Error? CheckRegistration(SchemaRegistry before, SubjectImage subject, SchemaImage? schema, RegisterSchemaCommand command)
     {
         SchemaMode mode = before.ModeOf(subject);
         if (mode is SchemaMode.ReadOnly or SchemaMode.ReadOnlyOverride)
@@ -180,12 +180,12 @@ internal static class SchemaRules
     /// <summary>
     /// Returns a schema that references the versions being deleted, or null. Soft-deleted referrers count only for a permanent deletion.
     /// </summary>
-    private static SchemaImage? StillNeeded(SchemaRegistry before, DeleteSchemasCommand command) =>
+    private static SchemaImage? FindReferrer(SchemaRegistry before, DeleteSchemasCommand command) =>
         before.ReferencesTo(command.Subject, command.Version).FirstOrDefault(user => before.VersionsOf(user.Id)
             .Any(place => (command.IsPermanent || !place.Version.IsDeleted) && (command.Version > 0 || place.Subject.Name != command.Subject)));
 
     /// <summary>Soft-deletes versions. Deleting a whole subject also clears its settings.</summary>
-    private static (SchemaRegistry After, IReadOnlyList<int> Versions) Hide(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, bool isWhole, long revision)
+    private static (SchemaRegistry After, IReadOnlyList<int> Versions) SoftDelete(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, bool isWhole, long revision)
     {
         int[] hidden = [.. meant.Where(static version => !version.IsDeleted).Select(static version => version.Version)];
         SubjectVersion[] versions = [.. subject.Versions.Select(version => version with { IsDeleted = version.IsDeleted || hidden.Contains(version.Version) })];

@@ -13,11 +13,11 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
     /// <summary>The maximum total number of cluster-wide and per-node settings.</summary>
     public const int MaxSettings = 100_000;
 
-    internal static readonly SettingRegistry Empty = new(ImmutableSortedDictionary.Create<Place, string>(Comparer<Place>.Create(Compare)));
+    internal static readonly SettingRegistry Empty = new(ImmutableSortedDictionary.Create<ScopedSettingKey, string>(Comparer<ScopedSettingKey>.Create(Compare)));
 
-    private readonly ImmutableSortedDictionary<Place, string> values;
+    private readonly ImmutableSortedDictionary<ScopedSettingKey, string> values;
 
-    private SettingRegistry(ImmutableSortedDictionary<Place, string> values) => this.values = values;
+    private SettingRegistry(ImmutableSortedDictionary<ScopedSettingKey, string> values) => this.values = values;
 
     public int Count => values.Count;
 
@@ -29,23 +29,23 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
     /// <param name="value">The new value, or null to remove the setting.</param>
     internal SettingRegistry With(NodeId? node, string key, string? value)
     {
-        Place place = new(node?.Value ?? string.Empty, key);
-        ImmutableSortedDictionary<Place, string> next = value is null ? values.Remove(place) : values.SetItem(place, value);
+        ScopedSettingKey position = new(node?.Value ?? string.Empty, key);
+        ImmutableSortedDictionary<ScopedSettingKey, string> next = value is null ? values.Remove(position) : values.SetItem(position, value);
         return next == values ? this : new SettingRegistry(next);
     }
 
     internal SettingRegistry Without(NodeId node)
     {
-        ImmutableSortedDictionary<Place, string> next = values.RemoveRange(values.Keys.Where(place => place.Node == node.Value));
+        ImmutableSortedDictionary<ScopedSettingKey, string> next = values.RemoveRange(values.Keys.Where(position => position.Node == node.Value));
         return next == values ? this : new SettingRegistry(next);
     }
 
-    private static int Compare(Place left, Place right)
+    private static int Compare(ScopedSettingKey left, ScopedSettingKey right)
     {
         int byNode = string.CompareOrdinal(left.Node, right.Node);
         return byNode != 0 ? byNode : string.CompareOrdinal(left.Key, right.Key);
     }
 
     /// <param name="Node">Empty for all nodes.</param>
-    private readonly record struct Place(string Node, string Key);
+    private readonly record struct ScopedSettingKey(string Node, string Key);
 }

@@ -123,7 +123,7 @@ internal static class MetadataSnapshotCodec
     /// </summary>
     private static bool HaveCreators(MetadataImage image) =>
         image.Topics.Any(static topic => topic.Creator != Creator.None) || image.DeletedTopics.All.Any(static deleted => deleted.Topic.Creator != Creator.None)
-        || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None) || image.Quotas.All.Any(static quota => quota.Value.HasStocksOf(quota.Key));
+        || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None) || image.Quotas.All.Any(static quota => quota.Value.HasNonTenantUsageLimits(quota.Key));
 
     private static Result<MetadataImage> ReadImage(FieldReader from, byte format)
     {
@@ -147,9 +147,9 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its brokers or events are truncated, out of order or out of bounds");
         }
 
-        if (!ReadTopics(ref from, nodes, version, reassignmentTotal, format).TryGet(out TopicRegistry? topics, out Error refused))
+        if (!ReadTopics(ref from, nodes, version, reassignmentTotal, format).TryGet(out TopicRegistry? topics, out Error error))
         {
-            return refused;
+            return error;
         }
 
         GroupRegistry? groups = format < 3 ? GroupRegistry.Empty : from.ReadGroups(version);
@@ -257,7 +257,7 @@ internal static class MetadataSnapshotCodec
                 return Corrupt($"topic {i} of {count} is truncated");
             }
 
-            if (topic.FindFault(version) is { } fault)
+            if (topic.CheckTopic(version) is { } fault)
             {
                 return Corrupt($"topic {i} of {count} is invalid: {fault}");
             }
@@ -285,5 +285,5 @@ internal static class MetadataSnapshotCodec
         return topics.Build(reassignmentTotal) is { } registry ? registry : Corrupt($"{reassignmentTotal} reassignments do not fit the partitions");
     }
 
-    private static Error Corrupt(string why) => new(ErrorCode.CorruptLog, "the metadata snapshot cannot be used: " + why);
+    private static Error Corrupt(string reason) => new(ErrorCode.CorruptLog, "the metadata snapshot cannot be used: " + reason);
 }

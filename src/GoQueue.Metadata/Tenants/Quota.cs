@@ -32,13 +32,13 @@ public sealed record Quota
     public static Error Exceeded(QuotaSubject subject, QuotaResource resource, long limit, long used) => new(
         ErrorCode.QuotaExceeded,
         $"{subject} has a quota of {limit} {resource.Name()} and uses {used}, so this request exceeds the quota; "
-            + $"{resource.WayOut()}, or ask an admin to raise the quota (goqueue tenant set-quota)");
+            + $"{resource.Remedy()}, or ask an admin to raise the quota (goqueue tenant set-quota)");
 
     /// <summary>Returns null if the limits are valid, or else the error.</summary>
     public Error? Validate() => limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit must be 0 or more; 0 means unlimited") : null;
 
     /// <summary>Returns true if a user or client has a limit that format version 1 allowed only for tenants.</summary>
-    internal bool HasStocksOf(QuotaSubject subject) => subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
+    internal bool HasNonTenantUsageLimits(QuotaSubject subject) => subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
 }
 
 /// <summary>The tenant, user or client that a quota applies to.</summary>

@@ -52,7 +52,7 @@ public static class QuotaResources
         _ => "delayed messages",
     };
 
-    internal static string WayOut(this QuotaResource resource) => resource switch
+    internal static string Remedy(this QuotaResource resource) => resource switch
     {
         QuotaResource.Connections => "close or share connections",
         QuotaResource.StoredBytes => "delete topics or shorten their retention",

@@ -17,19 +17,19 @@ public static class TenantName
     public const char Separator = '/';
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => name is not null && IsOne(name) ? null : new Error(ErrorCode.InvalidArgument,
+    public static Error? Validate(string? name) => name is not null && IsValid(name) ? null : new Error(ErrorCode.InvalidArgument,
         $"a tenant name must have 1 to {MaxLength} characters from a-z 0-9 -");
 
     /// <summary>Returns the tenant in a name's prefix; null if there is none.</summary>
-    public static string? Of(string name) => name.IndexOf(Separator) is var end and > 0 && IsOne(name.AsSpan(0, end)) ? name[..end] : null;
+    public static string? Of(string name) => name.IndexOf(Separator) is var end and > 0 && IsValid(name.AsSpan(0, end)) ? name[..end] : null;
 
     /// <summary>Returns the name without its tenant prefix.</summary>
-    public static string Own(string name) => Of(name) is { } tenant ? name[(tenant.Length + 1)..] : name;
+    public static string Unqualified(string name) => Of(name) is { } tenant ? name[(tenant.Length + 1)..] : name;
 
     /// <summary>Returns the prefix of a tenant's resource names; empty for the default tenant.</summary>
     public static string PrefixOf(string tenant) => tenant == Default ? string.Empty : tenant + Separator;
 
-    private static bool IsOne(ReadOnlySpan<char> name)
+    private static bool IsValid(ReadOnlySpan<char> name)
     {
         foreach (char c in name)
         {

@@ -7,8 +7,8 @@ public static class DeadLetterTopic
 
     public static string Of(string topic) => topic + Suffix;
 
-    public static bool IsOne(string topic) => topic.EndsWith(Suffix, StringComparison.Ordinal);
+    public static bool IsDeadLetterTopic(string topic) => topic.EndsWith(Suffix, StringComparison.Ordinal);
 
     /// <summary>Returns the source topic of a dead-letter topic; null for any other name.</summary>
-    public static string? SourceOf(string name) => IsOne(name) ? name[..^Suffix.Length] : null;
+    public static string? SourceOf(string name) => IsDeadLetterTopic(name) ? name[..^Suffix.Length] : null;
 }

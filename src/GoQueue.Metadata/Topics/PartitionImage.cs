@@ -74,7 +74,7 @@ public sealed record PartitionImage
     };
 
     /// <summary>Returns null if the partition is consistent, or else the violated invariant.</summary>
-    public string? FindFault()
+    public string? CheckConsistency()
     {
         if (Replicas.Count is < 1 or > MaxReplicas)
         {

@@ -67,7 +67,7 @@ public static class PartitionLayout
                 }
             }
 
-            if (partition.FindFault() is { } fault)
+            if (partition.CheckConsistency() is { } fault)
             {
                 return new Error(ErrorCode.InvalidArgument, $"partition {partition.Index} is inconsistent: {fault}");
             }

@@ -52,7 +52,7 @@ internal static class PartitionRules
     /// <summary>Checks the invariants that hold for every change (M1-M3, L1, L2). A violation is a bug in this class.</summary>
     private static void Check(PartitionImage before, PartitionImage after, ElectionKind election, int minInSync)
     {
-        if (after.FindFault() is { } fault)
+        if (after.CheckConsistency() is { } fault)
         {
             throw new InvariantViolationException($"partition {after.Index} fits together: {fault}");
         }

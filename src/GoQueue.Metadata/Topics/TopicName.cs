@@ -12,16 +12,16 @@ public static class TopicName
     public const int MaxLength = 249;
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => FindFault(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
+    public static Error? Validate(string? name) => CheckName(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
 
     /// <summary>
     /// Validates a name that may have a tenant prefix, as stored in the metadata log. The length limit includes the prefix.
     /// </summary>
-    public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Own(name) : name);
+    public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Unqualified(name) : name);
 
     /// <summary>Returns null if a name follows the rules for topic names, or else the reason.</summary>
     /// <param name="kind">The kind of name, for the error message.</param>
-    internal static string? FindFault(string? name, string kind)
+    internal static string? CheckName(string? name, string kind)
     {
         if (string.IsNullOrEmpty(name))
         {

@@ -11,18 +11,18 @@ public static class TopicPattern
 {
     private const char Any = '*';
 
-    public static bool IsOne(string text) => text.Contains(Any, StringComparison.Ordinal);
+    public static bool IsPattern(string text) => text.Contains(Any, StringComparison.Ordinal);
 
     /// <summary>Returns null for a valid name or pattern, or else the error.</summary>
     public static Error? Validate(string? text) =>
-        text?.Length <= TopicName.MaxLength && IsOne(text) && TopicName.ValidateQualified(text.Replace(Any, '-')) is null ? null : TopicName.ValidateQualified(text);
+        text?.Length <= TopicName.MaxLength && IsPattern(text) && TopicName.ValidateQualified(text.Replace(Any, '-')) is null ? null : TopicName.ValidateQualified(text);
 
     /// <summary>Returns true if any name or pattern in the subscription matches the topic.</summary>
     public static bool Selects(IReadOnlyList<string> subscription, string topic)
     {
         foreach (string text in subscription)
         {
-            if (IsOne(text) ? Matches(text, topic) : text == topic)
+            if (IsPattern(text) ? Matches(text, topic) : text == topic)
             {
                 return true;
             }
@@ -34,7 +34,7 @@ public static class TopicPattern
     /// <summary>Returns the distinct existing topics that match the subscription.</summary>
     public static IEnumerable<TopicImage> Find(MetadataImage image, IReadOnlyList<string> subscription)
     {
-        if (subscription.Any(IsOne))
+        if (subscription.Any(IsPattern))
         {
             return image.Topics.Where(topic => Selects(subscription, topic.Name));
         }
@@ -45,7 +45,7 @@ public static class TopicPattern
     /// <summary>Matches a pattern. The worst case is the combined length of both strings times the number of wildcards.</summary>
     private static bool Matches(string pattern, string topic)
     {
-        if ((DeadLetterTopic.IsOne(topic) && !DeadLetterTopic.IsOne(pattern)) || !TenantOf(pattern).SequenceEqual(TenantOf(topic)))
+        if ((DeadLetterTopic.IsDeadLetterTopic(topic) && !DeadLetterTopic.IsDeadLetterTopic(pattern)) || !TenantOf(pattern).SequenceEqual(TenantOf(topic)))
         {
             return false;
         }

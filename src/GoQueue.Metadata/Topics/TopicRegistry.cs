@@ -82,7 +82,7 @@ internal sealed class TopicRegistry
     public bool TryGet(TopicId id, [MaybeNullWhen(false)] out TopicImage topic) => ById.TryGetValue(id, out topic);
 
     /// <summary>Returns null if the topic can be added, or else the error.</summary>
-    public Error? Refuses(string name, int partitions)
+    public Error? CheckAdd(string name, int partitions)
     {
         if (Spellings.TryGetValue(name, out string? spelling))
         {

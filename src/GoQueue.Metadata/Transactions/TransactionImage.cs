@@ -52,7 +52,7 @@ public sealed record TransactionImage
     /// For an ending transaction, true if the next one may write to the same partitions without registering them (T4). They stay registered
     /// until it ends, so every write that a leader accepts gets a marker.
     /// </summary>
-    public bool GoesOn { get; init; }
+    public bool KeepsPartitions { get; init; }
 
     /// <summary>The start time; None if no transaction is open or ending.</summary>
     public UnixMillis StartedAt { get; init; } = UnixMillis.None;
@@ -60,7 +60,7 @@ public sealed record TransactionImage
     /// <summary>
     /// The producer's last heartbeat in the open transaction. None if it sends no heartbeats, in which case none are expected.
     /// </summary>
-    public UnixMillis HeardAt { get; init; } = UnixMillis.None;
+    public UnixMillis LastHeartbeat { get; init; } = UnixMillis.None;
 
     /// <summary>The host of the client that began the transaction; empty if unknown.</summary>
     public string ClientHost { get; init; } = string.Empty;
@@ -96,15 +96,15 @@ public sealed record TransactionImage
 
     public bool IsEnding => State is TransactionState.Committing or TransactionState.Aborting;
 
-    public bool IsRegistered(TopicPartition partition) => PlaceOf(partition) >= 0;
+    public bool IsRegistered(TopicPartition partition) => IndexOf(partition) >= 0;
 
     /// <summary>Returns true if the partition is sure to get this transaction's marker, so its leader need not register it.</summary>
-    public bool MayWrite(TransactionId id, TopicPartition partition) => id == Current && (GoesOn || State is TransactionState.Ongoing or TransactionState.Ready) && IsRegistered(partition);
+    public bool MayWrite(TransactionId id, TopicPartition partition) => id == Current && (KeepsPartitions || State is TransactionState.Ongoing or TransactionState.Ready) && IsRegistered(partition);
 
     /// <summary>
     /// Maps an identity that the client keeps across transactions to the current transaction. Returns any other id unchanged.
     /// </summary>
-    public TransactionId MeantBy(TransactionId client) => KeptAs == KeptIdentity.Valid && client == Kept ? Current : client;
+    public TransactionId Resolve(TransactionId client) => KeptAs == KeptIdentity.Valid && client == Kept ? Current : client;
 
     /// <summary>Returns true if the identity belongs to the latest producer, which may exchange it for a new one.</summary>
     public bool MayExchange(TransactionId client) => client == Current || (KeptAs != KeptIdentity.None && client == Kept);
@@ -113,7 +113,7 @@ public sealed record TransactionImage
     /// Returns null if the transaction id is usable. Errors: <c>TransactionEnded</c>, <c>InvalidProducerEpoch</c> (fenced),
     /// <c>ConcurrentTransactions</c>, <c>UnknownTransaction</c>.
     /// </summary>
-    public Error? RefuseUse(TransactionId id)
+    public Error? CheckUse(TransactionId id)
     {
         if (id == Current)
         {
@@ -148,10 +148,10 @@ public sealed record TransactionImage
             && !ProducerId.IsNone && ProducerId.Value < nextProducerId.Value
             && Epoch >= 0 && (!isLast || IsEnding)
             && (isLast ? Successor.Value > ProducerId.Value && Successor.Value < nextProducerId.Value : Successor == ProducerId.None)
-            && IsHost(ClientHost) && (State == TransactionState.Ongoing ? HeardAt.Value >= -1 : HeardAt == UnixMillis.None)
+            && IsHost(ClientHost) && (State == TransactionState.Ongoing ? LastHeartbeat.Value >= -1 : LastHeartbeat == UnixMillis.None)
             && !LastUsed.IsNone && (IsOpen ? !StartedAt.IsNone : StartedAt == UnixMillis.None)
             && (State == TransactionState.Ongoing || Partitions.Count > 0 == (State != TransactionState.Empty))
-            && (!GoesOn || (IsEnding && Successor.IsNone))
+            && (!KeepsPartitions || (IsEnding && Successor.IsNone))
             && Enum.IsDefined(KeptAs) && (KeptAs == KeptIdentity.None ? Kept == TransactionId.None : Kept.Producer.Value >= 0 && Kept.Producer.Value < nextProducerId.Value && Kept.Epoch >= 0)
             && FitsEnd()
             && ArePartitionsInOrder();
@@ -182,7 +182,7 @@ public sealed record TransactionImage
         return true;
     }
 
-    private int PlaceOf(TopicPartition partition)
+    private int IndexOf(TopicPartition partition)
     {
         int low = 0;
         int high = Partitions.Count - 1;

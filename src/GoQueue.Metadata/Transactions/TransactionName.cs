@@ -8,9 +8,9 @@ public static class TransactionName
     public const int MaxLength = 249;
 
     /// <summary>The prefix reserved for the brokers' internal transactions.</summary>
-    public const string OwnPrefix = "goqueue.";
+    public const string InternalPrefix = "goqueue.";
 
-    public static bool IsOwn(string name) => name.StartsWith(OwnPrefix, StringComparison.Ordinal);
+    public static bool IsInternal(string name) => name.StartsWith(InternalPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns null if the id is valid, or else the error.</summary>
     public static Error? Validate(string? name)

@@ -29,7 +29,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         TransactionChange.Register register => Register(register),
         TransactionChange.End end => End(end),
         TransactionChange.Complete complete => Complete(complete.Markers),
-        TransactionChange.Hear hear => Hear(hear.Id),
+        TransactionChange.RecordHeartbeat hear => ApplyHeartbeat(hear.Id),
         TransactionChange.Expire expire => Expire(expire.Id),
         _ => throw new InvariantViolationException($"change {change.GetType().Name} of a transaction has no rule"),
     };
@@ -66,7 +66,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             return new Error(ErrorCode.ConcurrentTransactions, $"the previous transaction of {known.Name} has not completed yet");
         }
 
-        TransactionImage next = Raised(known);
+        TransactionImage next = WithNextEpoch(known);
         return next.ProducerId.IsNone
             ? NoProducerId()
             : Put(Opened(Kept(next, begin.Exchanges, KeptIdentity.Exchanged) with { TimeoutMillis = begin.TimeoutMillis, ClientHost = begin.ClientHost, Creator = begin.Creator }, begin.IsOpened));
@@ -99,9 +99,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             return unknown;
         }
 
-        if (known.RefuseUse(register.Id) is { } refused)
+        if (known.CheckUse(register.Id) is { } error)
         {
-            return refused;
+            return error;
         }
 
         if (register.Opens && (known.State == TransactionState.Ongoing || known.KeptAs == KeptIdentity.Over))
@@ -143,16 +143,16 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             return known; // A retry.
         }
 
-        if (known.RefuseUse(end.Id) is { } refused)
+        if (known.CheckUse(end.Id) is { } error)
         {
-            return refused;
+            return error;
         }
 
         TransactionImage ended = known with { Ended = end.Id, EndedAs = end.How };
         if (known.Partitions.Count == 0)
         {
-            TransactionImage next = Raised(ended);
-            return next.ProducerId.IsNone ? NoProducerId() : Put(Opened(KeptBeyond(next, end, next.ProducerId != known.ProducerId), isOpened: false));
+            TransactionImage next = WithNextEpoch(ended);
+            return next.ProducerId.IsNone ? NoProducerId() : Put(Opened(UpdateKeptIdentity(next, end, next.ProducerId != known.ProducerId), isOpened: false));
         }
 
         short epoch = (short)(known.Epoch + 1);
@@ -160,14 +160,14 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         TransactionState state = end.How == TransactionEnd.Committed ? TransactionState.Committing : TransactionState.Aborting;
         return epoch == TransactionImage.LastEpoch && successor.IsNone
             ? NoProducerId()
-            : Put(KeptBeyond(ended, end, !successor.IsNone) with
+            : Put(UpdateKeptIdentity(ended, end, !successor.IsNone) with
             {
                 State = state,
                 Epoch = epoch,
                 Successor = successor,
-                GoesOn = end.GoesOn && successor.IsNone,
+                KeepsPartitions = end.KeepsPartitions && successor.IsNone,
                 StartedAt = known.StartedAt.IsNone ? at : known.StartedAt,
-                HeardAt = UnixMillis.None,
+                LastHeartbeat = UnixMillis.None,
             });
     }
 
@@ -190,23 +190,23 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             known = known with { Partitions = [.. known.Partitions.Where(partition => !deleted.Contains(partition.Topic))] };
         }
 
-        if (known.GoesOn && known.Partitions.Count > 0)
+        if (known.KeepsPartitions && known.Partitions.Count > 0)
         {
-            return Put(known with { State = TransactionState.Ready, StartedAt = UnixMillis.None, GoesOn = false });
+            return Put(known with { State = TransactionState.Ready, StartedAt = UnixMillis.None, KeepsPartitions = false });
         }
 
         TransactionId next = known.Current;
-        return Put(known with { State = TransactionState.Empty, GoesOn = false, Partitions = [], StartedAt = UnixMillis.None, ProducerId = next.Producer, Epoch = next.Epoch, Successor = ProducerId.None });
+        return Put(known with { State = TransactionState.Empty, KeepsPartitions = false, Partitions = [], StartedAt = UnixMillis.None, ProducerId = next.Producer, Epoch = next.Epoch, Successor = ProducerId.None });
     }
 
-    private Result<TransactionImage> Hear(TransactionId id)
+    private Result<TransactionImage> ApplyHeartbeat(TransactionId id)
     {
         if (!Find(id).TryGet(out TransactionImage? known, out Error unknown))
         {
             return unknown;
         }
 
-        return known.RefuseUse(id) is { } refused ? refused : known.State == TransactionState.Ongoing ? Put(known with { HeardAt = at }) : known;
+        return known.CheckUse(id) is { } error ? error : known.State == TransactionState.Ongoing ? Put(known with { LastHeartbeat = at }) : known;
     }
 
     private Result<TransactionImage> Expire(TransactionId id)
@@ -235,7 +235,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
     /// Updates the client's kept identity when a transaction ends. It stays valid on request, is cleared by an ordinary commit or abort,
     /// and expires if another party ended the transaction.
     /// </summary>
-    private static TransactionImage KeptBeyond(TransactionImage known, TransactionChange.End end, bool isOtherProducer)
+    private static TransactionImage UpdateKeptIdentity(TransactionImage known, TransactionChange.End end, bool isOtherProducer)
     {
         TransactionId client = known.KeptAs == KeptIdentity.Valid ? known.Kept : end.Id;
         return end.KeepsIdentity ? Kept(known, client, isOtherProducer ? KeptIdentity.Over : KeptIdentity.Valid)
@@ -248,7 +248,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
     /// <summary>
     /// Increments the epoch, or allocates a new producer id if the epochs are exhausted. The producer id is None if ids are exhausted too.
     /// </summary>
-    private TransactionImage Raised(TransactionImage known) => known.Epoch + 1 < TransactionImage.LastEpoch
+    private TransactionImage WithNextEpoch(TransactionImage known) => known.Epoch + 1 < TransactionImage.LastEpoch
         ? known with { Epoch = (short)(known.Epoch + 1) }
         : known with { ProducerId = TakeProducerId(), Epoch = 0 };
 
@@ -256,7 +256,7 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
     {
         State = isOpened ? TransactionState.Ongoing : TransactionState.Empty,
         StartedAt = isOpened ? at : UnixMillis.None,
-        HeardAt = UnixMillis.None,
+        LastHeartbeat = UnixMillis.None,
     };
 
     private ProducerId TakeProducerId()

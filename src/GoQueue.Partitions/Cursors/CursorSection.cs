@@ -48,7 +48,7 @@ internal static class CursorSection
                 to.WriteInt64(run.End.Value);
                 to.WriteInt32(run.Failures);
                 to.WriteInt64(run.RetryAt.Value);
-                to.WriteInt32(run.RestMillis);
+                to.WriteInt32(run.BackoffMillis);
             }
         }
     }
@@ -103,7 +103,7 @@ internal static class CursorSection
         for (int i = 0; i < failed.Length; i++)
         {
             failed[i] = new FailedMessages(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), from.ReadInt32(), new UnixMillis(from.ReadInt64()), from.ReadInt32());
-            if (failed[i].First < end || failed[i].End <= failed[i].First || failed[i].Failures < 1 || failed[i].RestMillis < 0)
+            if (failed[i].First < end || failed[i].End <= failed[i].First || failed[i].Failures < 1 || failed[i].BackoffMillis < 0)
             {
                 return null;
             }

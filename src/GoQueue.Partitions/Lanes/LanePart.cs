@@ -182,7 +182,7 @@ public sealed class LanePart : IStatePart
             stretches.Add(stretch);
         }
 
-        Note();
+        UpdateUsed();
         return from.IsAtEnd; // an unused part is written, too, when the log holds an unknown record
     }
 
@@ -203,10 +203,10 @@ public sealed class LanePart : IStatePart
             Coarsen(header.NextOffset);
         }
 
-        Note();
+        UpdateUsed();
     }
 
-    private void Note()
+    private void UpdateUsed()
     {
         if (!isUsed && stretches.Count > 0)
         {

@@ -17,7 +17,7 @@ public sealed class HashedIds : IDisposable
     private int passed; // the number of ids already consumed or skipped
 
     /// <summary>Returns whether the batch has ids that take part in deduplication.</summary>
-    public static bool AreIn(in RecordBatchHeader header) => header.HasMessageIds && MessageIdPart.IsJudged(header);
+    public static bool AreIn(in RecordBatchHeader header) => header.HasMessageIds && MessageIdPart.IsDeduplicated(header);
 
     /// <param name="batch">A whole batch that follows those already added.</param>
     public void Add(ReadOnlySpan<byte> batch)

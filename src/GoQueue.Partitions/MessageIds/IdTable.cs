@@ -126,7 +126,7 @@ internal sealed class IdTable
     }
 
     /// <summary>Sets the stored timestamp on the entries of the newest batch.</summary>
-    public void Date(Offset from, UnixMillis timestamp)
+    public void SetTimestamp(Offset from, UnixMillis timestamp)
     {
         for (int i = Count - 1; i >= 0 && entries[i].Offset >= from; i--)
         {
@@ -135,7 +135,7 @@ internal sealed class IdTable
     }
 
     /// <summary>Rolls back the newest entries, keeping the given count.</summary>
-    public void CutTo(int count)
+    public void TruncateTo(int count)
     {
         Count = Math.Min(Count, count);
         for (; indexed > count; indexed--)

@@ -28,7 +28,7 @@ public sealed partial class MessageIdPart
     /// Builds the mark that drops all ids once they have all expired or deduplication is disabled. Returns null if none is needed. The
     /// caller owns the buffer.
     /// </summary>
-    public SharedBuffer? MarkAtRest(UnixMillis now, long windowMillis) =>
+    public SharedBuffer? ExpiryMarkDue(UnixMillis now, long windowMillis) =>
         WindowMillis > 0 && (windowMillis == 0 || FirstLive(now) > number) ? WriteMark(now, 0, 0) : null;
 
     /// <summary>Returns the first unexpired bucket, or the last bucket plus one if all have expired.</summary>
@@ -84,7 +84,7 @@ public sealed partial class MessageIdPart
     public void Add(IdHash id, Offset offset) => newest.Add(IdKeys.Of(number, id), offset, UnixMillis.None);
 
     /// <summary>Removes the most recently added ids when their messages will not be appended.</summary>
-    public void TakeBack(int count) => newest.CutTo(newest.Count - count);
+    public void RemoveLast(int count) => newest.TruncateTo(newest.Count - count);
 
     private SharedBuffer WriteMark(UnixMillis now, int firstKept, long windowMillis)
     {

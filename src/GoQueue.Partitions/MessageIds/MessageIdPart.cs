@@ -73,7 +73,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     /// Returns whether the batch takes part in deduplication. Transactional batches do not, because a transaction applies once as a whole
     /// and may still abort. Delayed messages do, through their state records.
     /// </summary>
-    public static bool IsJudged(in RecordBatchHeader header) => !header.IsTransactional && (!header.IsControl || header.HasMessageIds);
+    public static bool IsDeduplicated(in RecordBatchHeader header) => !header.IsTransactional && (!header.IsControl || header.HasMessageIds);
 
     internal void Mark()
     {
@@ -83,7 +83,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     internal void RollBack()
     {
-        newest.CutTo(appended);
+        newest.TruncateTo(appended);
         aheadTo = markedAheadTo;
     }
 
@@ -92,7 +92,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     {
         if (newest.Count > appended && newest.Entries[^1].Offset >= stamped.BaseOffset)
         {
-            newest.Date(stamped.BaseOffset, stamped.MaxTimestamp);
+            newest.SetTimestamp(stamped.BaseOffset, stamped.MaxTimestamp);
             aheadTo = stamped.NextOffset;
         }
     }
@@ -141,7 +141,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
         }
 
         FirstNeeded = buckets.Count == 0 ? Offset.None : buckets[0].Start;
-        LeaveBehind(IdKeys.StartOf(window == 0 ? begun : firstKept));
+        AdvanceLimit(IdKeys.StartOf(window == 0 ? begun : firstKept));
         int gone = 0;
         while (gone < appended && IdKeys.IsGone(newest.Entries[gone].Key, Limit))
         {
@@ -212,7 +212,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
             newest.Add(ahead.Key, ahead.Offset, ahead.Timestamp);
         }
 
-        full.CutTo(appended);
+        full.TruncateTo(appended);
         appended = 0;
         Seal(new SealedIds(full), IdKeys.EndOf(IdKeys.BucketOf(full.Entries[^1].Key)));
     }

@@ -19,7 +19,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
 
     private readonly byte[] value = new byte[IdKeys.ValueBytes];
     // Entry indexes in key order. The upper 32 bits hold a hash prefix, so that sorting rarely reads the entries.
-    private ulong[] places = [];
+    private ulong[] sortedIndexes = [];
     private int count = -1; // not sorted yet
 
     public int Count
@@ -44,8 +44,8 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
     /// <summary>Returns the arrays to their pools. Call only after all reads have finished.</summary>
     public void Dispose()
     {
-        ArrayPool<ulong>.Shared.Return(places);
-        places = [];
+        ArrayPool<ulong>.Shared.Return(sortedIndexes);
+        sortedIndexes = [];
         IdTable.Return(ids);
     }
 
@@ -54,11 +54,11 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
     {
         for (int i = 0; i < Count; i++)
         {
-            ref readonly IdTable.Entry later = ref ids.Entries[(int)places[Math.Min(i + PrefetchedEntries, count - 1)]];
+            ref readonly IdTable.Entry later = ref ids.Entries[(int)sortedIndexes[Math.Min(i + PrefetchedEntries, count - 1)]];
             ProcessorCache.Prefetch(in later);
             // every second entry spans two cache lines
             ProcessorCache.Prefetch(in Unsafe.AddByteOffset(ref Unsafe.AsRef(in later), Unsafe.SizeOf<IdTable.Entry>() - 1));
-            IdTable.Entry entry = ids.Entries[(int)places[i]];
+            IdTable.Entry entry = ids.Entries[(int)sortedIndexes[i]];
             IdKeys.Write(value, entry.Offset, entry.Timestamp);
             yield return new PendingEntry(entry.Key, value);
         }
@@ -69,16 +69,16 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
     /// <summary>Sorts each time bucket separately, since the buckets are already in order.</summary>
     private void Sort(ReadOnlySpan<IdTable.Entry> entries)
     {
-        places = ArrayPool<ulong>.Shared.Rent(entries.Length);
+        sortedIndexes = ArrayPool<ulong>.Shared.Rent(entries.Length);
         int kept = 0;
         for (int first = 0, end; first < entries.Length; first = end)
         {
-            end = Scatter(entries, first, places);
-            Order(entries, places.AsSpan(first..end));
-            foreach (ulong place in places.AsSpan(first..end))
+            end = Scatter(entries, first, sortedIndexes);
+            Order(entries, sortedIndexes.AsSpan(first..end));
+            foreach (ulong place in sortedIndexes.AsSpan(first..end))
             {
-                kept -= kept > 0 && Compare(entries, places[kept - 1], place) == 0 ? 1 : 0; // a later entry replaces one with the same id
-                places[kept++] = place;
+                kept -= kept > 0 && Compare(entries, sortedIndexes[kept - 1], place) == 0 ? 1 : 0; // a later entry replaces one with the same id
+                sortedIndexes[kept++] = place;
             }
         }
 

@@ -11,24 +11,24 @@ namespace GoQueue.Partitions.Pending;
 public sealed partial class PendingEntries
 {
     /// <summary>Maximum outstanding rewinds. Reached only if a clock jumps back and forth; the limit is then not rewound.</summary>
-    private const int MaxReturns = 16;
+    private const int MaxRewinds = 16;
 
-    private const int ReturnBytes = 4 + 8 + 16;
+    private const int RewindBytes = 4 + 8 + 16;
 
-    private readonly List<(int Number, long Seals, PendingKey Limit)> returns = []; // oldest first, with decreasing limits
+    private readonly List<(int Number, long Seals, PendingKey Limit)> rewinds = []; // oldest first, with decreasing limits
 
     /// <summary>Whether the limit was rewound and has not yet regained its earlier value.</summary>
-    internal bool HasReturned => returns.Count > 0;
+    internal bool IsRewound => rewinds.Count > 0;
 
-    /// <summary>The number of rewinds so far. Record it when looking up an entry and pass it to <see cref="Waits"/> later.</summary>
-    public int ReturnCount { get; private set; }
+    /// <summary>The number of rewinds so far. Record it when looking up an entry and pass it to <see cref="IsPending"/> later.</summary>
+    public int RewindCount { get; private set; }
 
-    public override PendingLimits FreezeLimits() => returns.Count == 0 ? base.FreezeLimits() : new PendingLimits(Rule, Limit, [.. returns.Select(static one => (one.Seals, one.Limit))]);
+    public override PendingLimits FreezeLimits() => rewinds.Count == 0 ? base.FreezeLimits() : new PendingLimits(Rule, Limit, [.. rewinds.Select(static one => (one.Seals, one.Limit))]);
 
     /// <summary>Returns whether an entry that was seen at the given rewind count is still pending.</summary>
-    internal bool Waits(PendingKey key, int knownReturns)
+    internal bool IsPending(PendingKey key, int knownReturns)
     {
-        foreach ((int number, _, PendingKey limit) in returns)
+        foreach ((int number, _, PendingKey limit) in rewinds)
         {
             if (number > knownReturns && key <= limit)
             {
@@ -40,9 +40,9 @@ public sealed partial class PendingEntries
     }
 
     /// <summary>Rewinds the limit. Returns false if too many rewinds are outstanding.</summary>
-    internal bool TryReturn(PendingKey limit)
+    internal bool TryRewind(PendingKey limit)
     {
-        if (returns.Count == MaxReturns)
+        if (rewinds.Count == MaxRewinds)
         {
             return false;
         }
@@ -52,14 +52,14 @@ public sealed partial class PendingEntries
             SealAll();
         }
 
-        returns.Add((++ReturnCount, SealCount, Limit));
+        rewinds.Add((++RewindCount, SealCount, Limit));
         SetLimit(limit);
         return true;
     }
 
     private bool IsGone(long seal, PendingKey key)
     {
-        foreach ((_, long seals, PendingKey limit) in returns)
+        foreach ((_, long seals, PendingKey limit) in rewinds)
         {
             if (seal <= seals)
             {
@@ -70,9 +70,9 @@ public sealed partial class PendingEntries
         return Rule(key, Limit);
     }
 
-    private Action<IBufferWriter<byte>> FreezeReturns()
+    private Action<IBufferWriter<byte>> FreezeRewinds()
     {
-        (int count, (int Number, long Seals, PendingKey Limit)[] frozen) = (ReturnCount, [.. returns]);
+        (int count, (int Number, long Seals, PendingKey Limit)[] frozen) = (RewindCount, [.. rewinds]);
         return to =>
         {
             to.WriteInt32(count);
@@ -86,19 +86,19 @@ public sealed partial class PendingEntries
         };
     }
 
-    private void ReadReturns(ref FieldReader from)
+    private void ReadRewinds(ref FieldReader from)
     {
-        ReturnCount = from.ReadInt32();
-        for (int left = from.ReadCount(ReturnBytes, MaxReturns); left > 0; left--)
+        RewindCount = from.ReadInt32();
+        for (int left = from.ReadCount(RewindBytes, MaxRewinds); left > 0; left--)
         {
             (int Number, long Seals, PendingKey Limit) one = (from.ReadInt32(), from.ReadNumber(), ReadKey(ref from));
-            if (from.IsBroken || one.Number > ReturnCount || one.Seals > SealCount || one.Limit <= Limit || (returns.Count > 0 && (one.Number <= returns[^1].Number || one.Seals < returns[^1].Seals || one.Limit >= returns[^1].Limit)))
+            if (from.IsBroken || one.Number > RewindCount || one.Seals > SealCount || one.Limit <= Limit || (rewinds.Count > 0 && (one.Number <= rewinds[^1].Number || one.Seals < rewinds[^1].Seals || one.Limit >= rewinds[^1].Limit)))
             {
                 from.Break();
                 return;
             }
 
-            returns.Add(one);
+            rewinds.Add(one);
         }
     }
 }

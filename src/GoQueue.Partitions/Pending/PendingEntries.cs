@@ -25,11 +25,11 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     /// <summary>Returns a sorted copy of the in-memory entries in <c>(after, upTo]</c>, including tombstones.</summary>
     public PendingEntry[] Between(PendingKey after, PendingKey upTo) =>
-        Unwritten.Count == 0 ? NewestBetween(after, upTo) : [.. PendingMerge.Of([NewestBetween(after, upTo), .. Unwritten.Reverse().Select(seal => Behind(seal, after).TakeWhile(entry => entry.Key <= upTo))])];
+        Unwritten.Count == 0 ? NewestBetween(after, upTo) : [.. PendingMerge.Of([NewestBetween(after, upTo), .. Unwritten.Reverse().Select(seal => LiveEntriesAfter(seal, after).TakeWhile(entry => entry.Key <= upTo))])];
 
     /// <summary>Returns the lowest in-memory key after the given one, or null.</summary>
     public PendingKey? FirstAfter(PendingKey after) =>
-        Unwritten.Select(seal => Behind(seal, after)).Append(newest.After(after)).Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
+        Unwritten.Select(seal => LiveEntriesAfter(seal, after)).Append(newest.After(after)).Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
 
     /// <summary>Returns the unsealed entries in <c>(after, upTo]</c>.</summary>
     internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) => [.. newest.After(after).TakeWhile(entry => entry.Key <= upTo)];
@@ -54,10 +54,10 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     /// <summary>Advances the limit and drops the entries that it expires. A lower limit is ignored.</summary>
     /// <param name="inMemory">The expired keys that may be in memory.</param>
-    internal void LeaveBehind(PendingKey limit, IEnumerable<PendingKey> inMemory)
+    internal void AdvanceLimit(PendingKey limit, IEnumerable<PendingKey> inMemory)
     {
-        LeaveBehind(limit);
-        returns.RemoveAll(one => one.Limit <= Limit);
+        AdvanceLimit(limit);
+        rewinds.RemoveAll(one => one.Limit <= Limit);
         foreach (PendingKey key in inMemory)
         {
             Drop(key);
@@ -76,7 +76,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     /// <summary>Captures the state for a snapshot section. Sealed entries are represented by the seal count.</summary>
     internal Action<IBufferWriter<byte>> Freeze()
     {
-        (Action<IBufferWriter<byte>> seals, Action<IBufferWriter<byte>> times, PendingEntry[] entries) = (FreezeSeals(), FreezeReturns(), [.. newest]);
+        (Action<IBufferWriter<byte>> seals, Action<IBufferWriter<byte>> times, PendingEntry[] entries) = (FreezeSeals(), FreezeRewinds(), [.. newest]);
         return to =>
         {
             seals(to);
@@ -95,7 +95,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     internal void Read(ref FieldReader from)
     {
         ReadSeals(ref from);
-        ReadReturns(ref from);
+        ReadRewinds(ref from);
         PendingKey? previous = null;
         for (int left = from.ReadCount(EntryHead, int.MaxValue); left > 0; left--)
         {
@@ -121,7 +121,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     }
 
     /// <summary>Returns an unwritten seal's live entries after a key.</summary>
-    private IEnumerable<PendingEntry> Behind(SealedEntries seal, PendingKey after) => ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
+    private IEnumerable<PendingEntry> LiveEntriesAfter(SealedEntries seal, PendingKey after) => ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
 
     private void Set(in PendingEntry entry) => bytes += SizeOf(entry) - SizeOf(newest.Set(entry));
 

@@ -50,7 +50,7 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
     public void ForgetUnwritten() => unwritten.Clear();
 
     /// <summary>Advances the limit. A lower value is ignored.</summary>
-    private protected void LeaveBehind(PendingKey limit) => Limit = limit > Limit ? limit : Limit;
+    private protected void AdvanceLimit(PendingKey limit) => Limit = limit > Limit ? limit : Limit;
 
     /// <summary>Sets the limit, even to a lower value. The caller must preserve the old limit for earlier seals.</summary>
     private protected void SetLimit(PendingKey limit) => Limit = limit;

@@ -18,12 +18,12 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
     /// <summary>The highest key, when there is one.</summary>
     public PendingKey Last => lasts[^1];
 
-    public PendingEntry? Find(PendingKey key) => PlaceOf(key) is (int page, int at and >= 0) ? pages[page][at] : null;
+    public PendingEntry? Find(PendingKey key) => Locate(key) is (int page, int at and >= 0) ? pages[page][at] : null;
 
     /// <summary>Inserts an entry and returns the one that it replaced, if any.</summary>
     public PendingEntry? Set(in PendingEntry entry)
     {
-        (int page, int at) = PlaceOf(entry.Key);
+        (int page, int at) = Locate(entry.Key);
         if (at >= 0)
         {
             PendingEntry replaced = pages[page][at];
@@ -50,7 +50,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
     /// <summary>Removes and returns the entry, if present.</summary>
     public PendingEntry? Remove(PendingKey key)
     {
-        if (PlaceOf(key) is not (int page, int at and >= 0))
+        if (Locate(key) is not (int page, int at and >= 0))
         {
             return null;
         }
@@ -76,7 +76,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
     /// <summary>Enumerates the entries after a key. The map must not change meanwhile.</summary>
     public IEnumerable<PendingEntry> After(PendingKey key)
     {
-        (int page, int at) = PlaceOf(key);
+        (int page, int at) = Locate(key);
         return From(page, at < 0 ? ~at : at + 1);
     }
 
@@ -96,7 +96,7 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
     }
 
     /// <summary>Returns a key's page and index, or the bitwise complement of its insertion index if it is absent.</summary>
-    private (int Page, int At) PlaceOf(PendingKey key)
+    private (int Page, int At) Locate(PendingKey key)
     {
         if (pages.Count == 0)
         {

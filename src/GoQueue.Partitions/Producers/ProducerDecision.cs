@@ -48,7 +48,7 @@ public readonly record struct ProducerDecision
 
     public bool IsDuplicate => Verdict == ProducerVerdict.Duplicate;
 
-    public bool IsRefusal => Verdict == ProducerVerdict.Refuse;
+    public bool IsRejection => Verdict == ProducerVerdict.Refuse;
 
     public static ProducerDecision Accept() => new(ProducerVerdict.Accept, Offset.None, Offset.None, UnixMillis.None, default);
 

@@ -37,7 +37,7 @@ public sealed partial class SchedulePart
     }
 
     /// <summary>Advances a schedule to its next run. Has no effect if it was deleted or has already advanced.</summary>
-    private bool TryGoOn(ref FieldReader from)
+    private bool TryAdvanceRun(ref FieldReader from)
     {
         long id = from.ReadNumber();
         UnixMillis known = new(from.ReadNumber());
@@ -52,7 +52,7 @@ public sealed partial class SchedulePart
     }
 
     /// <summary>Moves a schedule's next run earlier. Has no effect if it was deleted or its next run has changed.</summary>
-    private bool TryComeBack(ref FieldReader from)
+    private bool TryRewindRun(ref FieldReader from)
     {
         long id = from.ReadNumber();
         UnixMillis known = new(from.ReadNumber());

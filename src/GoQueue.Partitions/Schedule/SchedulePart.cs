@@ -100,8 +100,8 @@ public sealed partial class SchedulePart : IStatePart
             StateRecordTypes.MessageMoved => TryMove(ref from, record.Offset),
             StateRecordTypes.MessageCancelled => TryCancel(ref from, record.Offset),
             StateRecordTypes.ScheduleCreated => TryCreate(ref from, record.Offset),
-            StateRecordTypes.ScheduleWentOn => TryGoOn(ref from),
-            StateRecordTypes.ScheduleCameBack => TryComeBack(ref from),
+            StateRecordTypes.ScheduleWentOn => TryAdvanceRun(ref from),
+            StateRecordTypes.ScheduleCameBack => TryRewindRun(ref from),
             _ => TryDelete(ref from),
         };
         Entries.SealIfFull();
@@ -181,7 +181,7 @@ public sealed partial class SchedulePart : IStatePart
         ReadOnlySpan<byte> batch = from.ReadBlob(int.MaxValue);
         long hash = from.ReadInt64();
         int returns = from.ReadInt32();
-        if (!from.IsBroken && PlaceOf(known, returns) is { } place)
+        if (!from.IsBroken && CurrentKeyOf(known, returns) is { } place)
         {
             Remove(place, hash);
             FollowClock();
@@ -198,7 +198,7 @@ public sealed partial class SchedulePart : IStatePart
         long hash = from.ReadInt64();
         int returns = from.ReadInt32();
         Offset id = new(known.Second);
-        if (!from.IsBroken && !WasCancelled(id) && PlaceOf(known, returns) is { } place)
+        if (!from.IsBroken && !WasCancelled(id) && CurrentKeyOf(known, returns) is { } place)
         {
             Remove(place, hash);
             scheduledCount--;
@@ -214,10 +214,10 @@ public sealed partial class SchedulePart : IStatePart
         if (last > Delivered)
         {
             deliveredCount += count;
-            Entries.LeaveBehind(last, Entries.NewestBetween(Delivered, last).SelectMany(entry => KeysOf(entry.Key)));
+            Entries.AdvanceLimit(last, Entries.NewestBetween(Delivered, last).SelectMany(entry => KeysOf(entry.Key)));
             foreach ((long id, LateMessage one) in late.Count == 0 ? [] : late.Where(one => one.Value.Key <= last).ToArray())
             {
-                if (Entries.HasReturned)
+                if (Entries.IsRewound)
                 {
                     late[id] = one with { Key = new PendingKey(long.MinValue, id) }; // an earlier lookup may still hold a different key
                 }
@@ -244,14 +244,14 @@ public sealed partial class SchedulePart : IStatePart
     {
         if (clock > UnixMillis.None && Delivered.First - clock.Value > MaxAheadMillis)
         {
-            ReturnFrom(Delivered);
+            RewindFrom(Delivered);
         }
     }
 
-    private void ReturnFrom(PendingKey before)
+    private void RewindFrom(PendingKey before)
     {
         (LateMessage Message, ReadOnlyMemory<byte> Batch)[] waiting = [.. late.Values.Select(one => (one, Entries.ValueOf(one.Key))).Where(static one => !one.Item2.IsEmpty)];
-        if (Entries.TryReturn(ScheduleKeys.EndOf(clock)))
+        if (Entries.TryRewind(ScheduleKeys.EndOf(clock)))
         {
             foreach ((LateMessage message, ReadOnlyMemory<byte> batch) in waiting)
             {
@@ -270,9 +270,9 @@ public sealed partial class SchedulePart : IStatePart
     /// <summary>Returns a message's current key, or null if it is no longer pending.</summary>
     /// <param name="known">The key at the time of the lookup.</param>
     /// <param name="returns">The rewind count at the time of the lookup.</param>
-    private PendingKey? PlaceOf(PendingKey known, int returns) =>
+    private PendingKey? CurrentKeyOf(PendingKey known, int returns) =>
         late.TryGetValue(known.Second, out LateMessage one) ? one.Key > Delivered ? one.Key : null
-        : Entries.Waits(known, returns) ? known : null;
+        : Entries.IsPending(known, returns) ? known : null;
 
     /// <summary>
     /// Adds a non-recurring message. Remembers its real due time if the key differs, since a wrong clock may have caused that.

@@ -59,7 +59,7 @@ public static class ScheduleRecords
         ArrayBufferWriter<byte> value = Begin(message);
         value.WriteInt64(dueAt.Value);
         WriteMessage(value, message.Batch.Span);
-        value.WriteInt32(message.KnownReturns);
+        value.WriteInt32(message.KnownRewinds);
         return StateRecord.Write(StateRecordTypes.MessageMoved, now, value.WrittenSpan);
     }
 
@@ -78,7 +78,7 @@ public static class ScheduleRecords
     }
 
     /// <summary>Builds the next-run records of the schedules whose runs are being delivered.</summary>
-    public static SharedBuffer WentOn(IReadOnlyList<NextRun> runs, UnixMillis now)
+    public static SharedBuffer RunAdvanced(IReadOnlyList<NextRun> runs, UnixMillis now)
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(isControl: true);
@@ -96,7 +96,7 @@ public static class ScheduleRecords
     }
 
     /// <summary>Builds the record that moves a next run earlier, after a fast clock computed it.</summary>
-    public static SharedBuffer CameBack(RecurringSchedule schedule, UnixMillis dueAt, UnixMillis now)
+    public static SharedBuffer RunRewound(RecurringSchedule schedule, UnixMillis dueAt, UnixMillis now)
     {
         ArrayBufferWriter<byte> value = new(24);
         value.WriteInt64(schedule.Id.Value);
@@ -117,7 +117,7 @@ public static class ScheduleRecords
     {
         ArrayBufferWriter<byte> value = Begin(message);
         value.WriteInt64(ScheduleKeys.HashOf(DelayHeaders.ScheduleKeyOf(message.Batch.Span)));
-        value.WriteInt32(message.KnownReturns);
+        value.WriteInt32(message.KnownRewinds);
         return value;
     }
 

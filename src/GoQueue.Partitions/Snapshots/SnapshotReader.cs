@@ -64,5 +64,5 @@ internal static class SnapshotReader
         return reader.IsAtEnd ? null : Corrupt("its sections do not match its length");
     }
 
-    private static Error Corrupt(string why) => new(ErrorCode.CorruptLog, "the partition snapshot cannot be used: " + why);
+    private static Error Corrupt(string reason) => new(ErrorCode.CorruptLog, "the partition snapshot cannot be used: " + reason);
 }

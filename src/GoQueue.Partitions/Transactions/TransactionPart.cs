@@ -21,7 +21,7 @@ namespace GoQueue.Partitions.Transactions;
 public sealed class TransactionPart : IStatePart
 {
     /// <summary>The number of aborted transactions below the log start that triggers their removal.</summary>
-    private const int MostForgotten = 1000;
+    private const int AbortedPruneThreshold = 1000;
 
     /// <summary>
     /// Maximum message ranges per open transaction, 16 bytes each. Aborted messages beyond them count as lag until a group reads past them.
@@ -93,7 +93,7 @@ public sealed class TransactionPart : IStatePart
     /// </summary>
     public SharedBuffer? ForgetDue(UnixMillis now, Offset logStart)
     {
-        if (aborted.Count < MostForgotten || CountBelow(logStart) < MostForgotten)
+        if (aborted.Count < AbortedPruneThreshold || CountBelow(logStart) < AbortedPruneThreshold)
         {
             return null;
         }
@@ -107,21 +107,21 @@ public sealed class TransactionPart : IStatePart
     public void ForgetAborted() => aborted = [];
 
     /// <summary>Returns true, with the rejection, if a batch conflicts with its producer's open transaction (T6, T7).</summary>
-    internal bool Refuses(in RecordBatchHeader header, [NotNullWhen(true)] out ProducerDecision? refusal)
+    internal bool Rejects(in RecordBatchHeader header, [NotNullWhen(true)] out ProducerDecision? rejection)
     {
-        refusal = null;
+        rejection = null;
         bool isMarker = header.IsControl && header.IsTransactional;
         if (open.Count == 0 || isMarker || header.ProducerId.IsNone || !open.TryGetValue(header.ProducerId, out OpenTransaction transaction))
         {
             return false;
         }
 
-        refusal = !header.IsTransactional && !header.IsControl ? ProducerDecision.Refuse(ErrorCode.InvalidArgument,
+        rejection = !header.IsTransactional && !header.IsControl ? ProducerDecision.Refuse(ErrorCode.InvalidArgument,
             $"producer {header.ProducerId} has an open transaction in this partition; end it before a non-transactional write")
             : header.ProducerEpoch > transaction.Epoch ? ProducerDecision.Refuse(ErrorCode.ConcurrentTransactions,
                 $"the transaction of producer {header.ProducerId} at epoch {transaction.Epoch} has not ended in this partition yet")
             : null;
-        return refusal is not null;
+        return rejection is not null;
     }
 
     bool IStatePart.Takes(short recordType) => recordType is ControlRecordKey.AbortMarker or ControlRecordKey.CommitMarker or StateRecordTypes.Enlisted or StateRecordTypes.AbortedForgotten;

@@ -21,21 +21,21 @@ public static class PendingFetchCodec
 
     /// <param name="part">The section number of the state part.</param>
     /// <param name="seals">The number of seals that the snapshot depends on.</param>
-    public static SharedBuffer EncodeListRequest(in SegmentAsker asker, short part, long seals)
+    public static SharedBuffer EncodeListRequest(in SegmentRequester requester, short part, long seals)
     {
-        ArrayBufferWriter<byte> to = Begin(ListKind, asker);
+        ArrayBufferWriter<byte> to = Begin(ListKind, requester);
         to.WriteInt16(part);
         to.WriteInt64(seals);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentAsker Asker, short Part, long Seals)> DecodeListRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, short Part, long Seals)> DecodeListRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        SegmentAsker asker = ReadAsker(ref from, ListKind);
+        SegmentRequester requester = ReadRequester(ref from, ListKind);
         (short part, long seals) = (from.ReadInt16(), from.ReadNumber());
-        return from.IsAtEnd ? (asker, part, seals) : Malformed("request for a list of files");
+        return from.IsAtEnd ? (requester, part, seals) : Malformed("request for a list of files");
     }
 
     /// <summary>The caller owns the buffer.</summary>
@@ -68,9 +68,9 @@ public static class PendingFetchCodec
     }
 
     /// <summary>Asks for exactly <paramref name="length"/> bytes of a file. The caller owns the buffer.</summary>
-    public static SharedBuffer EncodePartRequest(in SegmentAsker asker, in PendingManifest file, long position, int length)
+    public static SharedBuffer EncodePartRequest(in SegmentRequester requester, in PendingManifest file, long position, int length)
     {
-        ArrayBufferWriter<byte> to = Begin(PartKind, asker);
+        ArrayBufferWriter<byte> to = Begin(PartKind, requester);
         Write(to, file);
         to.WriteInt64(position);
         to.WriteInt32(length);
@@ -78,37 +78,37 @@ public static class PendingFetchCodec
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentAsker Asker, PendingManifest File, long Position, int Length)> DecodePartRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, PendingManifest File, long Position, int Length)> DecodePartRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        SegmentAsker asker = ReadAsker(ref from, PartKind);
+        SegmentRequester requester = ReadRequester(ref from, PartKind);
         PendingManifest file = ReadManifest(ref from);
         (long position, int length) = (from.ReadNumber(), from.ReadInt32());
-        return from.IsAtEnd && length > 0 && position + length <= file.SizeBytes ? (asker, file, position, length) : Malformed("request for a part of a file");
+        return from.IsAtEnd && length > 0 && position + length <= file.SizeBytes ? (requester, file, position, length) : Malformed("request for a part of a file");
     }
 
-    private static ArrayBufferWriter<byte> Begin(byte kind, in SegmentAsker asker)
+    private static ArrayBufferWriter<byte> Begin(byte kind, in SegmentRequester requester)
     {
         ArrayBufferWriter<byte> to = new(96);
         to.WriteByte(Version);
         to.WriteByte(kind);
-        to.WriteGuid(asker.Partition.Topic.Value);
-        to.WriteInt32(asker.Partition.Partition.Value);
-        to.WriteInt32(asker.LeaderEpoch.Value);
-        to.WriteInt64(asker.BrokerEpoch.Value);
+        to.WriteGuid(requester.Partition.Topic.Value);
+        to.WriteInt32(requester.Partition.Partition.Value);
+        to.WriteInt32(requester.LeaderEpoch.Value);
+        to.WriteInt64(requester.BrokerEpoch.Value);
         return to;
     }
 
-    private static SegmentAsker ReadAsker(ref FieldReader from, byte kind)
+    private static SegmentRequester ReadRequester(ref FieldReader from, byte kind)
     {
         bool isKnown = from.ReadByte() == Version & from.ReadByte() == kind;
-        SegmentAsker asker = new(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()));
-        if (!isKnown || asker.Partition.Partition.Value < 0 || asker.LeaderEpoch.Value < 0 || asker.BrokerEpoch.Value < 0)
+        SegmentRequester requester = new(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()));
+        if (!isKnown || requester.Partition.Partition.Value < 0 || requester.LeaderEpoch.Value < 0 || requester.BrokerEpoch.Value < 0)
         {
             from.Break();
         }
 
-        return asker;
+        return requester;
     }
 
     private static void Write(ArrayBufferWriter<byte> to, in PendingManifest file)

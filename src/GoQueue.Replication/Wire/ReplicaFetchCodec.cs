@@ -131,17 +131,17 @@ public static class ReplicaFetchCodec
         {
             PartitionFetched entry = response.Entries[index];
             to.Partition(entry.Partition);
-            to.Int32(entry.Answer.LeaderEpoch.Value);
-            to.Int32(entry.Answer.Round);
-            to.Int32((int)entry.Answer.Error);
-            to.Int64(entry.Answer.HighWatermark.Value);
-            to.Int64(entry.Answer.LeaderLogStart.Value);
-            to.Int64(entry.Answer.PromisedStart.Value);
-            to.Int64(entry.Answer.LogStart.Value);
-            to.Int32(entry.Answer.Diverging.Epoch.Value);
-            to.Int64(entry.Answer.Diverging.EndOffset.Value);
+            to.Int32(entry.Response.LeaderEpoch.Value);
+            to.Int32(entry.Response.Round);
+            to.Int32((int)entry.Response.Error);
+            to.Int64(entry.Response.HighWatermark.Value);
+            to.Int64(entry.Response.LeaderLogStart.Value);
+            to.Int64(entry.Response.PromisedStart.Value);
+            to.Int64(entry.Response.LogStart.Value);
+            to.Int32(entry.Response.Diverging.Epoch.Value);
+            to.Int64(entry.Response.Diverging.EndOffset.Value);
             to.Int32(entry.DataBytes);
-            to.Int32(entry.Answer.OffersSegment ? 1 : 0);
+            to.Int32(entry.Response.OffersSegment ? 1 : 0);
         }
 
         to.CheckFull();
@@ -190,7 +190,7 @@ public static class ReplicaFetchCodec
             }
 
             dataBytes += data;
-            entries[index] = new PartitionFetched(partition, new FetchAnswer(epoch, round, code, diverging, highWatermark, leaderLogStart) { PromisedStart = promisedStart, LogStart = logStart, OffersSegment = offers == 1 }, data);
+            entries[index] = new PartitionFetched(partition, new PartitionFetchResponse(epoch, round, code, diverging, highWatermark, leaderLogStart) { PromisedStart = promisedStart, LogStart = logStart, OffersSegment = offers == 1 }, data);
         }
 
         return bytes.Length == dataStart + dataBytes ? new ReplicaFetchResponse((ErrorCode)error, session, sequence, entries) : Malformed("response");

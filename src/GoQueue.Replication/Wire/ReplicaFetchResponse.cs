@@ -11,10 +11,10 @@ public sealed record ReplicaFetchResponse(ErrorCode Error, long Session, int Seq
 
 /// <summary>The response entry for one partition.</summary>
 /// <param name="DataBytes">The length of the entry's batches after the header; 0 if it has no data.</param>
-public readonly record struct PartitionFetched(TopicPartition Partition, FetchAnswer Answer, int DataBytes)
+public readonly record struct PartitionFetched(TopicPartition Partition, PartitionFetchResponse Response, int DataBytes)
 {
     /// <summary>
     /// Whether this entry consumes the fetch position. The leader then sends nothing for the partition until it gets a new one.
     /// </summary>
-    public bool IsFinal => DataBytes > 0 || Answer.OffersSegment || Answer.Error != ErrorCode.None || !Answer.Diverging.IsUndefined;
+    public bool IsFinal => DataBytes > 0 || Response.OffersSegment || Response.Error != ErrorCode.None || !Response.Diverging.IsUndefined;
 }

@@ -6,7 +6,7 @@ namespace GoQueue.Replication.Wire;
 /// <summary>The common fields of the requests for a segment's manifest and data (<c>SegmentFetch</c>, kinds 2 and 3).</summary>
 /// <param name="LeaderEpoch">The leader epoch in which the segment was offered.</param>
 /// <param name="BrokerEpoch">The follower's registration.</param>
-public readonly record struct SegmentAsker(TopicPartition Partition, LeaderEpoch LeaderEpoch, BrokerEpoch BrokerEpoch);
+public readonly record struct SegmentRequester(TopicPartition Partition, LeaderEpoch LeaderEpoch, BrokerEpoch BrokerEpoch);
 
 /// <summary>Identifies a sealed segment by its offsets, size and CRC-32C. Equal manifests mean equal bytes.</summary>
 public readonly record struct SegmentManifest(Offset BaseOffset, Offset EndOffset, long SizeBytes, uint Checksum);
@@ -26,11 +26,11 @@ public static class SegmentFetchCodec
     private const byte Version = 1;
     private const byte Manifest = 2;
     private const byte Part = 3;
-    private const int AskerSize = 34;
+    private const int RequesterSize = 34;
     private const int ManifestSize = 28;
-    private const int ManifestRequestSize = AskerSize + 8;
+    private const int ManifestRequestSize = RequesterSize + 8;
     private const int ManifestResponseSize = 2 + ManifestSize;
-    private const int PartRequestSize = AskerSize + ManifestSize + 12;
+    private const int PartRequestSize = RequesterSize + ManifestSize + 12;
 
     /// <summary>Returns the kind byte of a <c>SegmentFetch</c> request, or 0 if the request is too short.</summary>
     public static byte KindOf(ReadOnlySpan<byte> request) => request.Length > 1 ? request[1] : (byte)0;
@@ -40,23 +40,23 @@ public static class SegmentFetchCodec
     public static bool IsPart(byte kind) => kind == Part;
 
     /// <summary>Asks for the segment that begins at <paramref name="baseOffset"/>. The caller owns the buffer.</summary>
-    public static SharedBuffer EncodeManifestRequest(in SegmentAsker asker, Offset baseOffset)
+    public static SharedBuffer EncodeManifestRequest(in SegmentRequester requester, Offset baseOffset)
     {
         SharedBuffer buffer = SharedBuffer.Rent(ManifestRequestSize);
         WireWriter to = new(buffer.Span);
-        Write(ref to, Manifest, asker);
+        Write(ref to, Manifest, requester);
         to.Int64(baseOffset.Value);
         to.CheckFull();
         return buffer;
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentAsker Asker, Offset BaseOffset)> DecodeManifestRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, Offset BaseOffset)> DecodeManifestRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        bool isSane = TryRead(ref from, Manifest, out SegmentAsker asker);
+        bool isSane = TryRead(ref from, Manifest, out SegmentRequester requester);
         Offset baseOffset = new(from.ReadInt64());
-        return isSane && baseOffset.Value >= 0 && bytes.Length == ManifestRequestSize ? (asker, baseOffset) : Malformed("manifest request");
+        return isSane && baseOffset.Value >= 0 && bytes.Length == ManifestRequestSize ? (requester, baseOffset) : Malformed("manifest request");
     }
 
     /// <summary>The caller owns the buffer.</summary>
@@ -81,11 +81,11 @@ public static class SegmentFetchCodec
     }
 
     /// <summary>Asks for at most <paramref name="maxBytes"/> of a segment from <paramref name="position"/> on. The caller owns the buffer.</summary>
-    public static SharedBuffer EncodePartRequest(in SegmentAsker asker, in SegmentManifest manifest, long position, int maxBytes)
+    public static SharedBuffer EncodePartRequest(in SegmentRequester requester, in SegmentManifest manifest, long position, int maxBytes)
     {
         SharedBuffer buffer = SharedBuffer.Rent(PartRequestSize);
         WireWriter to = new(buffer.Span);
-        Write(ref to, Part, asker);
+        Write(ref to, Part, requester);
         Write(ref to, manifest);
         to.Int64(position);
         to.Int32(maxBytes);
@@ -94,14 +94,14 @@ public static class SegmentFetchCodec
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentAsker Asker, SegmentManifest Segment, long Position, int MaxBytes)> DecodePartRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes)> DecodePartRequest(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        bool isSane = TryRead(ref from, Part, out SegmentAsker asker) & TryRead(ref from, out SegmentManifest manifest);
+        bool isSane = TryRead(ref from, Part, out SegmentRequester requester) & TryRead(ref from, out SegmentManifest manifest);
         long position = from.ReadInt64();
         int maxBytes = from.ReadInt32();
         bool fits = isSane && position >= 0 && position < manifest.SizeBytes && maxBytes > 0 && bytes.Length == PartRequestSize;
-        return fits ? (asker, manifest, position, maxBytes) : Malformed("part request");
+        return fits ? (requester, manifest, position, maxBytes) : Malformed("part request");
     }
 
     /// <summary>Encodes the header that precedes a chunk. The caller owns the buffer.</summary>
@@ -126,13 +126,13 @@ public static class SegmentFetchCodec
         return isSound ? null : Malformed("part");
     }
 
-    private static void Write(ref WireWriter to, byte kind, in SegmentAsker asker)
+    private static void Write(ref WireWriter to, byte kind, in SegmentRequester requester)
     {
         to.Byte(Version);
         to.Byte(kind);
-        to.Partition(asker.Partition);
-        to.Int32(asker.LeaderEpoch.Value);
-        to.Int64(asker.BrokerEpoch.Value);
+        to.Partition(requester.Partition);
+        to.Int32(requester.LeaderEpoch.Value);
+        to.Int64(requester.BrokerEpoch.Value);
     }
 
     private static void Write(ref WireWriter to, in SegmentManifest manifest)
@@ -143,11 +143,11 @@ public static class SegmentFetchCodec
         to.UInt32(manifest.Checksum);
     }
 
-    private static bool TryRead(ref FieldReader from, byte kind, out SegmentAsker asker)
+    private static bool TryRead(ref FieldReader from, byte kind, out SegmentRequester requester)
     {
         bool isKnown = from.ReadByte() == Version & from.ReadByte() == kind;
-        asker = new SegmentAsker(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()));
-        return isKnown && asker.Partition.Partition.Value >= 0 && asker.LeaderEpoch.Value >= 0 && asker.BrokerEpoch.Value >= 0;
+        requester = new SegmentRequester(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()));
+        return isKnown && requester.Partition.Partition.Value >= 0 && requester.LeaderEpoch.Value >= 0 && requester.BrokerEpoch.Value >= 0;
     }
 
     private static bool TryRead(ref FieldReader from, out SegmentManifest manifest)

@@ -8,22 +8,22 @@ namespace GoQueue.Schemas.AvroSchemas;
 internal sealed class AvroComparison
 {
     private readonly AvroDocument reader;
-    private readonly Findings findings;
+    private readonly CompatibilityFindings findings;
     private readonly Dictionary<UnionSchema, ILookup<string, Schema>> branchesByName = new(ReferenceEqualityComparer.Instance);
 
-    private AvroComparison(AvroDocument reader, Findings findings)
+    private AvroComparison(AvroDocument reader, CompatibilityFindings findings)
     {
         this.reader = reader;
         this.findings = findings;
     }
 
-    public static IReadOnlyList<string> Compare(AvroDocument reader, AvroDocument writer, Findings findings) =>
+    public static IReadOnlyList<string> Compare(AvroDocument reader, AvroDocument writer, CompatibilityFindings findings) =>
         new AvroComparison(reader, findings).Read(reader.Root, writer.Root, "/");
 
     private IReadOnlyList<string> Read(Schema? expected, Schema? written, string path)
     {
         findings.Step();
-        path = Findings.Shorten(path);
+        path = CompatibilityFindings.Shorten(path);
         if (expected is null || written is null)
         {
             return [$"{path}: the {(expected is null ? "reader" : "writer")} uses a type that is not defined"];
@@ -31,7 +31,7 @@ internal sealed class AvroComparison
 
         if (written is UnionSchema any)
         {
-            return [.. any.Schemas.SelectMany(branch => Read(expected, branch, path)).Take(Findings.MaxCount)];
+            return [.. any.Schemas.SelectMany(branch => Read(expected, branch, path)).Take(CompatibilityFindings.MaxCount)];
         }
 
         if (expected is UnionSchema either)
@@ -90,10 +90,10 @@ internal sealed class AvroComparison
         return name is not null ? Read(field.Schema, written[name].Schema, $"{path}{field.Name}/")
             : reader.Validity.HasUsableDefault(field) ? []
             : [$"{path}{field.Name}: the field may be missing, and {(field.DefaultValue is null ? "has no default" : "its default is invalid")}"];
-    }).Take(Findings.MaxCount)];
+    }).Take(CompatibilityFindings.MaxCount)];
 
     private static string Join(IEnumerable<string> names) =>
-        string.Join(", ", names.Take(Findings.MaxCount + 1).Select(static (name, i) => i < Findings.MaxCount ? name : "..."));
+        string.Join(", ", names.Take(CompatibilityFindings.MaxCount + 1).Select(static (name, i) => i < CompatibilityFindings.MaxCount ? name : "..."));
 
     private IReadOnlyList<string> ReadEnum(EnumSchema expected, EnumSchema written, string path)
     {

@@ -34,12 +34,12 @@ internal sealed class AvroDocument : SchemaDocument
         foreach (ReferencedSchema reference in source.Closure())
         {
             JsonElement referenced = JsonText.Parse(reference.Source.Text);
-            validity.Check(Schema.Parse(Plain(referenced, aliases), names, null), referenced, reference.Source.Text.Length);
+            validity.Check(Schema.Parse(StripLogicalTypes(referenced, aliases), names, null), referenced, reference.Source.Text.Length);
         }
 
         JsonElement json = JsonText.Parse(source.Text);
         string text = JsonText.Write(json);
-        Schema root = Schema.Parse(Plain(json, aliases), names, null);
+        Schema root = Schema.Parse(StripLogicalTypes(json, aliases), names, null);
         validity.Check(root, json, text.Length);
         return validity.Errors.Count > 0 && !isStored
             ? SchemaParser.Invalid(SchemaType.Avro, string.Join("; ", validity.Errors))
@@ -60,22 +60,22 @@ internal sealed class AvroDocument : SchemaDocument
         return new AvroWalk(null).Read(ref from, Root) && (from.IsAtEnd || check.Fail($"{from.Rest.Length} bytes follow the value"));
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) => AvroComparison.Compare(this, (AvroDocument)writer, findings);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) => AvroComparison.Compare(this, (AvroDocument)writer, findings);
 
     /// <summary>
     /// Strips logical types, which affect neither encoding nor compatibility; the library rejects unknown ones, contrary to the
     /// specification. Also collects the aliases, which the library does not expose.
     /// </summary>
-    private static string Plain(JsonElement schema, Dictionary<string, HashSet<string>> aliases) => JsonText.Write(json => Plain(schema, aliases, json));
+    private static string StripLogicalTypes(JsonElement schema, Dictionary<string, HashSet<string>> aliases) => JsonText.Write(json => StripLogicalTypes(schema, aliases, json));
 
-    private static void Plain(JsonElement schema, Dictionary<string, HashSet<string>> aliases, Utf8JsonWriter json, bool isField = false)
+    private static void StripLogicalTypes(JsonElement schema, Dictionary<string, HashSet<string>> aliases, Utf8JsonWriter json, bool isField = false)
     {
         if (schema.ValueKind == JsonValueKind.Array)
         {
             json.WriteStartArray();
             foreach (JsonElement item in schema.EnumerateArray())
             {
-                Plain(item, aliases, json, isField);
+                StripLogicalTypes(item, aliases, json, isField);
             }
 
             json.WriteEndArray();
@@ -110,7 +110,7 @@ internal sealed class AvroDocument : SchemaDocument
                     throw new JsonException("each entry of 'symbols' must be a string");
                 case "type" or "fields" or "items" or "values":
                     json.WritePropertyName(property.Name);
-                    Plain(property.Value, aliases, json, property.Name == "fields");
+                    StripLogicalTypes(property.Value, aliases, json, property.Name == "fields");
                     break;
                 default:
                     property.WriteTo(json);

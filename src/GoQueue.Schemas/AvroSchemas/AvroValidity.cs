@@ -114,17 +114,17 @@ internal sealed class AvroValidity
             {
                 usableDefaults.Add(field);
             }
-            else if (errors.Count < Findings.MaxCount)
+            else if (errors.Count < CompatibilityFindings.MaxCount)
             {
                 string type = field.Schema is UnionSchema union ? string.Join(" or ", union.Schemas.Select(static branch => branch.Name)) : field.Schema.Name;
-                errors.Add(Findings.Shorten($"{record.Name}.{field.Name}: the default {value.GetRawText()} is not a value of type {type}"));
+                errors.Add(CompatibilityFindings.Shorten($"{record.Name}.{field.Name}: the default {value.GetRawText()} is not a value of type {type}"));
             }
         }
     }
 
     private void Require(bool isMet, string error)
     {
-        if (!isMet && errors.Count < Findings.MaxCount)
+        if (!isMet && errors.Count < CompatibilityFindings.MaxCount)
         {
             errors.Add(error);
         }

@@ -8,12 +8,12 @@ namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>
 /// An untrusted regular expression from a schema, matched in linear time where possible. Patterns with lookarounds or backreferences time
-/// out after <see cref="Patience"/>, which is generous so that a busy machine does not reject valid messages. Follows ECMA-262: character
+/// out after <see cref="MatchTimeout"/>, which is generous so that a busy machine does not reject valid messages. Follows ECMA-262: character
 /// classes are ASCII-only, and <c>$</c> does not match before a trailing newline.
 /// </summary>
 internal sealed class BoundedPattern
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Regex regex;
 
@@ -69,11 +69,11 @@ internal sealed class BoundedPattern
         long start = TimeProvider.System.GetTimestamp();
         try
         {
-            return check.BacktrackingTime < Patience ? chosen.IsMatch(text) : throw new RegexMatchTimeoutException();
+            return check.BacktrackingTime < MatchTimeout ? chosen.IsMatch(text) : throw new RegexMatchTimeoutException();
         }
         catch (RegexMatchTimeoutException)
         {
-            throw new RegexMatchTimeoutException(string.Empty, Text, Patience);
+            throw new RegexMatchTimeoutException(string.Empty, Text, MatchTimeout);
         }
         finally
         {
@@ -107,7 +107,7 @@ internal sealed class BoundedPattern
         }
         catch (NotSupportedException)
         {
-            return new Regex(pattern, RegexOptions.CultureInvariant, Patience); // lookaround, backreference or too many repetitions
+            return new Regex(pattern, RegexOptions.CultureInvariant, MatchTimeout); // lookaround, backreference or too many repetitions
         }
     }
 

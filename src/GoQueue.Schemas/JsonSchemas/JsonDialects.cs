@@ -35,7 +35,7 @@ internal static class JsonDialects
         JsonRule? rule = Array.Find(Dialects, known => dialect.Contains(known.Name)).Rule?.Value;
 
         // Validation stops at the first error. Removing the invalid keyword reveals the next one.
-        for (string? text = schema.GetRawText(); rule is not null && text is not null && errors.Count < Findings.MaxCount;)
+        for (string? text = schema.GetRawText(); rule is not null && text is not null && errors.Count < CompatibilityFindings.MaxCount;)
         {
             Utf8JsonReader reader = new(Encoding.UTF8.GetBytes(text));
             reader.Read();
@@ -47,7 +47,7 @@ internal static class JsonDialects
             }
 
             errors.Add($"{check.Path}: {check.Reason}");
-            text = check.HasGivenUp ? null : RemoveLastProperty(text, check.PathSegments);
+            text = check.IsAborted ? null : RemoveLastProperty(text, check.PathSegments);
         }
 
         return errors;

@@ -52,7 +52,7 @@ internal sealed partial class JsonRule
     public UnevaluatedRules? Unevaluated { get; set; }
 
     /// <summary>The subschemas that apply to the same value as this schema.</summary>
-    public IEnumerable<JsonRule> Beside => ((JsonRule?[])[Reference, Not, If, Then, Else, .. AllOf, .. AnyOf, .. OneOf, .. Objects?.WhenPresent.Select(static entry => entry.Rule) ?? []]).OfType<JsonRule>();
+    public IEnumerable<JsonRule> InPlaceRules => ((JsonRule?[])[Reference, Not, If, Then, Else, .. AllOf, .. AnyOf, .. OneOf, .. Objects?.WhenPresent.Select(static entry => entry.Rule) ?? []]).OfType<JsonRule>();
 
     private bool HasCombinations => AllOf.Count > 0 || AnyOf.Count > 0 || OneOf.Count > 0 || Not is not null || If is not null;
 
@@ -87,7 +87,7 @@ internal sealed partial class JsonRule
 
         if (Values is not null && !listed!.Contains(reader, check))
         {
-            return check.IsReporting && check.Fail($"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(Findings.MaxCount).Select(static value => value.GetRawText()))}");
+            return check.IsReporting && check.Fail($"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(CompatibilityFindings.MaxCount).Select(static value => value.GetRawText()))}");
         }
 
         return Unevaluated is null ? CheckByType(ref reader, check) : CheckAll(ref reader, check, Unevaluated);

@@ -10,16 +10,16 @@ internal sealed class JsonRuleCompiler
     /// <summary>A subschema is compiled again for each dynamic scope. This limits the copies, whose number can be exponential.</summary>
     private const int MaxCopiedBytes = 256 << 10;
 
-    private readonly Dictionary<JsonPlace, JsonRule> rules = [];
+    private readonly Dictionary<JsonSubschema, JsonRule> rules = [];
     private readonly HashSet<SchemaNode> compiled = [];
     private long copiedBytes;
 
     /// <exception cref="NotSupportedException">The schema has too many dynamic scopes to be compiled.</exception>
     /// <exception cref="JsonException">A keyword has an invalid value.</exception>
-    public static JsonRule Compile(JsonPlace place)
+    public static JsonRule Compile(JsonSubschema subschema)
     {
         JsonRuleCompiler compiler = new();
-        JsonRule root = compiler.Make(place);
+        JsonRule root = compiler.Make(subschema);
         HashSet<JsonRule> fine = [];
         foreach (JsonRule rule in compiler.rules.Values)
         {
@@ -30,48 +30,48 @@ internal sealed class JsonRuleCompiler
     }
 
     /// <summary>Compiles a subschema, or returns its cached rule.</summary>
-    public JsonRule Make(JsonPlace place)
+    public JsonRule Make(JsonSubschema subschema)
     {
-        if (rules.TryGetValue(place, out JsonRule? known))
+        if (rules.TryGetValue(subschema, out JsonRule? known))
         {
             return known;
         }
 
-        copiedBytes += compiled.Add(place.Node) ? 0 : JsonMarshal.GetRawUtf8Value(place.Schema).Length;
+        copiedBytes += compiled.Add(subschema.Node) ? 0 : JsonMarshal.GetRawUtf8Value(subschema.Schema).Length;
         if (copiedBytes > MaxCopiedBytes)
         {
             throw new NotSupportedException("the dynamic references have too many combinations of targets");
         }
 
         RuntimeHelpers.EnsureSufficientExecutionStack(); // a chain of references can be arbitrarily long
-        JsonRule rule = rules[place] = CompileScalars(place);
-        if (!place.IsObject)
+        JsonRule rule = rules[subschema] = CompileScalars(subschema);
+        if (!subschema.IsObject)
         {
             return rule;
         }
 
-        rule.Reference = place.Target is { } target ? Make(target) : null;
-        rule.AllOf = [.. place.Parts.Skip(rule.Reference is null ? 0 : 1).Select(Make)];
-        rule.AnyOf = CompileAll(place, "anyOf");
-        rule.OneOf = CompileAll(place, "oneOf");
-        rule.Not = CompileChild(place, "not");
-        rule.If = CompileChild(place, "if");
-        rule.Then = CompileChild(place, "then");
-        rule.Else = CompileChild(place, "else");
-        rule.Arrays = CompileArrays(place);
-        rule.Objects = CompileObjects(place);
-        rule.Unevaluated = place["unevaluatedProperties"] is null && place["unevaluatedItems"] is null ? null : new UnevaluatedRules(CompileChild(place, "unevaluatedProperties"), CompileChild(place, "unevaluatedItems"));
+        rule.Reference = subschema.Target is { } target ? Make(target) : null;
+        rule.AllOf = [.. subschema.Parts.Skip(rule.Reference is null ? 0 : 1).Select(Make)];
+        rule.AnyOf = CompileAll(subschema, "anyOf");
+        rule.OneOf = CompileAll(subschema, "oneOf");
+        rule.Not = CompileChild(subschema, "not");
+        rule.If = CompileChild(subschema, "if");
+        rule.Then = CompileChild(subschema, "then");
+        rule.Else = CompileChild(subschema, "else");
+        rule.Arrays = CompileArrays(subschema);
+        rule.Objects = CompileObjects(subschema);
+        rule.Unevaluated = subschema["unevaluatedProperties"] is null && subschema["unevaluatedItems"] is null ? null : new UnevaluatedRules(CompileChild(subschema, "unevaluatedProperties"), CompileChild(subschema, "unevaluatedItems"));
         return rule;
     }
 
     /// <summary>Compiles only the keywords that have no subschemas.</summary>
-    public static JsonRule CompileAssertions(JsonPlace place)
+    public static JsonRule CompileAssertions(JsonSubschema subschema)
     {
-        JsonRule rule = CompileScalars(place);
-        bool isUnique = place["uniqueItems"] is { ValueKind: JsonValueKind.True };
-        rule.Arrays = new ArrayRules([], null, JsonBounds.Count(place, "minItems"), JsonBounds.Count(place, "maxItems"), isUnique, null, 0, null);
-        rule.Objects = new ObjectRules { MinProperties = JsonBounds.Count(place, "minProperties"), MaxProperties = JsonBounds.Count(place, "maxProperties") };
-        foreach (string name in JsonBounds.Names(place["required"]))
+        JsonRule rule = CompileScalars(subschema);
+        bool isUnique = subschema["uniqueItems"] is { ValueKind: JsonValueKind.True };
+        rule.Arrays = new ArrayRules([], null, JsonBounds.Count(subschema, "minItems"), JsonBounds.Count(subschema, "maxItems"), isUnique, null, 0, null);
+        rule.Objects = new ObjectRules { MinProperties = JsonBounds.Count(subschema, "minProperties"), MaxProperties = JsonBounds.Count(subschema, "maxProperties") };
+        foreach (string name in JsonBounds.Names(subschema["required"]))
         {
             rule.Objects.Require(name);
         }
@@ -79,56 +79,56 @@ internal sealed class JsonRuleCompiler
         return rule;
     }
 
-    private static JsonRule CompileScalars(JsonPlace place) => new()
+    private static JsonRule CompileScalars(JsonSubschema subschema) => new()
     {
-        IsForbidden = place.IsFalse,
-        Types = JsonTypeNames.Parse(place["type"]),
-        Values = place.ListValues(),
-        Numbers = JsonBounds.Numbers(place),
-        Texts = JsonBounds.Texts(place),
+        IsForbidden = subschema.IsFalse,
+        Types = JsonTypeNames.Parse(subschema["type"]),
+        Values = subschema.ListValues(),
+        Numbers = JsonBounds.Numbers(subschema),
+        Texts = JsonBounds.Texts(subschema),
     };
 
-    private JsonRule? CompileChild(JsonPlace place, string keyword) => place.Child(keyword) is { } child ? Make(child) : null;
+    private JsonRule? CompileChild(JsonSubschema subschema, string keyword) => subschema.Child(keyword) is { } child ? Make(child) : null;
 
-    private JsonRule[] CompileAll(JsonPlace place, string keyword) => [.. place.List(keyword).Select(Make)];
+    private JsonRule[] CompileAll(JsonSubschema subschema, string keyword) => [.. subschema.List(keyword).Select(Make)];
 
-    private ArrayRules? CompileArrays(JsonPlace place)
+    private ArrayRules? CompileArrays(JsonSubschema subschema)
     {
         ArrayRules rules = new(
-            CompileAll(place, place.TupleKeyword),
-            place.RemainingItems is { } rest ? Make(rest) : null,
-            JsonBounds.Count(place, "minItems"),
-            JsonBounds.Count(place, "maxItems"),
-            place["uniqueItems"] is { ValueKind: JsonValueKind.True },
-            CompileChild(place, "contains"),
-            JsonBounds.Count(place, "minContains") ?? 1,
-            JsonBounds.Count(place, "maxContains"));
+            CompileAll(subschema, subschema.TupleKeyword),
+            subschema.RemainingItems is { } rest ? Make(rest) : null,
+            JsonBounds.Count(subschema, "minItems"),
+            JsonBounds.Count(subschema, "maxItems"),
+            subschema["uniqueItems"] is { ValueKind: JsonValueKind.True },
+            CompileChild(subschema, "contains"),
+            JsonBounds.Count(subschema, "minContains") ?? 1,
+            JsonBounds.Count(subschema, "maxContains"));
         return rules is { First.Count: 0, Rest: null, MinItems: null, MaxItems: null, IsUnique: false, Contains: null } ? null : rules;
     }
 
-    private ObjectRules? CompileObjects(JsonPlace place)
+    private ObjectRules? CompileObjects(JsonSubschema subschema)
     {
         string[] keywords = ["properties", "patternProperties", "additionalProperties", "required", "propertyNames", "minProperties", "maxProperties", "dependencies", "dependentRequired", "dependentSchemas"];
-        if (!keywords.Any(keyword => place[keyword] is not null))
+        if (!keywords.Any(keyword => subschema[keyword] is not null))
         {
             return null;
         }
 
         ObjectRules rules = new()
         {
-            Patterns = [.. place.Map("patternProperties").Select(entry => (JsonBounds.CompilePattern(place, "patternProperties", entry.Name), Make(entry.Place)))],
-            Others = CompileChild(place, "additionalProperties"),
-            Names = CompileChild(place, "propertyNames"),
-            MinProperties = JsonBounds.Count(place, "minProperties"),
-            MaxProperties = JsonBounds.Count(place, "maxProperties"),
-            WhenPresent = [.. place.Dependencies.Select(entry => (entry.Name, CompileDependency(entry.Place)))],
+            Patterns = [.. subschema.Map("patternProperties").Select(entry => (JsonBounds.CompilePattern(subschema, "patternProperties", entry.Name), Make(entry.Place)))],
+            Others = CompileChild(subschema, "additionalProperties"),
+            Names = CompileChild(subschema, "propertyNames"),
+            MinProperties = JsonBounds.Count(subschema, "minProperties"),
+            MaxProperties = JsonBounds.Count(subschema, "maxProperties"),
+            WhenPresent = [.. subschema.Dependencies.Select(entry => (entry.Name, CompileDependency(entry.Place)))],
         };
-        foreach ((string name, JsonPlace child) in place.Map("properties"))
+        foreach ((string name, JsonSubschema child) in subschema.Map("properties"))
         {
             rules.Add(name, Make(child));
         }
 
-        foreach (string name in JsonBounds.Names(place["required"]))
+        foreach (string name in JsonBounds.Names(subschema["required"]))
         {
             rules.Require(name);
         }
@@ -136,7 +136,7 @@ internal sealed class JsonRuleCompiler
         return rules;
     }
 
-    private JsonRule CompileDependency(JsonPlace dependency)
+    private JsonRule CompileDependency(JsonSubschema dependency)
     {
         if (dependency.Schema.ValueKind != JsonValueKind.Array)
         {
@@ -166,7 +166,7 @@ internal sealed class JsonRuleCompiler
             throw new JsonException("a schema refers to itself for the same value, so validation would never end");
         }
 
-        foreach (JsonRule beside in rule.Beside)
+        foreach (JsonRule beside in rule.InPlaceRules)
         {
             RefuseLoops(beside, above, fine);
         }

@@ -83,10 +83,10 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         }
         catch (RegexMatchTimeoutException late)
         {
-            return check.GiveUp($"the pattern {late.Pattern} takes too long; simplify it");
+            return check.Abort($"the pattern {late.Pattern} takes too long; simplify it");
         }
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) =>
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) =>
         JsonComparison.Compare(Scope, ((JsonSchemaDocument)writer).Scope, findings);
 }

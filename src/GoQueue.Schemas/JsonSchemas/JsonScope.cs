@@ -29,7 +29,7 @@ internal sealed class JsonScope
         ResolveReferences();
     }
 
-    public JsonPlace Root => new(root, DynamicScope.Empty.Enter(root.Resource));
+    public JsonSubschema Root => new(root, DynamicScope.Empty.Enter(root.Resource));
 
     /// <summary>Compiles each distinct pattern once.</summary>
     public BoundedPattern Pattern(string text) => patterns.GetOrAdd(text, static pattern => new BoundedPattern(pattern));
@@ -117,9 +117,9 @@ internal sealed class JsonScope
                 continue;
             }
 
-            JsonPlace place = new(schema, null);
-            List<SchemaNode> next = [schema.Resource.Root, .. place.IsOnlyReference ? [] : Subschemas(schema)];
-            foreach (SchemaNode reference in JsonPlace.ReferenceKeywords.Where(name => place[name] is not null).Select(name => schema[name]!))
+            JsonSubschema subschema = new(schema, null);
+            List<SchemaNode> next = [schema.Resource.Root, .. subschema.IsOnlyReference ? [] : Subschemas(schema)];
+            foreach (SchemaNode reference in JsonSubschema.ReferenceKeywords.Where(name => subschema[name] is not null).Select(name => schema[name]!))
             {
                 reference.Target = Resolve(reference, out string problem);
                 if (!isLegacy && reference.Target is not { IsSchema: true })

@@ -103,7 +103,7 @@ internal sealed class ObjectRules
             }
             catch (RegexMatchTimeoutException)
             {
-                return check.GiveUp($"the pattern {pattern.Text} takes too long to match a property name; simplify the pattern");
+                return check.Abort($"the pattern {pattern.Text} takes too long to match a property name; simplify the pattern");
             }
 
             if (matches)
@@ -164,7 +164,7 @@ internal sealed class ObjectRules
 
     private static bool Has(Utf8JsonReader whole, string name, PayloadCheck check)
     {
-        while (!check.HasGivenUp && whole.Read() && whole.TokenType != JsonTokenType.EndObject)
+        while (!check.IsAborted && whole.Read() && whole.TokenType != JsonTokenType.EndObject)
         {
             if (whole.ValueTextEquals(name))
             {

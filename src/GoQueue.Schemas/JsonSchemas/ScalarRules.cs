@@ -46,7 +46,7 @@ internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPatte
         }
         catch (RegexMatchTimeoutException)
         {
-            return check.GiveUp($"the pattern {Pattern!.Text} takes too long to match the value; simplify the pattern");
+            return check.Abort($"the pattern {Pattern!.Text} takes too long to match the value; simplify the pattern");
         }
     }
 

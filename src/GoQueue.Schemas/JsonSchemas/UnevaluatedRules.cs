@@ -45,7 +45,7 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
             }
         }
 
-        return !check.HasGivenUp;
+        return !check.IsAborted;
     }
 
     private static bool CheckItems(Utf8JsonReader reader, List<JsonRule> applied, JsonRule rule, PayloadCheck check)
@@ -66,7 +66,7 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
             }
         }
 
-        return !check.HasGivenUp;
+        return !check.IsAborted;
     }
 
     /// <summary>Collects all rules that match the same value and have therefore evaluated part of it.</summary>

@@ -11,11 +11,11 @@ internal sealed class ProtobufComparison
     private readonly HashSet<(ProtoMessage, ProtoMessage)> seen = [];
     private readonly Queue<(ProtoMessage Expected, ProtoMessage Written)> pending = [];
 
-    public static IReadOnlyList<string> Compare(ProtoModel reader, ProtoModel writer, Findings findings) =>
-        [.. new ProtobufComparison().CompareAll(reader, writer, findings).Take(Findings.MaxCount)];
+    public static IReadOnlyList<string> Compare(ProtoModel reader, ProtoModel writer, CompatibilityFindings findings) =>
+        [.. new ProtobufComparison().CompareAll(reader, writer, findings).Take(CompatibilityFindings.MaxCount)];
 
     /// <summary>Compares the writer's own message types and every imported type that their fields use, each pair once.</summary>
-    private IEnumerable<string> CompareAll(ProtoModel reader, ProtoModel writer, Findings findings)
+    private IEnumerable<string> CompareAll(ProtoModel reader, ProtoModel writer, CompatibilityFindings findings)
     {
         foreach (ProtoMessage written in writer.Own.Where(static message => !message.IsMapEntry))
         {
@@ -56,9 +56,9 @@ internal sealed class ProtobufComparison
             {
                 yield return $"{expected.Name}.{field.Name}: the required field may be missing";
             }
-            else if (other is not null && WhyNot(field, other) is { } why)
+            else if (other is not null && CheckField(field, other) is { } reason)
             {
-                yield return $"{expected.Name}.{field.Name}: {why}";
+                yield return $"{expected.Name}.{field.Name}: {reason}";
             }
             else
             {
@@ -99,9 +99,9 @@ internal sealed class ProtobufComparison
     private static ILookup<string, ProtoField> OneOfsOf(ProtoMessage message) =>
         message.Fields.Values.Where(static field => field.OneOf is not null).ToLookup(static field => field.OneOf!);
 
-    private static string? WhyNot(ProtoField expected, ProtoField written)
+    private static string? CheckField(ProtoField expected, ProtoField written)
     {
-        (string kind, string other) = (Bytes(expected.Kind), Bytes(written.Kind));
+        (string kind, string other) = (EncodingOf(expected.Kind), EncodingOf(written.Kind));
         return kind != other ? $"the writer may write {Describe(written)}, but the reader expects {Describe(expected)}"
             : expected.Message is { IsMapEntry: false } && expected.Message.LocalName != written.Message?.LocalName ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
             : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message") ? $"the writer may write {(written.IsRepeated ? "a list" : "one value")}, but the reader expects {(expected.IsRepeated ? "a list" : "one value")}"
@@ -109,7 +109,7 @@ internal sealed class ProtobufComparison
     }
 
     /// <summary>Returns the encoding of a field type. Types with the same result are wire-compatible.</summary>
-    private static string Bytes(Kind kind) => kind switch
+    private static string EncodingOf(Kind kind) => kind switch
     {
         Kind.TypeInt32 or Kind.TypeInt64 or Kind.TypeUint32 or Kind.TypeUint64 or Kind.TypeBool or Kind.TypeEnum => "varint",
         Kind.TypeSint32 or Kind.TypeSint64 => "zigzag",

@@ -113,7 +113,7 @@ internal sealed class ProtobufDocument : SchemaDocument
         return type;
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, Findings findings) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
 
     /// <summary>Omits consequential errors: the parser's complaints after a syntax error, and the types that an earlier error left undefined.</summary>
     private static string[] RootCauses(FileDescriptorSet files, int firstLine)
@@ -121,7 +121,7 @@ internal sealed class ProtobufDocument : SchemaDocument
         ProtoBuf.Reflection.Error[] all = Array.FindAll(files.GetErrors(), static error => error.IsError);
         ProtoBuf.Reflection.Error[] causes = Array.FindAll(all, static error => !error.Message.StartsWith("type not found", StringComparison.Ordinal));
         int syntax = Array.FindIndex(causes, static error => error.Message.Split(' ')[0] is "syntax" or "expected" or "Unable" or "unknown");
-        return [.. (syntax >= 0 ? causes[..(syntax + 1)] : causes.Length > 0 ? causes : all).Take(Findings.MaxCount).Select(error =>
+        return [.. (syntax >= 0 ? causes[..(syntax + 1)] : causes.Length > 0 ? causes : all).Take(CompatibilityFindings.MaxCount).Select(error =>
             error.File is null or MainFile ? $"line {firstLine - 1 + error.LineNumber}: {error.Message}" : $"{error.File}, line {error.LineNumber}: {error.Message}")];
     }
 

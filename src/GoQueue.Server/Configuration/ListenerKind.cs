@@ -22,7 +22,7 @@ internal sealed record ListenerMark(ListenerKind Kind, bool IsEncrypted, bool As
 }
 
 /// <summary>Marks a TLS connection that exceeds a limit. The rejection is sent after the handshake.</summary>
-internal sealed record TurnedAway(string Why);
+internal sealed record PendingRejection(string Reason);
 
 internal static class ListenerMarkExtensions
 {

@@ -55,8 +55,8 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
             return null;
         }
 
-        CertificateNames names = new(section.Name, certificate, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.ClientAuthority));
-        return Try(section, () => ListenerTls.Load(names, values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required));
+        CertificatePaths paths = new(section.Name, certificate, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.ClientAuthority));
+        return Try(section, () => ListenerTls.Load(paths, values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required));
     }
 
     private PeerTls? Peer()
@@ -76,7 +76,7 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
             return null;
         }
 
-        return Try(section, () => PeerTls.Load(new CertificateNames(section.Name, PathOf(section.Certificate)!, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.PeerAuthority))));
+        return Try(section, () => PeerTls.Load(new CertificatePaths(section.Name, PathOf(section.Certificate)!, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.PeerAuthority))));
     }
 
     /// <summary>Reports a key or password file that is configured without its certificate.</summary>

@@ -31,7 +31,7 @@ internal static class BrokerComposition
     /// </summary>
     private const int OpenerThreads = 16;
 
-    private static readonly TimeSpan ServingPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ServingTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="claim">Held by the caller until the broker is closed.</param>
     public static BrokerFactory For(DataDirectoryClaim claim, ServerOptions options) => (services, cancellationToken) => OpenAsync(claim, options, services, cancellationToken);
@@ -50,16 +50,16 @@ internal static class BrokerComposition
             TurnThreads openers = Owned(new TurnThreads("opener", OpenerThreads), closing);
             IdleFiles idle = new(claim.Files, openers, time);
             closing.Push(idle.DisposeAsync);
-            claim.Files.OnShortage = () => services.GetRequiredService<NodeShortages>().Note(Shortage.Handles);
+            claim.Files.OnShortage = () => services.GetRequiredService<NodeShortages>().Record(Shortage.Handles);
             BrokerMetrics metrics = Owned(new BrokerMetrics(services.GetRequiredService<IMeterFactory>()), closing);
 
             OpenedCluster cluster = await new ClusterComposition(claim, options, services, metadataLoop, metadataSnapshots).OpenAsync(closing, cancellationToken);
-            (logging as KeepingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
-            services.GetRequiredService<NodeSurvey>().Join(cluster.Transport);
-            services.GetRequiredService<TroubleTimes>().Join(cluster.Transport);
+            (logging as RecordingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
+            services.GetRequiredService<NodeStatsCollector>().Join(cluster.Transport);
+            services.GetRequiredService<ProblemStartTimes>().Join(cluster.Transport);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
-            settings.OnChange(() => claim.Files.Keep(HandleShares.OfThisProcess(options.Http.MaxConnections).Files));
-            settings.Take(cluster.Metadata.Image); // before any component uses the settings
+            settings.OnChange(() => claim.Files.SetLimit(FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections).Files));
+            settings.Apply(cluster.Metadata.Image); // before any component uses the settings
             ClusterComposition.StartLoop(stopping => settings.FollowAsync(cluster.Metadata, stopping), closing);
             BrokerEnvironment environment = new()
             {
@@ -68,8 +68,8 @@ internal static class BrokerComposition
                 Openers = openers,
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
-                EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new TimersInStep() : null,
-                IsMachineBusy = new ProcessorLoad(TimeProvider.System, ProcessorLoad.ReadTimes).IsBusy,
+                EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new CoalescingTimeProvider() : null,
+                IsMachineBusy = new CpuLoad(TimeProvider.System, CpuLoad.ReadTimes).IsBusy,
                 NewId = Guid.NewGuid,
                 Logger = logging.CreateLogger("GoQueue.Broker"),
                 Metrics = metrics,
@@ -87,27 +87,27 @@ internal static class BrokerComposition
             NodeState state = services.GetRequiredService<NodeState>();
             ILogger log = logging.CreateLogger("GoQueue.Server");
             TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);
-            closing.Push(() => new ValueTask(UntilLateAsync("the trace exporters", outputs.CloseAsync(), state, log)));
+            closing.Push(() => new ValueTask(WaitUntilDeadlineAsync("the trace exporters", outputs.CloseAsync(), state, log)));
             // Keep the same broker options object, because runtime changes update it.
             options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All };
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
             closing.Push(node.DisposeAsync);
             ElectionAudit elections = new(services.GetRequiredService<AuditLog>(), options.NodeId, cluster.Metadata);
-            ClusterMember member = Join(node, cluster, environment with { Time = time, UncleanElections = elections.Note }, claim, options, services);
+            ClusterMember member = Join(node, cluster, environment with { Time = time, UncleanElections = elections.Record }, claim, options, services);
             closing.Push(() => CloseAsync(node, member, state));
             OpenConnections connections = services.GetRequiredService<OpenConnections>();
             ClusterComposition.StartLoop(
-                stopping => UntilLateAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
+                stopping => WaitUntilDeadlineAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
                 closing);
-            RedriveRecord record = services.GetRequiredService<RedriveRecord>();
+            RedriveAudit audit = services.GetRequiredService<RedriveAudit>();
             ClusterComposition.StartLoop(
-                stopping => UntilLateAsync("running redrives", node.RedriveAsync(record.Ended, stopping), state, log), closing);
+                stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log), closing);
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
             return new RunningBroker(node.Api, () => CloseAsync(closing))
             {
                 Quorum = cluster.Metadata,
                 Cluster = member.Requests,
-                PublishRefused = metrics.PublishRefused,
+                PublishRefused = metrics.PublishRejected,
                 PeerEndpoint = cluster.Transport.Endpoint,
                 HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),
             };
@@ -117,7 +117,7 @@ internal static class BrokerComposition
             await CloseAsync(closing);
             if (failure is MetadataLogUnusableException)
             {
-                throw new StartRefusedException(ExitCodes.DataDirectoryRefused, failure.Message, failure);
+                throw new StartupException(ExitCodes.DataDirectoryRefused, failure.Message, failure);
             }
 
             throw;
@@ -133,7 +133,7 @@ internal static class BrokerComposition
             Endpoints = NodeAddresses.Registered(options, services.GetRequiredService<BoundListeners>().Addresses, cluster.Self),
             Rack = options.Cluster.Rack,
         };
-        registration = registration with { StopPatience = Shorter(registration.StopPatience, options.ShutdownTimeout / 2) };
+        registration = registration with { StopTimeout = Shorter(registration.StopTimeout, options.ShutdownTimeout / 2) };
         ClusterMember member = ClusterMember.Start(
             options.NodeId, registration, new ControllerOptions(), environment, claim.Directory, cluster.Metadata, cluster.Metadata, cluster.Transport);
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
@@ -152,8 +152,8 @@ internal static class BrokerComposition
     /// </summary>
     private static async Task ServingAsync(ClusterMember member, BrokerNode node, RaftMetadataLog metadata, TimeProvider time, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = new(ServingPatience, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using CancellationTokenSource timeout = new(ServingTimeout, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             await member.WaitUntilServingAsync(either.Token);
@@ -175,7 +175,7 @@ internal static class BrokerComposition
         bool isFlushed = false;
         try
         {
-            await (state.ClosingLogs = node.CloseAsync(state.Late));
+            await (state.ClosingLogs = node.CloseAsync(state.ShutdownDeadline));
             isFlushed = node.IsClosedCleanly; // false if a partition's disk failed
         }
         finally
@@ -185,13 +185,13 @@ internal static class BrokerComposition
     }
 
     /// <summary>Waits for work that a shutdown may abandon when it runs out of time.</summary>
-    private static async Task UntilLateAsync(string name, Task work, NodeState state, ILogger log)
+    private static async Task WaitUntilDeadlineAsync(string name, Task work, NodeState state, ILogger log)
     {
         try
         {
-            await work.WaitAsync(state.Late);
+            await work.WaitAsync(state.ShutdownDeadline);
         }
-        catch (OperationCanceledException) when (state.Late.IsCancellationRequested)
+        catch (OperationCanceledException) when (state.ShutdownDeadline.IsCancellationRequested)
         {
             Observability.Log.StopStepAbandoned(log, name);
         }

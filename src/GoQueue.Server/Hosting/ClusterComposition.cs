@@ -59,7 +59,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         CheckEngine(record); // other nodes may be configured with a different engine
         transport.SetCluster(record.Genesis.ClusterId);
         transport.SetPeers([.. formation.Known, .. Addresses(record.Genesis)]);
-        MovedNodes? moved = environment.Finder is { } finder ? new MovedNodes(finder, transport, time) : null;
+        PeerRediscovery? moved = environment.Finder is { } finder ? new PeerRediscovery(finder, transport, time) : null;
         StartLoop(moved is null ? null : moved.RunAsync, closing);
 
         // Reading the metadata blocks on disk I/O, and the listeners must stay responsive.
@@ -166,7 +166,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
 
         string has = OptionCatalog.NameOf(stored);
         string told = OptionCatalog.NameOf(wanted);
-        throw new StartRefusedException(
+        throw new StartupException(
             ExitCodes.DataDirectoryRefused,
             $"the metadata quorum of cluster {record.Genesis.ClusterId} uses the engine {has}, but this node is configured with " +
             $"metadata.engine={told}. Start the node with metadata.engine={has}. " +
@@ -175,7 +175,7 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
     }
 
     /// <summary>Returns this node's peer address from the configuration, else from discovery, else from the genesis.</summary>
-    private async Task<Endpoint> SelfAsync(Genesis genesis, ClusterFormation formation, PeerTransport transport, MovedNodes? moved, CancellationToken cancellationToken)
+    private async Task<Endpoint> SelfAsync(Genesis genesis, ClusterFormation formation, PeerTransport transport, PeerRediscovery? moved, CancellationToken cancellationToken)
     {
         if (NodeAddresses.Peer(options, transport.Endpoint.Port) is { } said)
         {
@@ -218,13 +218,13 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         while (metadata.Image.ClusterId is null)
         {
             Result<MetadataOutcome> named = await metadata.ProposeAsync(form, cancellationToken);
-            Error refusal = (named.IsOk ? named.Value.Error : named.Error) ?? default;
-            if (refusal.Code != ErrorCode.None && !ErrorCodes.IsRetriable(refusal.Code))
+            Error rejection = (named.IsOk ? named.Value.Error : named.Error) ?? default;
+            if (rejection.Code != ErrorCode.None && !ErrorCodes.IsRetriable(rejection.Code))
             {
-                throw new StartRefusedException(ExitCodes.Failed, $"the cluster could not be formed: {refusal.Detail}");
+                throw new StartupException(ExitCodes.Failed, $"the cluster could not be formed: {rejection.Detail}");
             }
 
-            if (refusal.Code != ErrorCode.None)
+            if (rejection.Code != ErrorCode.None)
             {
                 await Task.Delay(RetryEvery, time, cancellationToken);
             }

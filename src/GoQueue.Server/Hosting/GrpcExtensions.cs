@@ -29,11 +29,11 @@ internal static class GrpcExtensions
         services.AddSingleton<NodeServing>();
         services.AddSingleton(all => all.GetRequiredService<NodeServing>().Health);
         services.AddSingleton(all => new CallWatchdog(limits, all.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<GrpcFrontDoor>();
+        services.AddSingleton<GrpcMiddleware>();
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1);
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1Alpha);
 
-        services.AddSingleton<CountRefusal>(static all => code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code));
+        services.AddSingleton<CountRejectedPublish>(static all => code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code));
         return services;
     }
 
@@ -41,13 +41,13 @@ internal static class GrpcExtensions
     public static void UseGoQueueGrpc(this IApplicationBuilder branch)
     {
         branch.UseRouting();
-        branch.Use(branch.ApplicationServices.GetRequiredService<GrpcFrontDoor>().InvokeAsync);
+        branch.Use(branch.ApplicationServices.GetRequiredService<GrpcMiddleware>().InvokeAsync);
         branch.UseEndpoints(Map);
     }
 
     private static void Map(IEndpointRouteBuilder endpoints)
     {
-        EndsWithTheNodeAttribute endsWithTheNode = new();
+        CancelOnShutdownAttribute endsWithTheNode = new();
         AllowAnonymousAttribute everybody = new();
         endpoints.ServiceProvider.GetRequiredService<CallTable>().MapGrpc(endpoints);
         endpoints.MapGrpcService<HealthServiceImpl>().WithMetadata(endsWithTheNode, everybody);

@@ -20,9 +20,9 @@ internal static class Listeners
 
     public static void Configure(KestrelServerOptions kestrel, ServerOptions options)
     {
-        HandleShares handles = HandleShares.OfThisProcess(options.Http.MaxConnections);
+        FileDescriptorBudget handles = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
         NodeShortages shortages = kestrel.ApplicationServices.GetRequiredService<NodeShortages>();
-        ConnectionPlaces places = new(kestrel.ApplicationServices.GetRequiredService<OpenConnections>(), handles.Connections, handles.WhyNoMoreConnections, () => shortages.Note(Shortage.Connections));
+        ConnectionLimiter limiter = new(kestrel.ApplicationServices.GetRequiredService<OpenConnections>(), handles.Connections, handles.ConnectionLimitMessage, () => shortages.Record(Shortage.Connections));
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
         kestrel.AddServerHeader = false;
         kestrel.AllowResponseHeaderCompression = false; // secrets and attacker-chosen data must not be compressed together
@@ -31,8 +31,8 @@ internal static class Listeners
         kestrel.ApplicationServices.GetRequiredService<NodeSettings>().OnChange(() =>
         {
             SetTimeouts(kestrel.Limits, options.Http);
-            HandleShares shares = HandleShares.OfThisProcess(options.Http.MaxConnections);
-            places.Change(shares.Connections, shares.WhyNoMoreConnections);
+            FileDescriptorBudget budget = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
+            limiter.Change(budget.Connections, budget.ConnectionLimitMessage);
         });
 
         ListenerOptions listeners = options.Listeners;
@@ -44,7 +44,7 @@ internal static class Listeners
             kestrel.Listen(listeners.Bind, kafkaPort, listen =>
             {
                 Open(listen, ListenerKind.Kafka, options.Tls.Kafka);
-                listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaDoor>().ServeAsync);
+                listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaConnectionHandler>().ServeAsync);
             });
         }
 
@@ -61,7 +61,7 @@ internal static class Listeners
                 connection.Features.Set(mark);
                 return next(connection);
             });
-            listen.Use(next => connection => places.AdmitAsync(connection, next));
+            listen.Use(next => connection => limiter.AdmitAsync(connection, next));
 
             // A plaintext listener supports one protocol, because there is no ALPN negotiation.
             listen.Protocols = kind == ListenerKind.Grpc ? HttpProtocols.Http2 : tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
@@ -72,12 +72,12 @@ internal static class Listeners
                 PrefaceWatch handshake = new(PrefaceWatch.Tls, options.Http, TimeProvider.System, (connection, _) => behind!(connection));
                 listen.Use(next => connection => handshake.WatchAsync(connection, next));
                 listen.UseHttps(tls.ToOptions(ProtocolsOf(kind), options.Http.HeaderTimeout, log));
-                listen.Use(next => behind = connection => connection.Features.Get<TurnedAway>() is { } refusal ? LastWords.TurnAwayAsync(connection, refusal.Why) : next(connection));
+                listen.Use(next => behind = connection => connection.Features.Get<PendingRejection>() is { } rejection ? ConnectionRejection.RejectAsync(connection, rejection.Reason) : next(connection));
             }
 
             if (kind == ListenerKind.Grpc)
             {
-                PrefaceWatch preface = new(PrefaceWatch.Http2, options.Http, TimeProvider.System, LastWords.AskForNoTlsAsync);
+                PrefaceWatch preface = new(PrefaceWatch.Http2, options.Http, TimeProvider.System, ConnectionRejection.RejectTlsAsync);
                 listen.Use(next => connection => preface.WatchAsync(connection, next));
             }
         }

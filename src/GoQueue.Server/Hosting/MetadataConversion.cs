@@ -15,7 +15,7 @@ namespace GoQueue.Server.Hosting;
 internal static class MetadataConversion
 {
     /// <returns>A one-sentence description of the result.</returns>
-    /// <exception cref="StartRefusedException">Nothing was changed; the message says why and what to do.</exception>
+    /// <exception cref="StartupException">Nothing was changed; the message says why and what to do.</exception>
     public static string Run(string dataDirectory, string engine)
     {
         string name = engine.Trim().ToLowerInvariant();
@@ -76,5 +76,5 @@ internal static class MetadataConversion
             $"If metadata.engine is configured, set it to {OptionCatalog.NameOf(to)}.";
     }
 
-    private static StartRefusedException Refused(int exitCode, string message) => new(exitCode, message);
+    private static StartupException Refused(int exitCode, string message) => new(exitCode, message);
 }

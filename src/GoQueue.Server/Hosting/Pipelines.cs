@@ -26,18 +26,18 @@ internal static class Pipelines
 
     public static void Map(WebApplication app)
     {
-        app.Use(static next => context => ClientDoor.PassAsync(context, next));
+        app.Use(static next => context => TlsRequirementMiddleware.PassAsync(context, next));
         app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Http), Http);
         MetricsEndpoint metrics = app.Services.GetRequiredService<MetricsEndpoint>();
-        AccessDoor access = app.Services.GetRequiredService<AccessDoor>();
+        AccessMiddleware access = app.Services.GetRequiredService<AccessMiddleware>();
         bool isOpen = app.Services.GetRequiredService<AccessOptions>().AreMetricsOpen;
         app.Run(async context =>
         {
-            if (!isOpen && await access.RefuseMetricsAsync(context) is { } refusal)
+            if (!isOpen && await access.CheckMetricsAsync(context) is { } rejection)
             {
-                await Problem.WriteAsync(context, refusal);
+                await Problem.WriteAsync(context, rejection);
                 return;
             }
 
@@ -47,16 +47,16 @@ internal static class Pipelines
 
     private static void Http(IApplicationBuilder branch)
     {
-        HttpFrontDoor door = branch.ApplicationServices.GetRequiredService<HttpFrontDoor>();
+        HttpMiddleware middleware = branch.ApplicationServices.GetRequiredService<HttpMiddleware>();
         branch.Use(static next => context =>
         {
-            ConsoleDoor.Enter(context);
+            ConsoleMiddleware.Enter(context);
             return next(context);
         });
-        branch.Use(door.InvokeAsync);
+        branch.Use(middleware.InvokeAsync);
         branch.UseWhen(static context => LongLists.Contains(context.Request.Path.Value ?? string.Empty), static lists => lists.UseResponseCompression());
         branch.UseRouting();
-        ConsoleDoor console = branch.ApplicationServices.GetRequiredService<ConsoleDoor>();
+        ConsoleMiddleware console = branch.ApplicationServices.GetRequiredService<ConsoleMiddleware>();
         branch.Use(async (context, next) =>
         {
             if (await console.AdmitAsync(context))
@@ -64,15 +64,15 @@ internal static class Pipelines
                 await next(context);
             }
         });
-        AccessDoor access = branch.ApplicationServices.GetRequiredService<AccessDoor>();
+        AccessMiddleware access = branch.ApplicationServices.GetRequiredService<AccessMiddleware>();
         QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
         BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
         branch.Use(async (context, next) =>
         {
             RegistryRequest.RestoreSubject(context);
-            if ((await access.RefuseAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is { } refusal)
+            if ((await access.CheckAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is { } rejection)
             {
-                await Problem.WriteAsync(context, refusal);
+                await Problem.WriteAsync(context, rejection);
                 return;
             }
 
@@ -106,7 +106,7 @@ internal static class Pipelines
             endpoints.ServiceProvider.GetRequiredService<CallTable>().MapRest(all);
             all.MapDocumentation();
             all.MapConsole();
-            all.AnswerHead();
+            all.AllowHead();
         });
         branch.Run(static context =>
         {

@@ -29,10 +29,10 @@ internal static class ReadyCheck
             // The node is local and its certificate is for other names. The request contains no secrets.
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null;
             using HttpClient http = new(handler) { Timeout = Timeout };
-            using HttpResponseMessage answer = await http.GetAsync(new Uri($"{(isEncrypted ? "https" : "http")}://{node}/ready"));
-            byte[] text = await answer.Content.ReadAsByteArrayAsync();
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"{(isEncrypted ? "https" : "http")}://{node}/ready"));
+            byte[] text = await response.Content.ReadAsByteArrayAsync();
             await Console.Out.WriteLineAsync(Encoding.UTF8.GetString(text));
-            return answer.IsSuccessStatusCode ? ExitCodes.Stopped : ExitCodes.Failed;
+            return response.IsSuccessStatusCode ? ExitCodes.Stopped : ExitCodes.Failed;
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
         {

@@ -67,12 +67,12 @@ internal sealed class ServerHost : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.Replace(ServiceDescriptor.Singleton(logging));
         // Test hosts supply their own logger factory.
-        builder.Services.AddSingleton((logging as KeepingLoggerFactory)?.Recent ?? new RecentLog());
+        builder.Services.AddSingleton((logging as RecordingLoggerFactory)?.Recent ?? new RecentLog());
         builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(static all => new BlockPool(all.GetRequiredService<MemoryBudget>())));
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
 
         builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(static all =>
-            new SparingTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(all), HandleShares.OfThisProcess(0).HighestOfConnection)));
+            new DescriptorReservingTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(all), FileDescriptorBudget.OfThisProcess(0).HighestOfConnection)));
 
         WebApplication built = builder.Build();
         Pipelines.Map(built);
@@ -114,9 +114,9 @@ internal sealed class ServerHost : IAsyncDisposable
         state.BeganDraining();
         app.Services.GetRequiredService<NodeServing>().Report(serving: false);
         TimeSpan left = (options.ShutdownTimeout * DrainShare) - time.GetElapsedTime(began);
-        using CancellationTokenSource patience = new(left > ShortestDrain ? left : ShortestDrain, time);
-        await app.StopAsync(patience.Token);
-        if (patience.IsCancellationRequested)
+        using CancellationTokenSource timeout = new(left > ShortestDrain ? left : ShortestDrain, time);
+        await app.StopAsync(timeout.Token);
+        if (timeout.IsCancellationRequested)
         {
             Observability.Log.DrainTimedOut(log, time.GetElapsedTime(began).TotalSeconds);
         }

@@ -51,14 +51,14 @@ internal static class ServerProcess
             return await ConvertAsync(options.DataDirectory, engine);
         }
 
-        using KeepingLoggerFactory logging = ServerLogging.Create(options.Logging);
+        using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
         ILogger log = logging.CreateLogger("GoQueue.Server");
         foreach (string warning in configuration.Warnings)
         {
             Log.ConfigurationWarning(log, warning);
         }
 
-        HandleShares handles = HandleShares.OfThisProcess(options.Http.MaxConnections);
+        FileDescriptorBudget handles = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
         if (handles.IsTight)
         {
             Log.FewHandles(log, handles.Limit, handles.Connections, handles.Wanted);
@@ -68,10 +68,10 @@ internal static class ServerProcess
         {
             return await ServeAsync(change is null ? options : change(options), wrap, logging, log);
         }
-        catch (StartRefusedException refusal)
+        catch (StartupException rejection)
         {
-            await Console.Error.WriteLineAsync($"goqueue-server: {refusal.Message}");
-            return refusal.ExitCode;
+            await Console.Error.WriteLineAsync($"goqueue-server: {rejection.Message}");
+            return rejection.ExitCode;
         }
         catch (Exception failure)
         {
@@ -87,10 +87,10 @@ internal static class ServerProcess
             await Console.Out.WriteLineAsync(MetadataConversion.Run(dataDirectory, engine));
             return ExitCodes.Stopped;
         }
-        catch (StartRefusedException refusal)
+        catch (StartupException rejection)
         {
-            await Console.Error.WriteLineAsync($"goqueue-server: {refusal.Message}");
-            return refusal.ExitCode;
+            await Console.Error.WriteLineAsync($"goqueue-server: {rejection.Message}");
+            return rejection.ExitCode;
         }
     }
 
@@ -124,7 +124,7 @@ internal static class ServerProcess
         }
         catch (IOException failure) when (failure.InnerException is AddressInUseException)
         {
-            throw new StartRefusedException(ExitCodes.Failed, $"{failure.Message} Use another port, or 0 to select a free port.", failure);
+            throw new StartupException(ExitCodes.Failed, $"{failure.Message} Use another port, or 0 to select a free port.", failure);
         }
 
         Log.Stopping(log);

@@ -35,7 +35,7 @@ internal static class ServerServices
         services.AddPeers(options);
         services.AddProtocols(options);
         services.AddGoQueueGrpc(options.Grpc, options.Access);
-        services.AddSingleton<ActPlans>();
+        services.AddSingleton<PlanRunner>();
 
         // The OpenAPI document lists the features in this order.
         services.AddFeature<TopicCalls>();

@@ -4,7 +4,7 @@ namespace GoQueue.Server.Observability;
 /// Writes one line of the web framework at the level it deserves. When a caller resets requests faster than their answers leave, Kestrel may lose
 /// the end of that connection: nothing waits for it any more, the garbage collector takes it, and Kestrel says "application never completed" as
 /// critical. Known and open: https://github.com/dotnet/aspnetcore/issues/51307; an endpoint of one line without any code of ours does it too.
-/// The socket is closed and the memory free by then, and <see cref="Protocols.Connections.ConnectionPlaces"/> gives the connection's place back, so an operator
+/// The socket is closed and the memory free by then, and <see cref="Protocols.Connections.ConnectionLimiter"/> gives the connection's place back, so an operator
 /// need not be woken: it tells of a caller, not of the node.
 /// </summary>
 internal sealed class LostConnectionLines(ILoggerProvider inner) : ILoggerProvider, ISupportExternalScope

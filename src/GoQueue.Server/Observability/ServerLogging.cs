@@ -12,7 +12,7 @@ namespace GoQueue.Server.Observability;
 internal static class ServerLogging
 {
     /// <summary>Creates a logger factory that follows runtime changes of the log level.</summary>
-    public static KeepingLoggerFactory Create(LoggingOptions options)
+    public static RecordingLoggerFactory Create(LoggingOptions options)
     {
         ITextFormatter formatter = options.Format == LogFormat.Json ? new JsonFormatter(renderMessage: true) : new TextLogFormatter();
         RecentLog recent = new();
@@ -32,7 +32,7 @@ internal static class ServerLogging
             filters.Refresh();
         };
         LostConnectionLines provider = new(new SerilogLoggerProvider(writer, dispose: true));
-        return new KeepingLoggerFactory(recent, topicNames, provider, filters);
+        return new RecordingLoggerFactory(recent, topicNames, provider, filters);
     }
 
     /// <summary>Escapes control characters, so that client input cannot forge log lines.</summary>

@@ -14,10 +14,10 @@ internal static partial class Log
     public static partial void LinkDown(ILogger log, NodeId peer, string address, PeerLinkState state);
 
     [LoggerMessage(1102, LogLevel.Warning, "The handshake with node {Peer} at {Address} failed: {Reason}: {Detail}")]
-    public static partial void RefusedByPeer(ILogger log, NodeId peer, string address, RefusalReason reason, string detail);
+    public static partial void RefusedByPeer(ILogger log, NodeId peer, string address, HandshakeRejectionReason reason, string detail);
 
     [LoggerMessage(1103, LogLevel.Warning, "Rejected a peer connection from {Remote}: {Reason}: {Detail}")]
-    public static partial void RefusedConnection(ILogger log, string remote, RefusalReason reason, string detail);
+    public static partial void RefusedConnection(ILogger log, string remote, HandshakeRejectionReason reason, string detail);
 
     [LoggerMessage(1104, LogLevel.Warning, "Closed a connection from {Remote} to the peer port: {Detail}")]
     public static partial void StrangerClosed(ILogger log, string remote, string detail);

@@ -36,18 +36,18 @@ internal sealed class PeerMetrics : IDisposable
 
     public void Sent(PeerChannel channel, int bytes) => requestBytes.Add(bytes, Label(channel));
 
-    public void Answered(PeerChannel channel, in Result<SharedBuffer> answer, TimeSpan took)
+    public void Completed(PeerChannel channel, in Result<SharedBuffer> response, TimeSpan took)
     {
-        if (answer.IsOk)
+        if (response.IsOk)
         {
-            replyBytes.Add(answer.Value.Length, Label(channel));
+            replyBytes.Add(response.Value.Length, Label(channel));
         }
-        else if (answer.Error.Code is ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout)
+        else if (response.Error.Code is ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout)
         {
             failures.Add(1, Label(channel));
         }
 
-        if (channel == PeerChannel.Control && answer.IsOk)
+        if (channel == PeerChannel.Control && response.IsOk)
         {
             roundTrip.Record(took.TotalSeconds);
         }

@@ -128,7 +128,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
             {
                 if (outbound.TryGetValue(node, out OutboundLink? known))
                 {
-                    known.Know(addresses);
+                    known.UpdateAddresses(addresses);
                     continue;
                 }
 
@@ -161,8 +161,8 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         int length = payload.Length;
         if (length <= PeerLimits.MaxPayload(channel) && Connection(to, channel) is { } connection)
         {
-            ValueTask<Result<SharedBuffer>> answer = connection.CallAsync(kind, payload, time, timeout, cancellationToken);
-            return Metrics is { } metrics ? CountedAsync(metrics, channel, length, answer) : answer;
+            ValueTask<Result<SharedBuffer>> response = connection.CallAsync(kind, payload, time, timeout, cancellationToken);
+            return Metrics is { } metrics ? CountedAsync(metrics, channel, length, response) : response;
         }
 
         payload.Release();
@@ -177,9 +177,9 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     {
         long started = time.GetTimestamp();
         metrics.Sent(channel, length);
-        Result<SharedBuffer> answer = await call;
-        metrics.Answered(channel, answer, time.GetElapsedTime(started));
-        return answer;
+        Result<SharedBuffer> response = await call;
+        metrics.Completed(channel, response, time.GetElapsedTime(started));
+        return response;
     }
 
     public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => handlers.Add(kind, handler);
@@ -223,7 +223,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     {
         if (outbound.TryGetValue(address.Node, out OutboundLink? link) && link.Connection(PeerChannel.Control) is null)
         {
-            link.Heard(address);
+            link.SuggestAddress(address);
         }
     }
 

@@ -21,12 +21,12 @@ internal static class ProtocolServices
         services.AddSingleton(all => new BodyMemory(options.Http, all.GetRequiredService<MemoryBudget>()));
         services.AddSingleton(all => new OpenConnections(options.Http, all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<HttpMetrics>();
-        services.AddSingleton<HttpFrontDoor>();
+        services.AddSingleton<HttpMiddleware>();
         services.AddSingleton<BrowserGuard>();
         services.AddSingleton<KafkaPorts>();
-        services.AddSingleton<KafkaDoor>();
+        services.AddSingleton<KafkaConnectionHandler>();
         services.AddSingleton<ConsoleFiles>();
-        services.AddSingleton<ConsoleDoor>();
+        services.AddSingleton<ConsoleMiddleware>();
         services.AddRouting();
         services.AddDocumentation();
         services.AddResponseCompression(static compression =>

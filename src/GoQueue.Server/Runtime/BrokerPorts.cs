@@ -12,7 +12,7 @@ namespace GoQueue.Server.Runtime;
 
 /// <summary>
 /// The broker's interfaces for endpoints. Listeners open before recovery so that health checks work; the pipelines reject all other
-/// requests until <see cref="Open"/> is called. Partition operations are routed to the leader, while <see cref="Here"/> covers only this
+/// requests until <see cref="Open"/> is called. Partition operations are routed to the leader, while <see cref="Local"/> covers only this
 /// node's partitions.
 /// </summary>
 internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPartitionRoutes, IProducerRequests, IMetadataView
@@ -21,7 +21,7 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
 
     public bool IsOpen => broker is not null;
 
-    public IPartitionRequests Here => Api.Partitions;
+    public IPartitionRequests Local => Api.Partitions;
 
     /// <summary>Null until the broker has recovered.</summary>
     public RunningBroker? IfOpen => broker;

@@ -8,7 +8,7 @@ namespace GoQueue.Server.Runtime;
 /// </summary>
 internal sealed class NodeShortages
 {
-    private static readonly TimeSpan ToldFor = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReportDuration = TimeSpan.FromSeconds(30);
 
     private readonly long[] last = new long[Enum.GetValues<Shortage>().Length];
     private readonly TimeProvider time;
@@ -18,13 +18,13 @@ internal sealed class NodeShortages
     {
         this.time = time;
         this.memory = memory;
-        memory.OnShortage = () => Note(Shortage.Memory);
+        memory.OnShortage = () => Record(Shortage.Memory);
     }
 
     /// <summary>Records a shortage. Thread-safe.</summary>
-    public void Note(Shortage what) => Volatile.Write(ref last[(int)what], Math.Max(1, time.GetTimestamp()));
+    public void Record(Shortage what) => Volatile.Write(ref last[(int)what], Math.Max(1, time.GetTimestamp()));
 
-    public bool Has(Shortage what) => Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ToldFor;
+    public bool Has(Shortage what) => Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ReportDuration;
 
     /// <summary>Describes each current shortage with its impact and remedy.</summary>
     public IReadOnlyList<string> Problems() => [.. Enum.GetValues<Shortage>().Where(Has).Select(Describe)];

@@ -19,7 +19,7 @@ internal sealed class NodeState : IDisposable
     public bool IsHandingOver => isHandingOver;
 
     /// <summary>Cancelled when shutdown is close to its timeout. Work that the next startup can redo is then skipped.</summary>
-    public CancellationToken Late => late.Token;
+    public CancellationToken ShutdownDeadline => late.Token;
 
     /// <summary>Completes when the partition logs are flushed and closed. Null until the shutdown reaches that step.</summary>
     public Task? ClosingLogs
@@ -28,7 +28,7 @@ internal sealed class NodeState : IDisposable
         set => Volatile.Write(ref field, value);
     }
 
-    /// <param name="lateAfter">When <see cref="Late"/> is cancelled.</param>
+    /// <param name="lateAfter">When <see cref="ShutdownDeadline"/> is cancelled.</param>
     public void BeganHandingOver(TimeSpan lateAfter)
     {
         isHandingOver = true;

@@ -32,5 +32,5 @@ internal sealed record RunningBroker : BrokerApi
     public IMetadataQuorum? Quorum { get; init; }
 }
 
-/// <summary>Opens and recovers a broker. Throws <see cref="StartRefusedException"/> when the data directory must not be used.</summary>
+/// <summary>Opens and recovers a broker. Throws <see cref="StartupException"/> when the data directory must not be used.</summary>
 internal delegate Task<RunningBroker> BrokerFactory(IServiceProvider services, CancellationToken cancellationToken);

@@ -17,7 +17,7 @@ internal static class AccessServices
         services.AddSingleton(options);
         services.AddSingleton<AccessMetrics>();
         services.AddSingleton<AuditLog>();
-        services.AddSingleton<FailureBrake>();
+        services.AddSingleton<AuthenticationThrottle>();
         services.AddSingleton(static all => new CredentialCheck(
             all.GetRequiredService<AccessOptions>(),
             all.GetService<IssuerKeys>(),
@@ -29,8 +29,8 @@ internal static class AccessServices
             all.GetRequiredService<CredentialCheck>(),
             all.GetRequiredService<IMetadataView>(),
             all.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<AccessGate>();
-        services.AddSingleton<AccessDoor>();
+        services.AddSingleton<Authorizer>();
+        services.AddSingleton<AccessMiddleware>();
         services.AddSingleton<WritingTenants>();
         services.AddSingleton(static all => new QuotaGate(all.GetRequiredService<IMetadataView>(), () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas, all.GetRequiredService<WritingTenants>(), all.GetRequiredService<TimeProvider>()));
         services.AddSingleton<CertificateWatch>();

@@ -43,7 +43,7 @@ internal sealed record Caller
     public string? Author => User.Length > 0 ? User : Address?.ToString();
 
     /// <summary>The principal whose quotas are charged for resources that the caller creates.</summary>
-    public Creator Creator => Creator.Of(User, ClientId.Length > 0 ? Names.Enter(ClientId) : string.Empty);
+    public Creator Creator => Creator.Of(User, ClientId.Length > 0 ? Names.ToInternal(ClientId) : string.Empty);
 
     /// <summary>
     /// The ID of a cluster-stored API key, which can be revoked or expire early while the caller is connected. Null for other credentials.

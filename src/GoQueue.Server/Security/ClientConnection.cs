@@ -56,7 +56,7 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     public int Subscriptions => Volatile.Read(ref subscriptions);
 
     /// <summary>The byte counters; null if the OS does not provide them or the connection is closed.</summary>
-    public TrafficFigures? Traffic => socket is null ? null : TrafficFigures.Of(socket);
+    public TrafficStats? Traffic => socket is null ? null : TrafficStats.Of(socket);
 
     public void RequestBegan(HttpContext request)
     {

@@ -11,14 +11,14 @@ namespace GoQueue.Server.Security;
 /// </summary>
 internal static class HiddenNames
 {
-    public static IMessage Remove(AccessGate gate, HttpContext http, IMessage answer)
+    public static IMessage Remove(Authorizer authorizer, HttpContext http, IMessage response)
     {
-        if (!gate.IsOn)
+        if (!authorizer.IsOn)
         {
-            return answer;
+            return response;
         }
 
-        switch (answer)
+        switch (response)
         {
             case V1.ListTopicsResponse topics:
                 Keep(topics.Topics, topic => Topic(topic.Name));
@@ -27,7 +27,7 @@ internal static class HiddenNames
                 Keep(deleted.Topics, topic => Topic(topic.Name));
                 break;
             case V1.GroupsListResponse groups:
-                Keep(groups.Groups, group => gate.Shows(http, ResourceKind.Group, group.Group));
+                Keep(groups.Groups, group => authorizer.IsVisible(http, ResourceKind.Group, group.Group));
                 break;
             case V1.GroupsDescribeResponse group:
                 Keep(group.Partitions, partition => Topic(partition.Topic));
@@ -39,10 +39,10 @@ internal static class HiddenNames
 
                 break;
             case V1.GroupsPriorityStatsResponse statistics:
-                Keep(statistics.Partitions, partition => Topic(partition.Topic) && (!partition.HasGroup || gate.Shows(http, ResourceKind.Group, partition.Group)));
+                Keep(statistics.Partitions, partition => Topic(partition.Topic) && (!partition.HasGroup || authorizer.IsVisible(http, ResourceKind.Group, partition.Group)));
                 break;
             case V1.TransactionsListResponse transactions:
-                Keep(transactions.Transactions, transaction => gate.Shows(http, ResourceKind.Transaction, transaction.TransactionalId));
+                Keep(transactions.Transactions, transaction => authorizer.IsVisible(http, ResourceKind.Transaction, transaction.TransactionalId));
                 foreach (V1.TransactionDescription one in transactions.Transactions)
                 {
                     Keep(one.Partitions, partition => Topic(partition.Topic));
@@ -62,25 +62,25 @@ internal static class HiddenNames
                 break;
         }
 
-        V1.Plan? plan = answer as V1.Plan ?? (answer as V1.IPlannedResponse)?.Plan;
+        V1.Plan? plan = response as V1.Plan ?? (response as V1.IPlannedResponse)?.Plan;
         if (plan is not null)
         {
             ForeignNames.For(http)?.Hide(plan);
         }
         else
         {
-            ForeignNames.ForClusterCall(http)?.Hide(answer);
+            ForeignNames.ForClusterCall(http)?.Hide(response);
         }
 
         foreach (V1.PlannedChange change in plan?.Changes ?? [])
         {
-            change.What = http.Caller().Names.LeaveText(change.What);
+            change.What = http.Caller().Names.ToExternalText(change.What);
         }
 
-        http.Caller().Names.LeaveAll(answer);
-        return answer;
+        http.Caller().Names.UnqualifyAll(response);
+        return response;
 
-        bool Topic(string name) => gate.Shows(http, ResourceKind.Topic, name);
+        bool Topic(string name) => authorizer.IsVisible(http, ResourceKind.Topic, name);
     }
 
     private static void Keep<T>(RepeatedField<T> all, Func<T, bool> isShown)

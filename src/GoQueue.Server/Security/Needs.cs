@@ -11,7 +11,7 @@ namespace GoQueue.Server.Security;
 /// <param name="names">
 /// The source of the resource names: a route value, or else a body property path with zero or more values, such as <c>offsets.topic</c>.
 /// Null uses the type's default (<c>topic</c>, <c>group</c>, <c>transactionalId</c>, <c>subject</c>). <see cref="Handler"/> means that the
-/// endpoint calls <see cref="AccessGate"/> itself, as hand-written parsers do.
+/// endpoint calls <see cref="Authorizer"/> itself, as hand-written parsers do.
 /// </param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource, string? names = null) : Attribute
@@ -36,7 +36,7 @@ internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NeedsAdminAttribute : Attribute;
 
-/// <summary>Allows any authenticated caller. The endpoint must filter its response with <see cref="AccessGate.Shows"/>.</summary>
+/// <summary>Allows any authenticated caller. The endpoint must filter its response with <see cref="Authorizer.IsVisible"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class NeedsNoRightAttribute : Attribute;
 

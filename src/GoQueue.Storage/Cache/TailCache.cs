@@ -15,7 +15,7 @@ internal sealed class TailCache : IYieldingCache
 
     private readonly Lock gate = new();
     private readonly MemoryBudget memory;
-    private readonly LinkedListNode<IYieldingCache> place;
+    private readonly LinkedListNode<IYieldingCache> listNode;
     private Entry[] ring = [];
     private int head;
     private int count;
@@ -29,7 +29,7 @@ internal sealed class TailCache : IYieldingCache
     {
         this.maxBytes = maxBytes;
         this.memory = memory;
-        place = new LinkedListNode<IYieldingCache>(this);
+        listNode = new LinkedListNode<IYieldingCache>(this);
     }
 
     /// <summary>The first cached offset; None if the cache is empty.</summary>
@@ -72,7 +72,7 @@ internal sealed class TailCache : IYieldingCache
             hasGrown = true;
             if (count == 1)
             {
-                memory.Enter(place);
+                memory.Enter(listNode);
             }
 
             EvictTo(maxBytes);
@@ -186,7 +186,7 @@ internal sealed class TailCache : IYieldingCache
         ring[slot] = default;
         if (--count == 0)
         {
-            memory.Leave(place);
+            memory.Leave(listNode);
             ring = []; // An idle partition holds no memory.
             head = 0;
         }

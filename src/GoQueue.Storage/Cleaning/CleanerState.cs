@@ -76,7 +76,7 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
     public CleanerState TruncateTo(Offset end) => this with { Passes = [.. Passes.Where(pass => pass.UpTo <= end)] };
 
     /// <summary>Returns the offset below which tombstones may be removed.</summary>
-    public Offset TombstonesGoBelow(UnixMillis now, long tombstoneMillis)
+    public Offset TombstoneHorizon(UnixMillis now, long tombstoneMillis)
     {
         Offset below = Offset.Zero;
         foreach (CleaningPass pass in Passes)

@@ -59,7 +59,7 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
 
         if (log.IsFailed)
         {
-            GiveUp();
+            DiscardPass();
             return CleanerStatus.Idle;
         }
 
@@ -73,7 +73,7 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         long dirty = cleanable.Where(segment => segment.End > state.CleanedUpTo).Sum(segment => segment.Size);
         long all = cleanable.Sum(segment => segment.Size);
         bool hasDueTombstones = state.HasTombstones && state.CleanedUpTo > Offset.Zero
-            && state.TombstonesGoBelow(now, options.TombstoneMillis) == state.CleanedUpTo;
+            && state.TombstoneHorizon(now, options.TombstoneMillis) == state.CleanedUpTo;
         bool isWorthIt = all > 0 && (hasMore || (dirty > 0 && dirty >= options.MinDirtyRatio * all) || hasDueTombstones);
         if (!isWorthIt)
         {
@@ -99,7 +99,7 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
 
         if (pass is null || log.IsFailed)
         {
-            GiveUp();
+            DiscardPass();
             return CleanerStatus.Idle;
         }
 
@@ -113,14 +113,14 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
 
             if (status is CleanerStatus.Idle or CleanerStatus.Blocked)
             {
-                GiveUp();
+                DiscardPass();
             }
 
             return status;
         }
         catch (IOException)
         {
-            GiveUp();
+            DiscardPass();
             throw;
         }
     }
@@ -141,19 +141,19 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
             hasMore = pass.HasMore;
             if (!isGoingOn)
             {
-                GiveUp(); // The pass is complete, or a source segment has been removed.
+                DiscardPass(); // The pass is complete, or a source segment has been removed.
             }
         }
         catch (IOException)
         {
-            GiveUp();
+            DiscardPass();
             throw;
         }
     }
 
-    public void Dispose() => GiveUp();
+    public void Dispose() => DiscardPass();
 
-    private void GiveUp()
+    private void DiscardPass()
     {
         pass?.Dispose();
         pass = null;

@@ -23,7 +23,7 @@ internal sealed class Pass : IDisposable
     private CompactedSegmentWriter? writer;
     private BatchScanner? scanner;
     private Offset mappedUpTo;
-    private Offset stateRecordsGoBelow = Offset.Zero; // A snapshot in the log supersedes these state records.
+    private Offset stateRecordHorizon = Offset.Zero; // A snapshot in the log supersedes these state records.
     private bool isMapFull;
     private readonly int seenTruncations;
     private long scanLimit;
@@ -95,7 +95,7 @@ internal sealed class Pass : IDisposable
         // A record is dropped because a later one with its key is committed, so persist the committed end first. Otherwise, after a restart
         // with a lower committed end, readers would see neither record.
         log.RequireCommitted(mappedUpTo);
-        NoteGaps();
+        PersistGaps();
         if (!log.TrySwap(writer))
         {
             return false;
@@ -119,8 +119,8 @@ internal sealed class Pass : IDisposable
         if (index == mapped.Length)
         {
             retention = new RecordRetention(
-                keys, lastBatches, log.Epochs.Entries, mappedUpTo, state.TombstonesGoBelow(now, options.TombstoneMillis),
-                new UnixMillis(now.Value - options.TombstoneMillis), stateRecordsGoBelow, isAborted);
+                keys, lastBatches, log.Epochs.Entries, mappedUpTo, state.TombstoneHorizon(now, options.TombstoneMillis),
+                new UnixMillis(now.Value - options.TombstoneMillis), stateRecordHorizon, isAborted);
             index = 0;
             return true;
         }
@@ -139,10 +139,10 @@ internal sealed class Pass : IDisposable
         }
 
         RecordBatchHeader header = new(batch);
-        NoteProducer(header);
+        TrackProducer(header);
         if (header.IsControl && header.BaseOffset < mappedUpTo && RecordRetention.TypeOf(batch) == ControlRecordKey.StateSnapshot)
         {
-            stateRecordsGoBelow = header.BaseOffset;
+            stateRecordHorizon = header.BaseOffset;
         }
 
         bool isDirty = header.BaseOffset < mappedUpTo && header.NextOffset > state.CleanedUpTo && !header.IsControl && !isAborted(header);
@@ -181,7 +181,7 @@ internal sealed class Pass : IDisposable
         return true;
     }
 
-    private void NoteProducer(in RecordBatchHeader header)
+    private void TrackProducer(in RecordBatchHeader header)
     {
         bool hasSequence = !header.ProducerId.IsNone && (!header.IsControl || header.IsTransactional); // a marker counts as a batch, other state records of a transaction do not
         if (hasSequence && (lastBatches.Count < options.MaxProducers || lastBatches.ContainsKey(header.ProducerId)))
@@ -254,13 +254,13 @@ internal sealed class Pass : IDisposable
     }
 
     /// <summary>Durably records, before the first swap, that there may be gaps below the mapped offset.</summary>
-    private void NoteGaps()
+    private void PersistGaps()
     {
         if (state.GapsBelow < mappedUpTo)
         {
             state = state with { GapsBelow = mappedUpTo };
             state.Store(log.Directory);
-            log.NoteGaps(mappedUpTo);
+            log.AllowGapsBelow(mappedUpTo);
         }
     }
 

@@ -26,7 +26,7 @@ internal static class DirectReader
                 using SafeFileHandle? direct = Posix.OpenDirect(file, FileAccess.Read);
                 return direct is not null && RandomAccess.Read(direct, room.Slice(aligned, (before + length + BlockBytes - 1) & ~(BlockBytes - 1)), position - before) >= before + length;
             }
-            catch (Exception refusal) when (refusal is IOException or UnauthorizedAccessException)
+            catch (Exception rejection) when (rejection is IOException or UnauthorizedAccessException)
             {
                 return false;
             }

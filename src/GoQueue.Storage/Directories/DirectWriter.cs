@@ -37,7 +37,7 @@ internal sealed class DirectWriter : IDisposable
         Posix.OpenDirect(file, FileAccess.Write) is { } direct ? new DirectWriter(file, direct) : null;
 
     /// <summary>Invalidates the cached last block after the file was modified by other means.</summary>
-    public void Forget() => lastBlockStart = -1;
+    public void InvalidateLastBlock() => lastBlockStart = -1;
 
     /// <summary>
     /// Returns false if the file system rejects the direct write. The caller must then repeat the whole write with buffered I/O.

@@ -45,7 +45,7 @@ public interface ILogFile : IDisposable
     /// <summary>
     /// Hints that the range should be evicted from the page cache, so that the next read comes from disk. Unflushed data is unaffected.
     /// </summary>
-    void Forget(long position, long length)
+    void DropFromCache(long position, long length)
     {
     }
 

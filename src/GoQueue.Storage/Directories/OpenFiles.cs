@@ -30,7 +30,7 @@ public sealed class OpenFiles(int max)
     }
 
     /// <summary>Changes the limit. Excess files are closed when other files are next opened.</summary>
-    public void Keep(int count) => Volatile.Write(ref max, count);
+    public void SetLimit(int count) => Volatile.Write(ref max, count);
 
     /// <summary>Invoked, from any thread, when no file handle is available even after closing idle files. It must return quickly.</summary>
     public Action? OnShortage { get; set; }

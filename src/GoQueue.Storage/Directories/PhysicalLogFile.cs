@@ -12,7 +12,7 @@ internal sealed class PhysicalLogFile : ILogFile
     private readonly PhysicalLogDirectory directory;
     private readonly FileAccess access;
     private readonly OpenFiles files;
-    private readonly LinkedListNode<PhysicalLogFile> place;
+    private readonly LinkedListNode<PhysicalLogFile> listNode;
     private readonly Lock gate = new(); // Guards the fields below.
     private SafeFileHandle? handle;
     private DirectWriter? direct;
@@ -22,7 +22,7 @@ internal sealed class PhysicalLogFile : ILogFile
     private bool isDirty;
     private bool isKeptOpen;
     private bool isDisposed;
-    private bool isDirectRefused;
+    private bool isDirectUnsupported;
 
     /// <exception cref="FileNotFoundException">There is no such file.</exception>
     public PhysicalLogFile(PhysicalLogDirectory directory, string name, FileMode mode, FileAccess access, OpenFiles files)
@@ -31,7 +31,7 @@ internal sealed class PhysicalLogFile : ILogFile
         this.access = access;
         this.files = files;
         Name = name;
-        place = new LinkedListNode<PhysicalLogFile>(this);
+        listNode = new LinkedListNode<PhysicalLogFile>(this);
         lock (gate)
         {
             TakeHandle(mode);
@@ -87,7 +87,7 @@ internal sealed class PhysicalLogFile : ILogFile
     public void Write(long position, ReadOnlySpan<byte> data)
     {
         using Use use = new(this, isChange: true);
-        direct?.Forget();
+        direct?.InvalidateLastBlock();
         try
         {
             RandomAccess.Write(use.Handle, data, position);
@@ -138,7 +138,7 @@ internal sealed class PhysicalLogFile : ILogFile
         isDirty = false;
     }
 
-    public void Forget(long position, long length)
+    public void DropFromCache(long position, long length)
     {
         using Use use = new(this);
         Posix.DropFromCache(use.Handle, position, length);
@@ -168,7 +168,7 @@ internal sealed class PhysicalLogFile : ILogFile
             isDisposed = true;
             if (users == 0)
             {
-                GiveHandleUp();
+                CloseHandle();
             }
         }
 
@@ -236,7 +236,7 @@ internal sealed class PhysicalLogFile : ILogFile
                 isDirty = false;
             }
 
-            GiveHandleUp();
+            CloseHandle();
         }
         catch (FlushFailedException refused)
         {
@@ -289,7 +289,7 @@ internal sealed class PhysicalLogFile : ILogFile
             users--;
             if (users == 0 && isDisposed)
             {
-                GiveHandleUp();
+                CloseHandle();
             }
         }
     }
@@ -307,10 +307,10 @@ internal sealed class PhysicalLogFile : ILogFile
         }
 
         isUsed = true;
-        files.Add(place);
+        files.Add(listNode);
     }
 
-    private void GiveHandleUp()
+    private void CloseHandle()
     {
         if (handle is not null)
         {
@@ -318,13 +318,13 @@ internal sealed class PhysicalLogFile : ILogFile
             direct = null;
             handle.Dispose();
             handle = null;
-            files.Remove(place);
+            files.Remove(listNode);
         }
     }
 
     private void Write(SafeFileHandle file, long position, IReadOnlyList<ReadOnlyMemory<byte>> data)
     {
-        direct?.Forget();
+        direct?.InvalidateLastBlock();
         try
         {
             RandomAccess.Write(file, data, position);
@@ -337,7 +337,7 @@ internal sealed class PhysicalLogFile : ILogFile
 
     private bool TryWriteDirect(SafeFileHandle file, long position, IReadOnlyList<ReadOnlyMemory<byte>> data)
     {
-        if (isDirectRefused)
+        if (isDirectUnsupported)
         {
             return false;
         }
@@ -345,8 +345,8 @@ internal sealed class PhysicalLogFile : ILogFile
         try
         {
             direct ??= OpenDirect(file);
-            isDirectRefused = direct?.TryWrite(position, data) != true;
-            return !isDirectRefused;
+            isDirectUnsupported = direct?.TryWrite(position, data) != true;
+            return !isDirectUnsupported;
         }
         catch (OutOfHandlesException)
         {
@@ -354,7 +354,7 @@ internal sealed class PhysicalLogFile : ILogFile
         }
         catch (IOException full) when (Posix.IsDiskFull(full))
         {
-            direct?.Forget();
+            direct?.InvalidateLastBlock();
             throw new DiskFullException(Path, full);
         }
     }
@@ -363,7 +363,7 @@ internal sealed class PhysicalLogFile : ILogFile
 
     private void SetLength(SafeFileHandle file, long length)
     {
-        direct?.Forget();
+        direct?.InvalidateLastBlock();
         try
         {
             RandomAccess.SetLength(file, length);

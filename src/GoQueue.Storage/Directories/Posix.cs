@@ -112,8 +112,8 @@ internal static partial class Posix
             return new SafeFileHandle(descriptor, ownsHandle: true);
         }
 
-        IOException refusal = LastError("open");
-        return IsOutOfHandles(refusal) ? throw refusal : null;
+        IOException rejection = LastError("open");
+        return IsOutOfHandles(rejection) ? throw rejection : null;
     }
 
     /// <summary>Writes aligned blocks in full. Returns false if the file system does not support direct writes.</summary>

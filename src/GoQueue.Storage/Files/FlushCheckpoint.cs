@@ -26,13 +26,13 @@ internal sealed class FlushCheckpoint : IDisposable
     private const int ChecksumAt = 4;
 
     private readonly ILogFile file;
-    private readonly uint place;
+    private readonly uint checksumSeed;
     private long sequence;
 
     private FlushCheckpoint(ILogFile file, uint place, long sequence, CheckpointEntry? newest)
     {
         this.file = file;
-        this.place = place;
+        this.checksumSeed = place;
         this.sequence = sequence;
         Newest = newest;
     }
@@ -42,7 +42,7 @@ internal sealed class FlushCheckpoint : IDisposable
 
     public static FlushCheckpoint Open(LogFolder directory)
     {
-        uint place = FramedFile.Place(directory.Identity, FileName);
+        uint place = FramedFile.ChecksumSeed(directory.Identity, FileName);
         if (!directory.Exists(FileName))
         {
             ILogFile created = directory.Create(FileName);
@@ -99,7 +99,7 @@ internal sealed class FlushCheckpoint : IDisposable
     {
         sequence++;
         Span<byte> slot = stackalloc byte[SlotSize];
-        Format(slot, place, sequence, entry);
+        Format(slot, checksumSeed, sequence, entry);
         file.Write(sequence % 2 * SlotStride, slot);
         file.Flush();
         Newest = entry;

@@ -32,7 +32,7 @@ internal static class FramedFile
         {
             using (ILogFile file = directory.Create(temporary))
             {
-                Write(file, Place(directory.Identity, name), kind, payload);
+                Write(file, ChecksumSeed(directory.Identity, name), kind, payload);
                 file.Flush();
             }
 
@@ -69,11 +69,11 @@ internal static class FramedFile
             return null;
         }
 
-        return TryParse(bytes, Place(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload) ? payload.ToArray() : null;
+        return TryParse(bytes, ChecksumSeed(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload) ? payload.ToArray() : null;
     }
 
     /// <summary>Validates a whole file. This is the fuzzing entry point for all framed files.</summary>
-    /// <param name="place">The checksum seed from <see cref="Place"/>.</param>
+    /// <param name="place">The checksum seed from <see cref="ChecksumSeed"/>.</param>
     public static bool TryParse(ReadOnlySpan<byte> bytes, uint place, FileKind kind, string path, out ReadOnlySpan<byte> payload)
     {
         payload = default;
@@ -94,7 +94,7 @@ internal static class FramedFile
     }
 
     /// <summary>Returns the checksum seed that binds a file to its log identity and file name.</summary>
-    public static uint Place(LogIdentity identity, string name)
+    public static uint ChecksumSeed(LogIdentity identity, string name)
     {
         Span<byte> place = stackalloc byte[LogIdentity.Size + MaxNameBytes];
         identity.Write(place);

@@ -9,8 +9,8 @@ namespace GoQueue.Storage.Files;
 /// unclean election truncates below the promised start. If the file is missing or corrupt, the first retained offset applies.
 /// </summary>
 /// <param name="Promised">The lowest log start offset that this replica will report as leader. Non-negative.</param>
-/// <param name="Told">A lower bound on the partition's log start offset, as reported by a leader. Non-negative.</param>
-internal readonly record struct LogStartFile(Offset Promised, Offset Told)
+/// <param name="Reported">A lower bound on the partition's log start offset, as reported by a leader. Non-negative.</param>
+internal readonly record struct LogStartFile(Offset Promised, Offset Reported)
 {
     public const string FileName = "log-start";
 
@@ -26,7 +26,7 @@ internal readonly record struct LogStartFile(Offset Promised, Offset Told)
     {
         Span<byte> payload = stackalloc byte[PayloadBytes];
         BinaryPrimitives.WriteInt64BigEndian(payload, Promised.Value);
-        BinaryPrimitives.WriteInt64BigEndian(payload[sizeof(long)..], Told.Value);
+        BinaryPrimitives.WriteInt64BigEndian(payload[sizeof(long)..], Reported.Value);
         FramedFile.Replace(directory, FileName, FileKind.LogStart, payload);
     }
 

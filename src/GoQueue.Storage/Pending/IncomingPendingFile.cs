@@ -29,7 +29,7 @@ public sealed class IncomingPendingFile : IDisposable
     public long Position { get; private set; }
 
     /// <summary>Returns true if an identical file was received earlier.</summary>
-    public static bool IsThere(ILogDirectory directory, LogIdentity identity, in PendingFileDescription described) =>
+    public static bool Exists(ILogDirectory directory, LogIdentity identity, in PendingFileDescription described) =>
         directory.Exists(described.Name.ToString()) && PendingFile.Open(new LogFolder(directory, identity), described.Name).Description == described;
 
     public void Write(ReadOnlySpan<byte> part)
@@ -48,7 +48,7 @@ public sealed class IncomingPendingFile : IDisposable
         file.Dispose();
         directory.Rename(temporary, described.Name.ToString()); // Rename first, because the checksum covers the file name.
         PendingFile received = PendingFile.Open(directory, described.Name);
-        bool isSound = received.Description == described && received.IsSound();
+        bool isSound = received.Description == described && received.IsIntact();
         if (!isSound)
         {
             directory.Delete(described.Name.ToString());

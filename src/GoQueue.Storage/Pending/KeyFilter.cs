@@ -38,7 +38,7 @@ internal sealed unsafe class KeyFilter : IDisposable
     private const int PrefetchedKeys = 16;
 
     /// <summary>The size of the buffer for converting to the on-disk byte order.</summary>
-    private const int WrittenAtOnce = 1 << 14;
+    private const int WriteBufferBytes = 1 << 14;
 
     /// <summary>Odd multipliers that derive eight bit positions from one hash, as in Apache Parquet.</summary>
     private static readonly uint[] Salts = [0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d, 0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31];
@@ -83,11 +83,11 @@ internal sealed unsafe class KeyFilter : IDisposable
     /// <summary>Writes the words in big-endian order and returns their CRC-32C.</summary>
     public uint Write(ILogFile file, long position)
     {
-        byte[] bytes = ArrayPool<byte>.Shared.Rent(WrittenAtOnce);
+        byte[] bytes = ArrayPool<byte>.Shared.Rent(WriteBufferBytes);
         uint checksum = 0;
         for (int next = 0; next < length;)
         {
-            ReadOnlySpan<uint> some = new(words + next, Math.Min(WrittenAtOnce / sizeof(uint), length - next));
+            ReadOnlySpan<uint> some = new(words + next, Math.Min(WriteBufferBytes / sizeof(uint), length - next));
             Span<byte> stored = bytes.AsSpan(0, some.Length * sizeof(uint));
             for (int i = 0; i < some.Length; i++)
             {

@@ -54,7 +54,7 @@ internal sealed class PendingFile
 
         byte[] list = new byte[isOurs ? header.BlockCount * PendingLayout.BlockSize : 0];
         PendingBlock[]? blocks = isOurs && file.Read(header.BlocksAt, list) == list.Length
-            ? PendingLayout.TryReadBlocks(FramedFile.Place(directory.Identity, name.ToString()), head, header, list)
+            ? PendingLayout.TryReadBlocks(FramedFile.ChecksumSeed(directory.Identity, name.ToString()), head, header, list)
             : null;
         return new PendingFile(directory, name, file.Length, blocks is null ? new PendingHeader(1, PendingKey.Highest, 0, 0) : header, blocks);
     }
@@ -64,7 +64,7 @@ internal sealed class PendingFile
     /// <exception cref="DamagedPendingException">A block is corrupt.</exception>
     public IEnumerable<PendingEntry> ReadAfter(PendingKey after)
     {
-        PendingBlock[] sound = SoundBlocks();
+        PendingBlock[] sound = RequireBlocks();
         if (after >= Last || Count == 0)
         {
             yield break;
@@ -76,7 +76,7 @@ internal sealed class PendingFile
             PendingKey? previous = null;
             for (ReadOnlyMemory<byte> rest = ReadBytes(file, sound[index], GC.AllocateUninitializedArray<byte>(sound[index].Length)); !rest.IsEmpty;)
             {
-                previous = PendingLayout.TryTakeEntry(ref rest, out PendingEntry entry) && !(entry.Key <= previous) ? entry.Key : throw NotWritten(sound[index]);
+                previous = PendingLayout.TryTakeEntry(ref rest, out PendingEntry entry) && !(entry.Key <= previous) ? entry.Key : throw CorruptBlock(sound[index]);
                 if (entry.Key > after)
                 {
                     yield return entry;
@@ -90,7 +90,7 @@ internal sealed class PendingFile
     /// <exception cref="DamagedPendingException">The block is corrupt.</exception>
     public ReadOnlyMemory<byte>? Find(PendingKey key)
     {
-        PendingBlock[] sound = SoundBlocks();
+        PendingBlock[] sound = RequireBlocks();
         int index = key > Last ? -1 : FindBlock(sound, key);
         if (index < 0)
         {
@@ -130,7 +130,7 @@ internal sealed class PendingFile
     }
 
     /// <summary>Reads the whole file and returns true if it is intact.</summary>
-    public bool IsSound()
+    public bool IsIntact()
     {
         try
         {
@@ -147,7 +147,7 @@ internal sealed class PendingFile
     /// <exception cref="DamagedPendingException">The file is corrupt.</exception>
     public KeyFilter ReadFilter()
     {
-        SoundBlocks();
+        RequireBlocks();
         using ILogFile file = directory.Open(Name.ToString(), writable: false);
         byte[] bytes = new byte[header.FilterBytes];
         return file.Read(SizeBytes - bytes.Length, bytes) == bytes.Length && Crc32C.Compute(bytes) == header.FilterChecksum
@@ -155,19 +155,19 @@ internal sealed class PendingFile
             : throw new DamagedPendingException($"{directory.Path}/{Name}", "its filter is corrupt");
     }
 
-    private PendingBlock[] SoundBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or block list is incomplete");
+    private PendingBlock[] RequireBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or block list is incomplete");
 
     private ReadOnlyMemory<byte> ReadBytes(ILogFile file, in PendingBlock block, byte[] buffer)
     {
         Memory<byte> bytes = buffer.AsMemory(0, block.Length);
         bool isSound = file.Read(block.Position, bytes.Span) == bytes.Length && Crc32C.Compute(bytes.Span) == block.Checksum;
-        return !isSound ? throw NotWritten(block)
-            : header.IsPacked ? PackedRows.Unpack(bytes.Span) ?? throw NotWritten(block)
+        return !isSound ? throw CorruptBlock(block)
+            : header.IsPacked ? PackedRows.Unpack(bytes.Span) ?? throw CorruptBlock(block)
             : header.FilterBytes > 0 ? bytes
-            : SnappyBlock.Inflate(bytes.Span) ?? throw NotWritten(block);
+            : SnappyBlock.Inflate(bytes.Span) ?? throw CorruptBlock(block);
     }
 
-    private DamagedPendingException NotWritten(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
+    private DamagedPendingException CorruptBlock(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
 
     /// <summary>Returns the last block that starts at or before the key; -1 if all start after it.</summary>
     private static int FindBlock(PendingBlock[] blocks, PendingKey key)

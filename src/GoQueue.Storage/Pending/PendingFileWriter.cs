@@ -18,14 +18,14 @@ internal sealed class PendingFileWriter : IDisposable
     private const int SearchedBlockBytes = 4 << 10;
 
     /// <summary>The write buffer size. Small blocks are combined to save system calls.</summary>
-    private const int WrittenAtOnce = 64 << 10;
+    private const int WriteBufferBytes = 64 << 10;
 
     private readonly LogFolder directory;
     private readonly PendingFileName name;
     private readonly string temporary;
     private readonly ILogFile file;
     private readonly ArrayBufferWriter<byte> block = new(2 * SearchedBlockBytes);
-    private readonly ArrayBufferWriter<byte> waiting = new(WrittenAtOnce + (2 * SearchedBlockBytes)); // whole blocks, as they are stored
+    private readonly ArrayBufferWriter<byte> waiting = new(WriteBufferBytes + (2 * SearchedBlockBytes)); // whole blocks, as they are stored
     private readonly ArrayBufferWriter<byte> blocks = new();
     private readonly KeyFilter? filter;
     private readonly KeyFilter? others;
@@ -82,7 +82,7 @@ internal sealed class PendingFileWriter : IDisposable
     {
         EndBlock();
         WriteWaiting();
-        uint place = FramedFile.Place(directory.Identity, name.ToString());
+        uint place = FramedFile.ChecksumSeed(directory.Identity, name.ToString());
         uint filterChecksum = filter?.Write(file, position + blocks.WrittenCount) ?? 0;
         PendingHeader described = new(count, last, position, blockCount) { FilterBytes = filter?.SizeBytes ?? 0, FilterChecksum = filterChecksum, IsPacked = filter is not null };
         byte[] header = PendingLayout.WriteHeader(place, described, blocks.WrittenSpan);
@@ -110,7 +110,7 @@ internal sealed class PendingFileWriter : IDisposable
             return;
         }
 
-        ReadOnlySpan<byte> stored = Shrink(block.WrittenSpan);
+        ReadOnlySpan<byte> stored = Compress(block.WrittenSpan);
         PendingLayout.WriteBlock(blocks, new PendingBlock(position, stored.Length, Crc32C.Compute(stored), firstOfBlock));
         waiting.Advance(stored.Length);
         position += stored.Length;
@@ -119,7 +119,7 @@ internal sealed class PendingFileWriter : IDisposable
         filter?.Add(CollectionsMarshal.AsSpan(unfiltered));
         others?.Add(CollectionsMarshal.AsSpan(unfiltered));
         unfiltered.Clear();
-        if (waiting.WrittenCount >= WrittenAtOnce)
+        if (waiting.WrittenCount >= WriteBufferBytes)
         {
             WriteWaiting();
         }
@@ -138,7 +138,7 @@ internal sealed class PendingFileWriter : IDisposable
     /// Compresses a block into the write buffer. Sequentially read files hold messages and use Snappy. Files with point lookups hold
     /// fixed-size hash entries and use packed rows.
     /// </summary>
-    private ReadOnlySpan<byte> Shrink(ReadOnlySpan<byte> entries)
+    private ReadOnlySpan<byte> Compress(ReadOnlySpan<byte> entries)
     {
         Span<byte> room = waiting.GetSpan(filter is null ? SnappyBlock.MaxLength(entries.Length) : PackedRows.MaxLength(entries.Length));
         return room[..(filter is null ? SnappyBlock.Compress(entries, room) : PackedRows.Pack(entries, firstEntryBytes, room))];

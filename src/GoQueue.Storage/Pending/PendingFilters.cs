@@ -67,15 +67,15 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
                 return null;
             }
 
-            if (known.Length == 0 || known[^1].Room < entries.Entries.Count)
+            if (known.Length == 0 || known[^1].RemainingCapacity < entries.Entries.Count)
             {
                 // Half the size of all earlier filters together, which keeps both their number and unused memory small.
                 long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2));
-                known = [.. known, new Part(KeyFilter.OfPages(pages)) { Room = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number }];
+                known = [.. known, new Part(KeyFilter.OfPages(pages)) { RemainingCapacity = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number }];
             }
 
             Part newest = known[^1];
-            newest.Room -= entries.Entries.Count;
+            newest.RemainingCapacity -= entries.Entries.Count;
             newest.Count += entries.Entries.Count;
             newest.LastSeal = entries.Number;
             parts = known;
@@ -157,7 +157,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
         public long Count { get; set; }
 
         /// <summary>The number of keys that can still be added.</summary>
-        public long Room { get; set; }
+        public long RemainingCapacity { get; set; }
 
         public long FirstSeal { get; init; }
 

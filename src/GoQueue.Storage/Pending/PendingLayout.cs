@@ -20,7 +20,7 @@ internal static class PendingLayout
     private const int EntryHead = 8 + 8 + 4;
     private const int Removed = -1;
 
-    /// <param name="place">The checksum seed from <see cref="FramedFile.Place"/>.</param>
+    /// <param name="place">The checksum seed from <see cref="FramedFile.ChecksumSeed"/>.</param>
     /// <param name="blocks">The encoded block index.</param>
     public static byte[] WriteHeader(uint place, in PendingHeader header, ReadOnlySpan<byte> blocks)
     {

@@ -7,13 +7,13 @@ namespace GoQueue.Storage.Recovery;
 internal sealed partial class LogOpener
 {
     /// <summary>Rejects an unsupported older format. Runs first, so that nothing is modified.</summary>
-    private void RefuseOlder()
+    private void ThrowIfOlderFormat()
     {
         foreach (string name in directory.FileNames)
         {
             if (SegmentName.TryParse(name, SegmentName.Log, out _))
             {
-                SegmentHeader.RefuseOlder(directory, name);
+                SegmentHeader.ThrowIfOlderFormat(directory, name);
                 return; // One check suffices: the same version wrote all segments.
             }
         }

@@ -37,7 +37,7 @@ internal sealed partial class LogOpener
 
     private RecoveredLog Run()
     {
-        RefuseOlder();
+        ThrowIfOlderFormat();
         CleanerSwap.FinishInterrupted(directory);
         Sweep();
         epochs = LeaderEpochs.Load(directory, out bool hasLostEpochs);
@@ -59,7 +59,7 @@ internal sealed partial class LogOpener
             return Result(checkpoint, segments[0].BaseOffset, wasClean: true, hasMarker: false);
         }
 
-        if (marker is CheckpointEntry end && IsTrue(end))
+        if (marker is CheckpointEntry end && MatchesFiles(end))
         {
             AppendPreparation.Run(segments[^1], end.Position, options, now);
             RebuildEpochsWhen(hasLostEpochs);
@@ -110,7 +110,7 @@ internal sealed partial class LogOpener
     private bool IsUntouched => segments.Count == 1 && segments[0].Size == 0 && foreign.Count == 0;
 
     /// <summary>Returns true if the clean-shutdown marker matches the last segment and its length.</summary>
-    private bool IsTrue(CheckpointEntry end) =>
+    private bool MatchesFiles(CheckpointEntry end) =>
         segments.Count > 0 && segments[^1].BaseOffset == end.SegmentBase && segments[^1].Size == end.Position && !foreign.Contains(segments[^1]);
 
     private Offset Recover(FlushCheckpoint checkpoint, bool hasLostEpochs)
@@ -223,7 +223,7 @@ internal sealed partial class LogOpener
             segment.File.SetLength(segment.Size);
         }
 
-        WriteAgain(segment, position);
+        Rewrite(segment, position);
         segment.File.Flush();
         segment.RebuildIndexes(options.IndexIntervalBytes);
         segment.LastArrival = now; // An upper bound; the time in the index may be too early.
@@ -273,7 +273,7 @@ internal sealed partial class LogOpener
             }
 
             long bad = scanner.Position;
-            GoodBatch? behind = TornTail.FindBehind(segment.File, bad, limit, expected, epoch);
+            GoodBatch? behind = TornTail.FindValidBatchAfter(segment.File, bad, limit, expected, epoch);
             if (behind is not GoodBatch good
                 || (isLast && TornTail.IsUnwritten(segment.File, bad, good.Position, TornTail.DataEnd(segment.File, good.Position, limit), window)))
             {
@@ -321,7 +321,7 @@ internal sealed partial class LogOpener
             last.File.SetLength(last.Size);
         }
 
-        WriteAgain(last, last.BaseOffset == from.SegmentBase ? from.Position : 0);
+        Rewrite(last, last.BaseOffset == from.SegmentBase ? from.Position : 0);
         last.File.Flush(); // The verified data may have been only in the page cache.
         last.ReservedSize = last.Size;
         if (last.Size > 0 && last.CreatedAt.IsNone)
@@ -335,7 +335,7 @@ internal sealed partial class LogOpener
     /// they are readable but not on disk, and another fsync would not write them. A new process cannot know whether that happened, so it
     /// always rewrites.
     /// </summary>
-    private static void WriteAgain(Segment last, long position)
+    private static void Rewrite(Segment last, long position)
     {
         using SharedBuffer buffer = SharedBuffer.Rent(1024 * 1024);
         while (position < last.Size)

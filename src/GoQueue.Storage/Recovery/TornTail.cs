@@ -26,7 +26,7 @@ internal static class TornTail
     /// <summary>
     /// Finds the first valid batch after <paramref name="bad"/> that is followed by its successor or by the end of the data.
     /// </summary>
-    public static GoodBatch? FindBehind(ILogFile file, long bad, long limit, Offset expected, LeaderEpoch epoch)
+    public static GoodBatch? FindValidBatchAfter(ILogFile file, long bad, long limit, Offset expected, LeaderEpoch epoch)
     {
         long budget = SearchBudgetBytes;
         using SharedBuffer buffer = SharedBuffer.Rent((int)Math.Min(ChunkBytes, limit - bad));
@@ -52,7 +52,7 @@ internal static class TornTail
 
                 at += hit;
                 if (IsPlausible(chunk[at..], limit - start - at, expected, epoch, out int size)
-                    && IsSound(file, start + at, size, limit, ref budget))
+                    && IsValidBatch(file, start + at, size, limit, ref budget))
                 {
                     return new GoodBatch(start + at, new RecordBatchHeader(chunk[at..]).BaseOffset);
                 }
@@ -127,7 +127,7 @@ internal static class TornTail
     /// <summary>
     /// Returns true if the batch is valid and is followed by the end of the file, preallocated zeros or the header for the next offset.
     /// </summary>
-    private static bool IsSound(ILogFile file, long position, int size, long limit, ref long budget)
+    private static bool IsValidBatch(ILogFile file, long position, int size, long limit, ref long budget)
     {
         budget -= size;
         if (budget < 0)

@@ -204,12 +204,12 @@ internal sealed class Segment
             file = null;
         }
 
-        GiveUpFile();
+        RecycleFile();
         Offsets.Dispose();
         Times.Dispose();
     }
 
-    private void GiveUpFile()
+    private void RecycleFile()
     {
         if (offeredTo is null)
         {

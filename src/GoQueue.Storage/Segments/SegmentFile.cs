@@ -78,7 +78,7 @@ internal sealed class SegmentFile : ILogFile
 
     public void Reserve(long length) => file.Reserve(length + SegmentHeader.Size);
 
-    public void Forget(long position, long length) => file.Forget(position + SegmentHeader.Size, length);
+    public void DropFromCache(long position, long length) => file.DropFromCache(position + SegmentHeader.Size, length);
 
     public void Prefetch(long position, long length) => file.Prefetch(position + SegmentHeader.Size, length);
 

@@ -54,7 +54,7 @@ internal static class SegmentHeader
 
     /// <summary>Rejects a segment in the unreleased headerless format, without modifying the directory.</summary>
     /// <exception cref="OlderFormatException">The file begins with a batch.</exception>
-    public static void RefuseOlder(ILogDirectory directory, string name)
+    public static void ThrowIfOlderFormat(ILogDirectory directory, string name)
     {
         using ILogFile file = directory.Open(name, writable: false);
         byte[] head = new byte[RecordBatchLayout.HeaderSize];

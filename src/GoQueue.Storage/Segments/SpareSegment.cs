@@ -29,7 +29,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
     private bool isReady = directory.Exists(FileName);
     private bool isPreparing;
     private bool isStopped;
-    private bool hasMakings; // a retired segment waits to be zeroed
+    private bool hasRetiredFile; // a retired segment waits to be zeroed
 
     /// <summary>True if a retired segment is waiting to be zeroed and no preparation is running.</summary>
     public bool CanPrepare
@@ -38,7 +38,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
         {
             lock (gate)
             {
-                return hasMakings && !isReady && !isPreparing && !isStopped;
+                return hasRetiredFile && !isReady && !isPreparing && !isStopped;
             }
         }
     }
@@ -69,13 +69,13 @@ internal sealed class SpareSegment(ILogDirectory directory)
     {
         lock (gate)
         {
-            if (isReady || isPreparing || isStopped || hasMakings)
+            if (isReady || isPreparing || isStopped || hasRetiredFile)
             {
                 return false;
             }
 
             directory.Rename(name, Unfinished);
-            hasMakings = true;
+            hasRetiredFile = true;
             return true;
         }
     }
@@ -88,7 +88,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
     {
         lock (gate)
         {
-            if (isReady || isPreparing || isStopped || !hasMakings)
+            if (isReady || isPreparing || isStopped || !hasRetiredFile)
             {
                 return;
             }
@@ -161,7 +161,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
         lock (gate)
         {
             isPreparing = false;
-            hasMakings = false; // After a failure, the next offer overwrites the file or the next startup removes it.
+            hasRetiredFile = false; // After a failure, the next offer overwrites the file or the next startup removes it.
             if (isDone && !isStopped)
             {
                 directory.Rename(Unfinished, FileName);

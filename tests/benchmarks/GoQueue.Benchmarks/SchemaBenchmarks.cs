@@ -21,7 +21,7 @@ public class SchemaBenchmarks
     private readonly byte[] message = Encoding.UTF8.GetBytes(Message());
 
     [Benchmark]
-    public bool Json() => schema.WhyNot(message, isFramed: false) is null;
+    public bool Json() => schema.Validate(message, isFramed: false) is null;
 
     private static string Message()
     {

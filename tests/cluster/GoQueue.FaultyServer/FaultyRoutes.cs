@@ -10,7 +10,7 @@ internal sealed class FaultyRoutes(IPartitionRoutes routes, FaultSource source) 
 {
     private readonly IPartitionRequests faulty = source.Around(routes);
 
-    public IPartitionRequests Here { get; } = source.Around(routes.Here);
+    public IPartitionRequests Local { get; } = source.Around(routes.Local);
 
     public bool LeadsHere(TopicPartition partition) => routes.LeadsHere(partition);
 

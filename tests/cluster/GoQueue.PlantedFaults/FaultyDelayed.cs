@@ -54,7 +54,7 @@ internal sealed class FaultyDelayed(IDelayedRequests delayed, FaultSource source
 
     public ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken) => delayed.ListAsync(topic, maxMessages, cancellationToken);
 
-    public ValueTask<Result<DelayFigures>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken) => delayed.DescribeAsync(topic, cancellationToken);
+    public ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken) => delayed.DescribeAsync(topic, cancellationToken);
 
     public ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken) => delayed.GetAsync(partition, offset, cancellationToken);
 

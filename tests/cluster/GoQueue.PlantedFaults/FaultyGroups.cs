@@ -148,7 +148,7 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
 
     public ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(ResetOffsetsRequest request, CancellationToken cancellationToken) => groups.ResetOffsetsAsync(request, cancellationToken);
 
-    public ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => groups.StepAsync(group, member, roundStep, cancellationToken);
+    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => groups.StepAsync(group, member, roundStep, cancellationToken);
 
     public ValueTask<Error> PauseAsync(string group, bool isPaused, CancellationToken cancellationToken) => groups.PauseAsync(group, isPaused, cancellationToken);
 

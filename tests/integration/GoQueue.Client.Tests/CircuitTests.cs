@@ -26,7 +26,7 @@ public sealed class CircuitTests
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal((true, false), (nodes.MayTry(One), nodes.MayTry(One)));
 
-        nodes.Answered(One);
+        nodes.Responded(One);
         Assert.Equal((true, true), (nodes.MayTry(One), nodes.MayTry(One)));
     }
 

@@ -233,7 +233,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
         // An old hint: epoch 1 was n1's.
         int before = servers[0].Publishes;
-        Assert.False(producer.Context.Catalog.Heard("t", 0, new Transport.LeaderHint("n1", servers[0].Address, 1)));
+        Assert.False(producer.Context.Catalog.ApplyLeaderHint("t", 0, new Transport.LeaderHint("n1", servers[0].Address, 1)));
         await producer.SendAsync("t", Text("c", 0));
         Assert.Equal(before, servers[0].Publishes);
     }

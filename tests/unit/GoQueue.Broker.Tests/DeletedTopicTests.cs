@@ -59,7 +59,7 @@ public sealed class DeletedTopicTests
 
         Assert.Equal(3, published.Count);
         Assert.Equal(published, await broker.ReadAllAsync(partition));
-        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0).IsRepeat);
+        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0).IsDuplicate);
         Assert.Equal("3", Assert.Single(await new Worker(broker.Groups, "billing", "found").PollAsync()).Value);
         Assert.Equal(1, (await broker.Delayed.ListAsync(broker.Topics.Describe("found").Value, 10, default)).Value.Count);
         Assert.Empty(broker.DeletedTopics.ListDeleted());
@@ -118,7 +118,7 @@ public sealed class DeletedTopicTests
         }
 
         disk.Capacity = 1L << 40;
-        disk.Capacity += DeletedTopicRounds.FullBelowBytes - 500_000 - disk.Root.AvailableBytes;
+        disk.Capacity += DeletedTopicLoop.FullBelowBytes - 500_000 - disk.Root.AvailableBytes;
         broker.Time.Advance(TimeSpan.FromSeconds(1));
 
         await Eventually.TrueAsync(() => Directories(broker) == 1, "there is room");

@@ -115,7 +115,7 @@ public sealed class ShippingTests
         {
             TailCacheBytesPerPartition = 0,
             MaintenanceInterval = TimeSpan.FromMilliseconds(50),
-            Replication = options.Replication with { ShipPartBytes = PartBytes, ShipPartsUnderWay = maxUnderWay },
+            Replication = options.Replication with { ShipPartBytes = PartBytes, ShipPartsInFlight = maxUnderWay },
         });
         await cluster.CreateAsync(TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionMillis = -1, RetentionBytes = retentionBytes });
         return cluster;

@@ -78,7 +78,7 @@ public sealed class StuckReplicaTests
         await cluster.DecideAsync(new AlterBrokerCommand(deposed.Id, cluster.BrokerOf(deposed.Id).Epoch, BrokerChange.Unfence));
         await Eventually.TrueAsync(() => deposed.Disk.Operations > before + 20, "it tries to cut its log, more than once");
         PartitionLoop loop = deposed.Broker.Replicas.Single();
-        Assert.Equal((ErrorCode.None, new Offset(2)), (loop.Refusal.Code, loop.EndOffset));
+        Assert.Equal((ErrorCode.None, new Offset(2)), (loop.CloseError.Code, loop.EndOffset));
         deposed.Disk.Capacity = long.MaxValue;
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync("n1");
@@ -253,7 +253,7 @@ public sealed class StuckReplicaTests
     private static async Task<ReassignmentProgress> ProgressAsync(TestCluster cluster, string node)
     {
         ClusterRequests requests = new(new NodeId(node), cluster.Metadata, cluster[node].Metadata);
-        return await cluster[node].Broker.Api.CatchUps.AskLeadersAsync(requests.Reassignment(), CancellationToken.None);
+        return await cluster[node].Broker.Api.CatchUps.QueryLeadersAsync(requests.Reassignment(), CancellationToken.None);
     }
 
     private static Task AssignAsync(TestCluster cluster, ReplicaAssignment assignment, NodeList inSync) => cluster.DecideAsync(new AlterPartitionsCommand(

@@ -140,7 +140,7 @@ public sealed class DeletedTopicTests
         TopicPartition bills = new(Id(2), new(0));
         Apply(new TransactionChange.Register(Txn(0, 0), [orders, bills]));
         Assert.Null(state.Apply(Delete(1), state.Image.Version + 10).Error);
-        Apply(new TransactionChange.End(Txn(0, 0), how) { GoesOn = goesOn });
+        Apply(new TransactionChange.End(Txn(0, 0), how) { KeepsPartitions = goesOn });
         Apply(new TransactionChange.Complete(Txn(0, 1)));
 
         Assert.Equal([new MissedMarker(orders, Txn(0, 1), how == TransactionEnd.Committed, false)], state.Image.DeletedTopics.MissedMarkers);

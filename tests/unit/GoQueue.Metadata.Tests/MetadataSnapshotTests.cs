@@ -260,7 +260,7 @@ public sealed class MetadataSnapshotTests
                 [
                     new TransactionChange.Register(Txn(0, 0), [new(Id(1), new(0)), new(Id(1), new(1))]),
                     new TransactionChange.Register(Txn(2, 0), [new(Id(1), new(1))]),
-                    new TransactionChange.Hear(Txn(2, 0)),
+                    new TransactionChange.RecordHeartbeat(Txn(2, 0)),
                     new TransactionChange.End(Txn(0, 0), TransactionEnd.Committed),
                     new TransactionChange.End(Txn(1, 0), TransactionEnd.Aborted),
                 ],

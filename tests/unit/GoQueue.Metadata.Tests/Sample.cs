@@ -85,7 +85,7 @@ internal static class Sample
                 new TransactionChange.End(Txn(1001, 513), TransactionEnd.TimedOut),
                 new TransactionChange.Complete(Txn(1002, short.MaxValue)),
                 new TransactionChange.Expire(Txn(1003, 0)),
-                new TransactionChange.Hear(Txn(1004, 1)),
+                new TransactionChange.RecordHeartbeat(Txn(1004, 1)),
             ],
             Created),
         new AlterSettingsCommand(new NodeId("n1"), [new("http.max-connections", "500"), new("log-level", null)]),

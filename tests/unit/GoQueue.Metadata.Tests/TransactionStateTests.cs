@@ -74,7 +74,7 @@ public sealed class TransactionStateTests
     public void A_client_that_goes_on_writes_to_the_same_partitions_without_asking()
     {
         TransactionId first = Open("a", P0);
-        TransactionImage ending = Ok(new TransactionChange.End(first, TransactionEnd.Committed) { GoesOn = true });
+        TransactionImage ending = Ok(new TransactionChange.End(first, TransactionEnd.Committed) { KeepsPartitions = true });
         Assert.True(ending.MayWrite(Txn(0, 1), P0));
         TransactionImage ready = Ok(new TransactionChange.Complete(Txn(0, 1)));
         Assert.Equal((TransactionState.Ready, false, true, false), (ready.State, ready.IsOpen, ready.MayWrite(Txn(0, 1), P0), ready.MayWrite(Txn(0, 1), P1)));
@@ -83,7 +83,7 @@ public sealed class TransactionStateTests
         Refused(ErrorCode.ConcurrentTransactions, new TransactionChange.Begin("a", 1000, true, string.Empty));
         Refused(ErrorCode.PreconditionFailed, new TransactionChange.Expire(Txn(0, 1)));
 
-        TransactionImage ended = Ok(new TransactionChange.End(Txn(0, 1), TransactionEnd.Committed) { GoesOn = true }); // nobody had said that it began
+        TransactionImage ended = Ok(new TransactionChange.End(Txn(0, 1), TransactionEnd.Committed) { KeepsPartitions = true }); // nobody had said that it began
         Assert.Equal((TransactionState.Committing, Created), (ended.State, ended.StartedAt));
         Assert.Equal([P0], ended.Partitions);
         Ok(new TransactionChange.Complete(Txn(0, 2)));
@@ -175,16 +175,16 @@ public sealed class TransactionStateTests
         Ok(new TransactionChange.Register(client, []) { Opens = true });
         Refused(ErrorCode.PreconditionFailed, new TransactionChange.Register(client, [P0]) { Opens = true });
         TransactionImage next = Ok(new TransactionChange.End(client, TransactionEnd.Committed) { KeepsIdentity = true });
-        Assert.Equal((Txn(0, 1), Txn(0, 1), KeptIdentity.Valid), (next.Current, next.MeantBy(client), next.KeptAs));
+        Assert.Equal((Txn(0, 1), Txn(0, 1), KeptIdentity.Valid), (next.Current, next.Resolve(client), next.KeptAs));
 
         Ok(new TransactionChange.Register(next.Current, [P0]) { Opens = true });
         TransactionImage ending = Ok(new TransactionChange.End(next.Current, TransactionEnd.Aborted) { KeepsIdentity = true });
-        Assert.Equal(Txn(0, 2), ending.MeantBy(client));
+        Assert.Equal(Txn(0, 2), ending.Resolve(client));
         Ok(new TransactionChange.Complete(Txn(0, 2)));
 
         Ok(new TransactionChange.Register(Txn(0, 2), [P0]) { Opens = true });
         TransactionImage over = Ok(new TransactionChange.End(Txn(0, 2), TransactionEnd.TimedOut));
-        Assert.Equal((client, KeptIdentity.Over), (over.MeantBy(client), over.KeptAs));
+        Assert.Equal((client, KeptIdentity.Over), (over.Resolve(client), over.KeptAs));
         Ok(new TransactionChange.Complete(Txn(0, 3)));
         Refused(ErrorCode.PreconditionFailed, new TransactionChange.Register(Txn(0, 3), [P0]) { Opens = true });
     }
@@ -242,7 +242,7 @@ public sealed class TransactionStateTests
         return random.Next(9) switch
         {
             < 3 => new TransactionChange.Register(id, random.Next(2) == 0 ? [P0] : [P0, P1]),
-            < 5 => random.Next(1, 7) is var how && how <= 2 ? new TransactionChange.End(id, (TransactionEnd)how) { GoesOn = random.Next(2) == 0, KeepsIdentity = random.Next(2) == 0 } : new TransactionChange.End(id, (TransactionEnd)how),
+            < 5 => random.Next(1, 7) is var how && how <= 2 ? new TransactionChange.End(id, (TransactionEnd)how) { KeepsPartitions = random.Next(2) == 0, KeepsIdentity = random.Next(2) == 0 } : new TransactionChange.End(id, (TransactionEnd)how),
             < 8 when known.Epoch > 0 => new TransactionChange.Complete(new(known.ProducerId, known.Epoch)),
             _ => new TransactionChange.Expire(id),
         };

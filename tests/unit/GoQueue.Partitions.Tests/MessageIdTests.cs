@@ -73,15 +73,15 @@ public sealed class MessageIdTests
     {
         Log log = new();
         log.Publish("a");
-        Assert.Null(log.Leader.MessageIds.MarkAtRest(new UnixMillis(log.Now + Window), Window));
+        Assert.Null(log.Leader.MessageIds.ExpiryMarkDue(new UnixMillis(log.Now + Window), Window));
         Assert.False(log.Leader.MessageIds.FirstNeeded.IsNone);
 
         log.Now += 2 * Window;
-        log.Append(log.Leader.MessageIds.MarkAtRest(new UnixMillis(log.Now), Window)!);
+        log.Append(log.Leader.MessageIds.ExpiryMarkDue(new UnixMillis(log.Now), Window)!);
 
         Assert.True(log.Leader.MessageIds.FirstNeeded.IsNone);
         Assert.Null(log.Leader.MessageIds.Find(Log.Hash("a"), 0));
-        Assert.Null(log.Leader.MessageIds.MarkAtRest(new UnixMillis(log.Now), Window));
+        Assert.Null(log.Leader.MessageIds.ExpiryMarkDue(new UnixMillis(log.Now), Window));
     }
 
     [Fact]

@@ -101,15 +101,15 @@ public sealed partial class ScheduleTests
         long id = log.Append(ScheduleRecords.Created("s", "rule"u8, new UnixMillis(100), "m"u8, Now));
         Assert.Equal([id], log.Waiting());
 
-        log.Append(ScheduleRecords.WentOn([Next(Recurring(), 200)], Now));
+        log.Append(ScheduleRecords.RunAdvanced([Next(Recurring(), 200)], Now));
         Assert.Equal([id, id], log.Waiting()); // the leader dies here
-        log.Append(ScheduleRecords.WentOn([Next(Recurring() with { DueAt = new UnixMillis(100) }, 200)], Now)); // one that does not know: nothing happens
+        log.Append(ScheduleRecords.RunAdvanced([Next(Recurring() with { DueAt = new UnixMillis(100) }, 200)], Now)); // one that does not know: nothing happens
         log.Deliver(1);
 
         Assert.Equal([id], log.Waiting());
         Assert.Equal((200, 1), (Recurring().DueAt.Value, log.State.Schedule.Count));
         log.Restart();
-        log.Append(ScheduleRecords.WentOn([Next(Recurring(), 300)], Now));
+        log.Append(ScheduleRecords.RunAdvanced([Next(Recurring(), 300)], Now));
         Assert.Equal(2, log.State.Schedule.Count);
 
         log.Append(ScheduleRecords.Deleted(new Offset(id), Now));
@@ -292,7 +292,7 @@ public sealed partial class ScheduleTests
         public ScheduledMessage Find(long id)
         {
             PendingEntry entry = Entries().First(entry => entry.Key.Second == id);
-            return new ScheduledMessage(new Offset(id), new UnixMillis(entry.Key.First), entry.Value!.Value) { KnownReturns = State.Schedule.Entries.ReturnCount };
+            return new ScheduledMessage(new Offset(id), new UnixMillis(entry.Key.First), entry.Value!.Value) { KnownRewinds = State.Schedule.Entries.RewindCount };
         }
 
         public IEnumerable<long> Waiting() => Entries().Select(static entry => entry.Key.Second);

@@ -71,14 +71,14 @@ public sealed class EpochTests
         {
             FetchPosition position = follower.NextFetch(Offset.Zero, own);
             FetchVerdict verdict = leading.Fetched(N2, new BrokerEpoch(2), position, Offset.Zero, leader, Start);
-            FollowerStep step = follower.Answered(new FetchAnswer(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leading.HighWatermark, Offset.Zero), Offset.Zero, own);
+            FollowerStep step = follower.HandleFetchResponse(new PartitionFetchResponse(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leading.HighWatermark, Offset.Zero), Offset.Zero, own);
             if (step.Move != FollowerMove.Truncate)
             {
                 break;
             }
 
             own.TruncateTo((int)step.TruncateTo.Value);
-            follower.LogWasCut(new Offset(own.End));
+            follower.LogWasTruncated(new Offset(own.End));
             ends.Add(own.End);
         }
 
@@ -119,13 +119,13 @@ public sealed class EpochTests
         ModelLog own = LogOf((0, 5));
         PartitionReplica follower = Follower(own, 2);
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
-        FetchAnswer diverging = new(asked.LeaderEpoch, asked.Round, ErrorCode.None, new EpochEnd(LeaderEpoch.Zero, new Offset(2)), Offset.Zero, Offset.Zero);
-        Assert.Equal(FollowerMove.Truncate, follower.Answered(diverging, Offset.Zero, own).Move);
+        PartitionFetchResponse diverging = new(asked.LeaderEpoch, asked.Round, ErrorCode.None, new EpochEnd(LeaderEpoch.Zero, new Offset(2)), Offset.Zero, Offset.Zero);
+        Assert.Equal(FollowerMove.Truncate, follower.HandleFetchResponse(diverging, Offset.Zero, own).Move);
         own.TruncateTo(2);
-        follower.LogWasCut(new Offset(2));
-        Assert.Equal(FollowerMove.Ignore, follower.Answered(diverging, Offset.Zero, own).Move);
+        follower.LogWasTruncated(new Offset(2));
+        Assert.Equal(FollowerMove.Ignore, follower.HandleFetchResponse(diverging, Offset.Zero, own).Move);
         follower.NextFetch(Offset.Zero, own);
-        Assert.Equal(FollowerMove.Ignore, follower.Answered(diverging, Offset.Zero, own).Move);
+        Assert.Equal(FollowerMove.Ignore, follower.HandleFetchResponse(diverging, Offset.Zero, own).Move);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class EpochTests
         PartitionReplica follower = Follower(own, 2);
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
         follower.BecomeFollower(View(3, 3, N3, [N1, N3]));
-        Assert.Equal(FollowerMove.Ignore, follower.Answered(new FetchAnswer(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(5), Offset.Zero), Offset.Zero, own).Move);
+        Assert.Equal(FollowerMove.Ignore, follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(5), Offset.Zero), Offset.Zero, own).Move);
         Assert.Equal(Offset.Zero, follower.HighWatermark);
     }
 
@@ -188,7 +188,7 @@ public sealed class EpochTests
         PartitionReplica follower = Follower(own, 1);
         Answer(follower, own, EpochEnd.Undefined, highWatermark: 4);
         follower.AdvanceAsFollower();
-        follower.LogWasCut(new Offset(3));
+        follower.LogWasTruncated(new Offset(3));
         Assert.Equal((3L, 3L, 3L), (follower.LogEnd.Value, follower.DurableEnd.Value, follower.HighWatermark.Value));
     }
 
@@ -230,7 +230,7 @@ public sealed class EpochTests
         Assert.Equal(new Offset(9), follower.HighWatermark);
 
         FollowerMove Refused(ErrorCode error, long logStart) =>
-            follower.Answered(new FetchAnswer(asked.LeaderEpoch, asked.Round, error, EpochEnd.Undefined, Offset.Zero, new Offset(logStart)), Offset.Zero, own).Move;
+            follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, error, EpochEnd.Undefined, Offset.Zero, new Offset(logStart)), Offset.Zero, own).Move;
     }
 
     private static PartitionReplica Follower(ModelLog log, int epoch)
@@ -244,6 +244,6 @@ public sealed class EpochTests
     private static FollowerStep Answer(PartitionReplica follower, ModelLog own, EpochEnd diverging, long highWatermark = 0)
     {
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
-        return follower.Answered(new FetchAnswer(asked.LeaderEpoch, asked.Round, ErrorCode.None, diverging, new Offset(highWatermark), Offset.Zero), Offset.Zero, own);
+        return follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, diverging, new Offset(highWatermark), Offset.Zero), Offset.Zero, own);
     }
 }

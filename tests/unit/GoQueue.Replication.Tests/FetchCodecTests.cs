@@ -22,8 +22,8 @@ public sealed class FetchCodecTests
         4,
         9,
         [
-            new PartitionFetched(P0, new FetchAnswer(new LeaderEpoch(3), 5, ErrorCode.None, EpochEnd.Undefined, new Offset(900), new Offset(10)) { PromisedStart = new Offset(30), LogStart = new Offset(20) }, 3),
-            new PartitionFetched(P7, new FetchAnswer(new LeaderEpoch(4), 6, ErrorCode.OffsetOutOfRange, new EpochEnd(new LeaderEpoch(2), new Offset(5)), new Offset(0), new Offset(0)), 0),
+            new PartitionFetched(P0, new PartitionFetchResponse(new LeaderEpoch(3), 5, ErrorCode.None, EpochEnd.Undefined, new Offset(900), new Offset(10)) { PromisedStart = new Offset(30), LogStart = new Offset(20) }, 3),
+            new PartitionFetched(P7, new PartitionFetchResponse(new LeaderEpoch(4), 6, ErrorCode.OffsetOutOfRange, new EpochEnd(new LeaderEpoch(2), new Offset(5)), new Offset(0), new Offset(0)), 0),
         ]);
 
     [Fact]
@@ -70,12 +70,12 @@ public sealed class FetchCodecTests
         PartitionFetched plain = Response.Entries[0];
         foreach (int bytes in new[] { 0, 3 })
         {
-            PartitionFetched offer = plain with { Answer = plain.Answer with { OffersSegment = true }, DataBytes = bytes };
+            PartitionFetched offer = plain with { Response = plain.Response with { OffersSegment = true }, DataBytes = bytes };
             using SharedBuffer head = ReplicaFetchCodec.Encode(Response with { Entries = [offer] });
             byte[] whole = [.. head.Span, .. new byte[bytes]];
             Result<ReplicaFetchResponse> read = ReplicaFetchCodec.DecodeResponse(whole, out _);
             Assert.Equal(bytes == 0, read.IsOk);
-            Assert.True(bytes > 0 || (read.Value.Entries[0].Answer.OffersSegment && read.Value.Entries[0].IsFinal));
+            Assert.True(bytes > 0 || (read.Value.Entries[0].Response.OffersSegment && read.Value.Entries[0].IsFinal));
         }
     }
 

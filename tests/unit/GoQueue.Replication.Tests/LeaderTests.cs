@@ -44,7 +44,7 @@ public sealed partial class LeaderTests
         scene.Fetch(N3, 6);
         scene.Replica.BecomeFollower(View(2, 2, N2, [N1, N2]));
         FetchPosition asked = scene.Replica.NextFetch(Offset.Zero, scene.Log);
-        scene.Replica.Answered(new FetchAnswer(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(7), Offset.Zero), Offset.Zero, scene.Log);
+        scene.Replica.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(7), Offset.Zero), Offset.Zero, scene.Log);
         Assert.True(scene.Replica.AdvanceAsFollower());
         Assert.Equal(7, scene.HighWatermark);
         Assert.Equal(6, scene.Replica.LastCount.End.Value);

@@ -152,8 +152,8 @@ public sealed class LogStartTests
         void Answer(long highWatermark, long promised, long start)
         {
             int round = follower.NextFetch(Offset.Zero, log).Round;
-            follower.Answered(
-                new FetchAnswer(new LeaderEpoch(1), round, ErrorCode.None, EpochEnd.Undefined, new Offset(highWatermark), Offset.Zero) { PromisedStart = new Offset(promised), LogStart = new Offset(start) },
+            follower.HandleFetchResponse(
+                new PartitionFetchResponse(new LeaderEpoch(1), round, ErrorCode.None, EpochEnd.Undefined, new Offset(highWatermark), Offset.Zero) { PromisedStart = new Offset(promised), LogStart = new Offset(start) },
                 Offset.Zero,
                 log);
             follower.AdvanceAsFollower();
@@ -174,7 +174,7 @@ public sealed class LogStartTests
         PartitionReplica replica = new(N2, new ReplicaOptions());
         replica.Open(Offset.Zero, new Offset(5), new Offset(5), new Offset(4), new Offset(4));
         replica.BecomeFollower(View(1, 1, N1, [N1, N2]));
-        replica.LogWasCut(new Offset(2));
+        replica.LogWasTruncated(new Offset(2));
         Assert.Equal((new Offset(2), new Offset(2), new Offset(2)), (replica.HighWatermark, replica.PromisedStart, replica.LogStart));
     }
 

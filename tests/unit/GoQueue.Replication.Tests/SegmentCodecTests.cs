@@ -7,7 +7,7 @@ public sealed class SegmentCodecTests
 {
     private const string Id = "00000001000200030405060708090a0b";
 
-    private static readonly SegmentAsker Asker = new(
+    private static readonly SegmentRequester Asker = new(
         new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(7)), new LeaderEpoch(3), new BrokerEpoch(77));
 
     private static readonly SegmentManifest Manifest = new(new Offset(1000), new Offset(2000), 0x04000000, 0xdeadbeef);

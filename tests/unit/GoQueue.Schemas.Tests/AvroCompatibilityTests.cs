@@ -15,8 +15,8 @@ public sealed class AvroCompatibilityTests
     [InlineData("""{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"}]}""", """{"type":"record","name":"R","fields":[{"name":"a","type":"int"}]}""")]
     public void Widening_reads_old_data_and_narrowing_does_not(string narrow, string wide)
     {
-        Assert.Empty(OfAvro(wide).WhyCannotRead(OfAvro(narrow)));
-        Assert.NotEmpty(OfAvro(narrow).WhyCannotRead(OfAvro(wide)));
+        Assert.Empty(OfAvro(wide).CheckCompatibility(OfAvro(narrow)));
+        Assert.NotEmpty(OfAvro(narrow).CheckCompatibility(OfAvro(wide)));
     }
 
     [Theory]
@@ -28,8 +28,8 @@ public sealed class AvroCompatibilityTests
         SchemaDocument before = OfAvro("""{"type":"record","name":"R","fields":[{"name":"a","type":"int"}]}""");
         SchemaDocument after = OfAvro($$"""{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{{field}}]}""");
 
-        Assert.Equal(isCompatible, after.WhyCannotRead(before).Count == 0);
-        Assert.Empty(before.WhyCannotRead(after));
+        Assert.Equal(isCompatible, after.CheckCompatibility(before).Count == 0);
+        Assert.Empty(before.CheckCompatibility(after));
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class AvroCompatibilityTests
     {
         SchemaDocument before = OfAvro("""{"type":"record","name":"shop.Old","fields":[{"name":"a","type":"int"}]}""");
 
-        Assert.Equal(["/: the writer may write record shop.Old, but the reader expects record shop.New"], OfAvro("""{"type":"record","name":"shop.New","fields":[{"name":"a","type":"int"}]}""").WhyCannotRead(before));
-        Assert.Empty(OfAvro("""{"type":"record","name":"shop.New","aliases":["Old"],"fields":[{"name":"b","aliases":["a"],"type":"int"}]}""").WhyCannotRead(before));
+        Assert.Equal(["/: the writer may write record shop.Old, but the reader expects record shop.New"], OfAvro("""{"type":"record","name":"shop.New","fields":[{"name":"a","type":"int"}]}""").CheckCompatibility(before));
+        Assert.Empty(OfAvro("""{"type":"record","name":"shop.New","aliases":["Old"],"fields":[{"name":"b","aliases":["a"],"type":"int"}]}""").CheckCompatibility(before));
     }
 
     [Fact]
@@ -46,11 +46,11 @@ public sealed class AvroCompatibilityTests
     {
         const string List = """{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]},{"name":"value","type":"TYPE"}]}""";
 
-        Assert.Empty(OfAvro(List.Replace("TYPE", "long")).WhyCannotRead(OfAvro(List.Replace("TYPE", "int"))));
-        Assert.Equal(["/value/: the writer may write long, but the reader expects int"], OfAvro(List.Replace("TYPE", "int")).WhyCannotRead(OfAvro(List.Replace("TYPE", "long"))));
+        Assert.Empty(OfAvro(List.Replace("TYPE", "long")).CheckCompatibility(OfAvro(List.Replace("TYPE", "int"))));
+        Assert.Equal(["/value/: the writer may write long, but the reader expects int"], OfAvro(List.Replace("TYPE", "int")).CheckCompatibility(OfAvro(List.Replace("TYPE", "long"))));
     }
 
     [Fact]
     public void Logical_types_change_nothing() =>
-        Assert.Empty(OfAvro("""{"type":"long","logicalType":"timestamp-millis"}""").WhyCannotRead(OfAvro("""{"type":"long","logicalType":"of-a-later-version"}""")));
+        Assert.Empty(OfAvro("""{"type":"long","logicalType":"timestamp-millis"}""").CheckCompatibility(OfAvro("""{"type":"long","logicalType":"of-a-later-version"}""")));
 }

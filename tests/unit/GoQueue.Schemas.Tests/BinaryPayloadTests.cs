@@ -18,7 +18,7 @@ public sealed class BinaryPayloadTests
         SchemaDocument schema = OfAvro(Record);
         byte[] payload = Written();
 
-        Assert.Null(schema.WhyNot(payload, isFramed: true));
+        Assert.Null(schema.Validate(payload, isFramed: true));
         Assert.Equal("""{"id":7,"note":"ä","tags":["a","b"],"counts":{"x":-3},"state":"PAID","price":1.5}""", schema.ToJson(payload, isFramed: true));
     }
 
@@ -29,7 +29,7 @@ public sealed class BinaryPayloadTests
         byte[] payload = Written();
         for (int length = 0; length < payload.Length; length++)
         {
-            Assert.NotNull(schema.WhyNot(payload.AsSpan(0, length), isFramed: true));
+            Assert.NotNull(schema.Validate(payload.AsSpan(0, length), isFramed: true));
         }
 
         Random random = new(5);
@@ -37,17 +37,17 @@ public sealed class BinaryPayloadTests
         {
             byte[] damaged = [.. payload];
             damaged[random.Next(damaged.Length)] = (byte)random.Next(256);
-            schema.WhyNot(damaged, isFramed: true);
+            schema.Validate(damaged, isFramed: true);
         }
     }
 
     [Fact]
     public void A_huge_count_and_endless_nesting_are_bounded()
     {
-        Assert.NotNull(OfAvro("""{"type":"array","items":"null"}""").WhyNot([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F, 0], isFramed: true));
+        Assert.NotNull(OfAvro("""{"type":"array","items":"null"}""").Validate([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F, 0], isFramed: true));
         byte[] deep = new byte[1 << 20];
         Array.Fill(deep, (byte)2);
-        Assert.NotNull(OfAvro("""{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]}]}""").WhyNot(deep, isFramed: true));
+        Assert.NotNull(OfAvro("""{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]}]}""").Validate(deep, isFramed: true));
     }
 
     [Fact]
@@ -56,12 +56,12 @@ public sealed class BinaryPayloadTests
         SchemaDocument schema = OfProto("message First { int32 a = 1; } message Order { string id = 1; repeated int32 n = 2; map<string, bool> m = 3; Line line = 4; message Line { sint32 x = 1; } }");
         byte[] order = [0x0A, 1, (byte)'7', 0x12, 2, 5, 6, 0x1A, 5, 0x0A, 1, (byte)'k', 0x10, 1, 0x22, 2, 8, 3];
 
-        Assert.Null(schema.WhyNot([2, 2, .. order], isFramed: true));
+        Assert.Null(schema.Validate([2, 2, .. order], isFramed: true));
         Assert.Equal("""{"id":"7","n":[5,6],"m":{"k":true},"line":{"x":-2}}""", schema.ToJson((byte[])[2, 2, .. order], isFramed: true));
-        Assert.Null(schema.WhyNot([0, 8, 9], isFramed: true));
-        Assert.Null(schema.WhyNot([8, 9], isFramed: true)); // kafkajs leaves the type out
+        Assert.Null(schema.Validate([0, 8, 9], isFramed: true));
+        Assert.Null(schema.Validate([8, 9], isFramed: true)); // kafkajs leaves the type out
         Assert.Equal("""{"a":9}""", schema.ToJson((byte[])[8, 9], isFramed: true));
-        Assert.Equal(("/a", "wire type 2 found, 0 expected"), schema.WhyNot([0x0A, 1, 9], isFramed: false) is { } check ? (check.Path, check.Reason) : default);
+        Assert.Equal(("/a", "wire type 2 found, 0 expected"), schema.Validate([0x0A, 1, 9], isFramed: false) is { } check ? (check.Path, check.Reason) : default);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class BinaryPayloadTests
         {
             byte[] bytes = new byte[random.Next(20)];
             random.NextBytes(bytes);
-            if (schema.WhyNot(bytes, isFramed: true) is null)
+            if (schema.Validate(bytes, isFramed: true) is null)
             {
                 schema.ToJson(bytes, isFramed: true);
             }

@@ -33,10 +33,10 @@ public sealed class InvalidSchemaTests
         SchemaDocument empty = OfAvro(Quoted("{'type':'record','name':'R','fields':[]}"));
         SchemaDocument stored = SchemaParser.ParseStored(new SchemaSource(SchemaType.Avro, Record(invalid), [])).Value;
 
-        Assert.Empty(OfAvro(Record(valid)).WhyCannotRead(empty));
+        Assert.Empty(OfAvro(Record(valid)).CheckCompatibility(empty));
         Assert.Contains("R.a: the default", Parse(SchemaType.Avro, Record(invalid)).Error.Detail, StringComparison.Ordinal);
-        Assert.Equal(["/a: the field may be missing, and its default is invalid"], stored.WhyCannotRead(empty));
-        Assert.Empty(OfAvro(Record(valid)).WhyCannotRead(stored));
+        Assert.Equal(["/a: the field may be missing, and its default is invalid"], stored.CheckCompatibility(empty));
+        Assert.Empty(OfAvro(Record(valid)).CheckCompatibility(stored));
 
         string Record(string value) => Quoted($"{{'type':'record','name':'R','fields':[{{'name':'a','type':{type},'default':{value}}}]}}");
     }

@@ -29,7 +29,7 @@ public sealed class JsonCompatibilityTests
     {
         string demand = required.Length > 0 ? $",\"required\":[\"{required}\"]" : string.Empty;
 
-        IReadOnlyList<string> reasons = OfJson($$"""{"type":"object","properties":{{after}}{{demand}}{{model}}}""").WhyCannotRead(OfJson($$"""{"type":"object","properties":{{before}}{{model}}}"""));
+        IReadOnlyList<string> reasons = OfJson($$"""{"type":"object","properties":{{after}}{{demand}}{{model}}}""").CheckCompatibility(OfJson($$"""{"type":"object","properties":{{before}}{{model}}}"""));
 
         Assert.True(isCompatible == (reasons.Count == 0), string.Join("; ", reasons));
     }
@@ -64,8 +64,8 @@ public sealed class JsonCompatibilityTests
     [InlineData("""{"type":"object","properties":{"a":{"type":"integer"}}}""", """{"type":"object","properties":{"a":{"type":["integer","string"]}}}""")]
     public void Widening_reads_old_data_and_narrowing_does_not(string narrow, string wide)
     {
-        Assert.Empty(OfJson(wide).WhyCannotRead(OfJson(narrow)));
-        Assert.NotEmpty(OfJson(narrow).WhyCannotRead(OfJson(wide)));
+        Assert.Empty(OfJson(wide).CheckCompatibility(OfJson(narrow)));
+        Assert.NotEmpty(OfJson(narrow).CheckCompatibility(OfJson(wide)));
     }
 
     [Theory]
@@ -74,8 +74,8 @@ public sealed class JsonCompatibilityTests
     [InlineData("""{"anyOf":[{"type":"string"},{"type":"null"}]}""", """{"type":["null","string"]}""")]
     public void What_does_not_change_the_data_changes_nothing(string one, string other)
     {
-        Assert.Empty(OfJson(one).WhyCannotRead(OfJson(other)));
-        Assert.Empty(OfJson(other).WhyCannotRead(OfJson(one)));
+        Assert.Empty(OfJson(one).CheckCompatibility(OfJson(other)));
+        Assert.Empty(OfJson(other).CheckCompatibility(OfJson(one)));
     }
 
     [Theory]
@@ -96,15 +96,15 @@ public sealed class JsonCompatibilityTests
         SchemaDocument before = OfJson(Modern(keywords.Replace("*", narrow)));
         SchemaDocument after = OfJson(Modern(keywords.Replace("*", wide)));
 
-        Assert.Empty(after.WhyCannotRead(before));
-        Assert.NotEmpty(before.WhyCannotRead(after));
+        Assert.Empty(after.CheckCompatibility(before));
+        Assert.NotEmpty(before.CheckCompatibility(after));
     }
 
     [Fact]
     public void Another_type_is_incompatible_both_ways()
     {
-        Assert.Equal(["#/properties/a: the writer may write string, but the reader expects integer"], OfJson("""{"properties":{"a":{"type":"integer"}}}""").WhyCannotRead(OfJson("""{"properties":{"a":{"type":"string"}}}""")));
-        Assert.NotEmpty(OfJson("""{"type":"string"}""").WhyCannotRead(OfJson("""{"type":"integer"}""")));
+        Assert.Equal(["#/properties/a: the writer may write string, but the reader expects integer"], OfJson("""{"properties":{"a":{"type":"integer"}}}""").CheckCompatibility(OfJson("""{"properties":{"a":{"type":"string"}}}""")));
+        Assert.NotEmpty(OfJson("""{"type":"string"}""").CheckCompatibility(OfJson("""{"type":"integer"}""")));
     }
 
     /// <summary>S5: the tree contains itself; what is different stands behind the place where it does.</summary>
@@ -115,16 +115,16 @@ public sealed class JsonCompatibilityTests
         SchemaDocument numbers = OfJson(Tree.Replace("TYPE", "number"));
         SchemaDocument integers = OfJson(Tree.Replace("TYPE", "integer"));
 
-        Assert.Empty(numbers.WhyCannotRead(numbers));
-        Assert.Empty(numbers.WhyCannotRead(integers));
-        Assert.NotEmpty(integers.WhyCannotRead(numbers));
+        Assert.Empty(numbers.CheckCompatibility(numbers));
+        Assert.Empty(numbers.CheckCompatibility(integers));
+        Assert.NotEmpty(integers.CheckCompatibility(numbers));
     }
 
     [Fact]
     public void Nested_alternatives_are_compared_in_bounded_time()
     {
-        Assert.Empty(Nested(4).WhyCannotRead(Nested(3)));
-        Assert.NotEmpty(Nested(3).WhyCannotRead(Nested(4)));
+        Assert.Empty(Nested(4).CheckCompatibility(Nested(3)));
+        Assert.NotEmpty(Nested(3).CheckCompatibility(Nested(4)));
 
         static SchemaDocument Nested(int maxLength)
         {

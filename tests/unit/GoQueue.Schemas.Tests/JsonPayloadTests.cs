@@ -31,7 +31,7 @@ public sealed class JsonPayloadTests
     [InlineData("", "/", "it is not JSON")]
     public void The_path_and_the_reason_are_named(string payload, string? path, string? reason)
     {
-        PayloadCheck? check = OfJson(Order).WhyNot(Encoding.UTF8.GetBytes(payload), isFramed: false);
+        PayloadCheck? check = OfJson(Order).Validate(Encoding.UTF8.GetBytes(payload), isFramed: false);
 
         Assert.Equal(path, check?.Path);
         Assert.StartsWith(reason ?? string.Empty, check?.Reason ?? string.Empty, StringComparison.Ordinal);
@@ -42,8 +42,8 @@ public sealed class JsonPayloadTests
     {
         byte[] payload = Encoding.UTF8.GetBytes($"\"{new string('a', 5000)}!\"");
 
-        Assert.Contains("does not match", OfJson("""{"pattern":"^(a+)+$"}""").WhyNot(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
-        Assert.Contains("takes too long", OfJson("""{"pattern":"^(?=(a+)+$)b"}""").WhyNot(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
+        Assert.Contains("does not match", OfJson("""{"pattern":"^(a+)+$"}""").Validate(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
+        Assert.Contains("takes too long", OfJson("""{"pattern":"^(?=(a+)+$)b"}""").Validate(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -54,8 +54,8 @@ public sealed class JsonPayloadTests
             """);
         SchemaDocument schema = OfJson($$$$"""{"$ref":"#/definitions/d0","definitions":{{{{{string.Join(",", levels)}}}},"d60":{"type":"string"}}}""");
 
-        Assert.NotNull(schema.WhyNot("7"u8, isFramed: false));
-        Assert.Null(schema.WhyNot("\"a\""u8, isFramed: false));
+        Assert.NotNull(schema.Validate("7"u8, isFramed: false));
+        Assert.Null(schema.Validate("\"a\""u8, isFramed: false));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class JsonPayloadTests
     {
         SchemaDocument schema = OfJson(Order);
         byte[] payload = Encoding.UTF8.GetBytes("""{"id":1,"email":"ada@example.com","lines":[{"sku":"abc","count":"many"},{"sku":"b"}]}""");
-        Assert.Equal(0, Allocated.By(() => Assert.Null(schema.WhyNot(payload, isFramed: false))));
+        Assert.Equal(0, Allocated.By(() => Assert.Null(schema.Validate(payload, isFramed: false))));
     }
 
     /// <summary>Random schemas and values, judged by the library as well.</summary>
@@ -82,7 +82,7 @@ public sealed class JsonPayloadTests
             {
                 string value = Value(random, 3);
                 bool expected = theirs.Evaluate(JsonElement.Parse(value)).IsValid;
-                Assert.True(expected == parsed.Value.WhyNot(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
+                Assert.True(expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
                 fitting += expected ? 1 : 0;
             }
         }
@@ -106,7 +106,7 @@ public sealed class JsonPayloadTests
             {
                 string value = Value(random, 3);
                 bool expected = theirs.Evaluate(JsonElement.Parse(value)).IsValid;
-                Assert.True(expected == parsed.Value.WhyNot(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
+                Assert.True(expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
                 fitting += expected ? 1 : 0;
             }
         }
@@ -124,7 +124,7 @@ public sealed class JsonPayloadTests
              "$defs":{"tree":{"$id":"https://example.com/tree","$dynamicAnchor":"node","type":"object","properties":{"name":{"type":"string"},"children":{"type":"array","items":{"$dynamicRef":"#node"}}}}}}
             """);
 
-        Assert.Equal(path, schema.WhyNot(Encoding.UTF8.GetBytes(payload), isFramed: false)?.Path);
+        Assert.Equal(path, schema.Validate(Encoding.UTF8.GetBytes(payload), isFramed: false)?.Path);
     }
 
     private static string Modern(string schema) => schema.Replace("\"items\":[", "\"prefixItems\":[", StringComparison.Ordinal).Replace("\"additionalItems\"", "\"items\"", StringComparison.Ordinal);

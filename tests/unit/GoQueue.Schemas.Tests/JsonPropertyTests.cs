@@ -48,8 +48,8 @@ public sealed class JsonPropertyTests
             RandomSchemas random = new(seed) { Choice = "anyOf" };
             SchemaDocument writer = OfJson(random.Document());
             SchemaDocument reader = OfJson(new RandomSchemas(seed, mutation: seed % 23) { Choice = "anyOf" }.Document());
-            Assert.True(OfJson(writer.Text).WhyCannotRead(writer).Count == 0, $"{writer.Text} is incompatible with itself");
-            if (reader.WhyCannotRead(writer).Count > 0)
+            Assert.True(OfJson(writer.Text).CheckCompatibility(writer).Count == 0, $"{writer.Text} is incompatible with itself");
+            if (reader.CheckCompatibility(writer).Count > 0)
             {
                 continue;
             }

@@ -64,7 +64,7 @@ public sealed class JsonSpecificationTests
         JsonSchemaDocument schema = WithDeepDynamicScope("'properties':{'a':{'items':{'$dynamicRef':'#t0'}}}", "'$ref':'NEXT'");
 
         Assert.True(IsValid(schema, """{"a":[1]}"""));
-        PayloadCheck? error = schema.WhyNot("""{"a":[1,1e400]}"""u8, isFramed: false);
+        PayloadCheck? error = schema.Validate("""{"a":[1,1e400]}"""u8, isFramed: false);
         Assert.Equal(("/a/1", "1e400 is above the maximum 5"), (error?.Path, error?.Reason));
     }
 
@@ -75,8 +75,8 @@ public sealed class JsonSpecificationTests
         JsonSchemaDocument recursive = WithDeepDynamicScope("'items':{'$ref':'r0'},'patternProperties':{'^(a+)+$':false}", "'$ref':'NEXT'");
         byte[] nested = Encoding.UTF8.GetBytes(new string('[', 250) + new string(']', 250));
 
-        Assert.True(exponential.WhyNot("1"u8, isFramed: false)?.HasGivenUp);
-        Assert.True(recursive.WhyNot(nested, isFramed: false)?.HasGivenUp);
+        Assert.True(exponential.Validate("1"u8, isFramed: false)?.IsAborted);
+        Assert.True(recursive.Validate(nested, isFramed: false)?.IsAborted);
         Assert.True(IsValid(recursive, $$"""{"{{new string('a', 200)}}!":1}"""));
     }
 

@@ -105,7 +105,7 @@ public sealed class ParsingTests
 
     [Fact]
     public void A_file_with_only_enums_is_a_schema_that_no_payload_matches() =>
-        Assert.NotNull(OfProto("enum State { UNKNOWN = 0; }").WhyNot([0], isFramed: true));
+        Assert.NotNull(OfProto("enum State { UNKNOWN = 0; }").Validate([0], isFramed: true));
 
     /// <summary>The .NET client registers the descriptor of its generated code, others the text.</summary>
     [Fact]
@@ -135,7 +135,7 @@ public sealed class ParsingTests
 
         Assert.Contains("message Order {", descriptor.Text, StringComparison.Ordinal);
         Assert.Equal(text.Fingerprint, descriptor.Fingerprint);
-        Assert.Empty(text.WhyCannotRead(descriptor));
-        Assert.Empty(descriptor.WhyCannotRead(text));
+        Assert.Empty(text.CheckCompatibility(descriptor));
+        Assert.Empty(descriptor.CheckCompatibility(text));
     }
 }

@@ -25,8 +25,8 @@ public sealed class ProtobufCompatibilityTests
     [InlineData("message A { oneof c { int32 a = 1; int32 b = 2; } }", "message A { oneof d { int32 a = 1; int32 b = 2; } }", true, true)]
     public void Changes_are_judged_by_their_bytes(string before, string after, bool isBackward, bool isForward)
     {
-        IReadOnlyList<string> backward = OfProto(after).WhyCannotRead(OfProto(before));
-        IReadOnlyList<string> forward = OfProto(before).WhyCannotRead(OfProto(after));
+        IReadOnlyList<string> backward = OfProto(after).CheckCompatibility(OfProto(before));
+        IReadOnlyList<string> forward = OfProto(before).CheckCompatibility(OfProto(after));
 
         Assert.True(isBackward == (backward.Count == 0), string.Join("; ", backward));
         Assert.True(isForward == (forward.Count == 0), string.Join("; ", forward));
@@ -39,7 +39,7 @@ public sealed class ProtobufCompatibilityTests
     [InlineData("v2", "string", false)]
     public void Imported_messages_are_compared_by_their_fields(string package, string amountType, bool isCompatible)
     {
-        Assert.Equal(isCompatible, Order(package, amountType).WhyCannotRead(Order("v1", "int64")).Count == 0);
+        Assert.Equal(isCompatible, Order(package, amountType).CheckCompatibility(Order("v1", "int64")).Count == 0);
 
         static SchemaDocument Order(string scope, string type) => Parse(
             SchemaType.Protobuf,
@@ -53,5 +53,5 @@ public sealed class ProtobufCompatibilityTests
     [Fact]
     public void An_optional_field_cannot_become_required() => Assert.NotEmpty(
         Parse(SchemaType.Protobuf, "message A { required int32 a = 1; }").Value
-            .WhyCannotRead(Parse(SchemaType.Protobuf, "message A { optional int32 a = 1; }").Value));
+            .CheckCompatibility(Parse(SchemaType.Protobuf, "message A { optional int32 a = 1; }").Value));
 }

@@ -12,7 +12,7 @@ internal static class Sample
 
     public static string Modern(string keywords) => Quoted($"{{'$schema':'https://json-schema.org/draft/2020-12/schema',{keywords}}}");
 
-    public static bool IsValid(SchemaDocument schema, string payload) => schema.WhyNot(Encoding.UTF8.GetBytes(payload), isFramed: false) is null;
+    public static bool IsValid(SchemaDocument schema, string payload) => schema.Validate(Encoding.UTF8.GetBytes(payload), isFramed: false) is null;
 
     public static SchemaDocument OfAvro(string text) => Parse(SchemaType.Avro, text).Value;
 

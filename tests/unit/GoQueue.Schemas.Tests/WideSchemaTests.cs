@@ -8,7 +8,7 @@ public sealed class WideSchemaTests
     [Fact]
     public void Unions_of_mutually_recursive_types_are_compared_within_the_work_limit()
     {
-        Assert.Empty(Types("number").WhyCannotRead(Types("integer")));
+        Assert.Empty(Types("number").CheckCompatibility(Types("integer")));
 
         static string Link(int index) => $"{{'$ref':'#/$defs/d{index % 101}'}}";
 
@@ -36,7 +36,7 @@ public sealed class WideSchemaTests
             SchemaDocument writer = Schema(Enumerable.Range(1, count));
             SchemaDocument reader = Schema(Enumerable.Range(1, count + 1).Reverse());
             long before = GC.GetAllocatedBytesForCurrentThread();
-            Assert.Empty(reader.WhyCannotRead(writer));
+            Assert.Empty(reader.CheckCompatibility(writer));
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
 

@@ -122,7 +122,7 @@ internal sealed class CompactedTopic(int seed, int maxKeys, long tailCacheBytes 
         foreach ((long offset, (string? key, string? value)) in appended.Where(entry => entry.Key < Log.EndOffset.Value))
         {
             bool mustStay = key is null || control.Contains(offset) || offset >= state.CleanedUpTo.Value && offset >= state.GapsBelow.Value
-                || (last[key] == offset && (value is not null || offset >= state.TombstonesGoBelow(new UnixMillis(Now), 24 * 3600_000L).Value));
+                || (last[key] == offset && (value is not null || offset >= state.TombstoneHorizon(new UnixMillis(Now), 24 * 3600_000L).Value));
             Assert.True(!mustStay || present.Contains(offset), $"offset {offset} ({key}={value}) is gone");
         }
 

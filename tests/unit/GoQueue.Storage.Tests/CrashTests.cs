@@ -216,7 +216,7 @@ internal sealed class CrashScript(int seed)
                 log.Flush();
             }
 
-            if (log.HasWorkBeside && random.Next(2) == 0)
+            if (log.HasBackgroundWork && random.Next(2) == 0)
             {
                 log.FinishRoll(); // beside the writer in a broker, soon or late
             }

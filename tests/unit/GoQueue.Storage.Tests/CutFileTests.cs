@@ -38,7 +38,7 @@ public sealed class CutFileTests : IDisposable
         Cut(First, cut);
         DamagedLogException damage = Assert.Throws<DamagedLogException>(() => Append(log, 1));
         Assert.Equal(new Offset(lost), damage.At);
-        Assert.Equal(new Offset(lost), log.DamagedAt);
+        Assert.Equal(new Offset(lost), log.FirstCorruptOffset);
         Assert.Equal(new Offset(Count), log.EndOffset);
         Assert.Equal(cut, Length(First)); // no hole
         Assert.Throws<LogFailedException>(log.Flush);
@@ -97,7 +97,7 @@ public sealed class CutFileTests : IDisposable
         Append(log, Count);
         Cut(First, SegmentHeader.Size + ends[^1] + left);
         log.Flush();
-        Assert.True(log.DamagedAt.IsNone);
+        Assert.True(log.FirstCorruptOffset.IsNone);
         Assert.Equal(2 * Count, log.ReadAll().Count);
         log.Close();
         using PartitionLog again = Open(Options);
@@ -117,7 +117,7 @@ public sealed class CutFileTests : IDisposable
         Assert.True(log.IsFailed);
         log.Dispose();
         using PartitionLog again = Open(Options);
-        Assert.Equal(Offset.Zero, again.DamagedAt);
+        Assert.Equal(Offset.Zero, again.FirstCorruptOffset);
         Assert.Equal(new Offset(Count), again.EndOffset);
     }
 
@@ -176,7 +176,7 @@ public sealed class CutFileTests : IDisposable
         log.Flush();
         Cut(First, SegmentHeader.Size + ends[7] + 5);
         log.FinishRoll();
-        Assert.Equal(new Offset(7), log.DamagedAt);
+        Assert.Equal(new Offset(7), log.FirstCorruptOffset);
         Assert.Equal(SegmentHeader.Size + ends[7] + 5, Length(First));
         Append(log, 1);
         log.Flush();
@@ -209,7 +209,7 @@ public sealed class CutFileTests : IDisposable
         }
 
         using PartitionLog again = PartitionLog.Open(directory, Batches.Log, options, Batches.Now);
-        Assert.Equal(new Offset(42), again.DamagedAt);
+        Assert.Equal(new Offset(42), again.FirstCorruptOffset);
         Assert.Equal(new Offset(5 * Count), again.EndOffset);
         again.AppendOne();
         again.Flush();
@@ -220,7 +220,7 @@ public sealed class CutFileTests : IDisposable
     {
         using PartitionLog log = Open(Options);
         Assert.False(log.Recovery.WasClean);
-        Assert.Equal(lost < flushed ? new Offset(lost) : Offset.None, log.DamagedAt);
+        Assert.Equal(lost < flushed ? new Offset(lost) : Offset.None, log.FirstCorruptOffset);
         Assert.InRange(log.EndOffset.Value, flushed, ends.Count - 1);
         for (Offset at = Offset.Zero; at < new Offset(flushed); at = at.Next)
         {

@@ -308,7 +308,7 @@ public sealed class LogCleanerTests
         topic.Open();
         topic.AppendRecord("k", "old");
         topic.Log.Flush();
-        topic.Log.NoteCommitted(topic.Log.EndOffset);
+        topic.Log.PersistCommitted(topic.Log.EndOffset);
         topic.AppendRecord("k", "new");
         topic.FillSegment();
         topic.Clean();

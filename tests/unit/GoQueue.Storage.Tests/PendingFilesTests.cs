@@ -179,7 +179,7 @@ public sealed class PendingFilesTests
             rest[30] ^= (byte)(isDamaged ? 1 : 0);
             incoming.Write(rest);
             Assert.Equal(!isDamaged, incoming.TryComplete());
-            Assert.Equal(!isDamaged, IncomingPendingFile.IsThere(there.Root, Batches.Log, described));
+            Assert.Equal(!isDamaged, IncomingPendingFile.Exists(there.Root, Batches.Log, described));
         }
 
         Assert.Equal(["1=a", "2=b"], Read(Open(there), PendingKey.Lowest, PendingKey.Highest));
@@ -270,7 +270,7 @@ public sealed class PendingFilesTests
         PendingLayout.WriteEntry(block, entry);
         PendingLayout.WriteBlock(list, new PendingBlock(PendingLayout.HeaderSize, block.WrittenCount, Crc32C.Compute(block.WrittenSpan), entry.Key));
         PendingHeader described = new(1, entry.Key, PendingLayout.HeaderSize + block.WrittenCount, 1) { FilterBytes = filter.Length, FilterChecksum = Crc32C.Compute(filter) };
-        byte[] header = PendingLayout.WriteHeader(FramedFile.Place(Batches.Log, Name), described, list.WrittenSpan);
+        byte[] header = PendingLayout.WriteHeader(FramedFile.ChecksumSeed(Batches.Log, Name), described, list.WrittenSpan);
         Assert.Equal(1, header[2]);
         using (ILogFile file = disk.Root.Create(Name))
         {

@@ -44,10 +44,10 @@ public sealed class RollTests
         FillSegment(log);
         AppendOne(log);
         log.Flush();
-        log.WriteStateBeside(() => new byte[] { 1, 2, 3 }, log.EndOffset);
-        Assert.True(log.HasWorkBeside);
+        log.WriteStateInBackground(() => new byte[] { 1, 2, 3 }, log.EndOffset);
+        Assert.True(log.HasBackgroundWork);
         log.FinishRoll();
-        Assert.False(log.HasWorkBeside);
+        Assert.False(log.HasBackgroundWork);
         Assert.Contains(disk.Root.List(), entry => entry.Name == "00000000000000000000.index");
         Assert.True(disk.Root.List().Single(entry => entry.Name == "00000000000000000000.log").Length < SegmentHeader.Size + Options.SegmentBytes, "the sealed segment has no reserved room");
         Assert.True(log.TryLoadState(out Offset at, out byte[] state));
@@ -106,9 +106,9 @@ public sealed class RollTests
         FillSegment(log);
         AppendOne(log);
         log.Flush();
-        log.WriteStateBeside(() => new byte[] { 9 }, log.EndOffset);
+        log.WriteStateInBackground(() => new byte[] { 9 }, log.EndOffset);
         log.TruncateTo(new Offset(2));
-        Assert.False(log.HasWorkBeside);
+        Assert.False(log.HasBackgroundWork);
         Assert.False(log.TryLoadState(out _, out _), "the snapshot spoke of what was cut");
         AppendOne(log);
         log.Flush();

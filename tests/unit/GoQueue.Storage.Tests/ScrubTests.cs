@@ -46,11 +46,11 @@ public sealed class ScrubTests
         string victim = Segments()[2];
         disk.Root.FlipBit(victim, SegmentHeader.Size + 1000, 3);
         using PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now);
-        Assert.True(log.DamagedAt.IsNone);
+        Assert.True(log.FirstCorruptOffset.IsNone);
         Assert.True(ScrubAll(log, step, Batches.Now).IsDamaged);
         long first = long.Parse(victim.AsSpan(0, 20));
-        Assert.InRange(log.DamagedAt.Value, first, first + 20);
-        Assert.Equal(ErrorCode.CorruptLog, log.Read(log.DamagedAt, log.EndOffset, 1).Error?.Code);
+        Assert.InRange(log.FirstCorruptOffset.Value, first, first + 20);
+        Assert.Equal(ErrorCode.CorruptLog, log.Read(log.FirstCorruptOffset, log.EndOffset, 1).Error?.Code);
         Assert.Null(log.NextToScrub(Batches.Now, Interval)); // it is not looked for again at once
     }
 
@@ -66,14 +66,14 @@ public sealed class ScrubTests
         }
 
         Assert.True(ScrubAll(log, 1 << 20, Batches.Now).IsDamaged);
-        Assert.InRange(log.DamagedAt.Value, long.Parse(names[3].AsSpan(0, 20)) + 1, long.Parse(names[4].AsSpan(0, 20)) - 1);
+        Assert.InRange(log.FirstCorruptOffset.Value, long.Parse(names[3].AsSpan(0, 20)) + 1, long.Parse(names[4].AsSpan(0, 20)) - 1);
         using (ILogFile file = disk.Root.Open(names[1], writable: true))
         {
             file.Write(0, SegmentHeader.Make(Batches.Log with { Number = 1 }, new Offset(long.Parse(names[1].AsSpan(0, 20)))));
         }
 
         Assert.True(ScrubAll(log, 1 << 20, Later(Interval)).IsDamaged);
-        Assert.Equal(long.Parse(names[1].AsSpan(0, 20)), log.DamagedAt.Value);
+        Assert.Equal(long.Parse(names[1].AsSpan(0, 20)), log.FirstCorruptOffset.Value);
     }
 
     [Fact]
@@ -112,10 +112,10 @@ public sealed class ScrubTests
         }
 
         Assert.Equal(!isAbove, ScrubAll(log, step, Later(Interval * 2)).IsDamaged);
-        Assert.Equal(isAbove, log.DamagedAt.IsNone);
+        Assert.Equal(isAbove, log.FirstCorruptOffset.IsNone);
         if (!isAbove)
         {
-            Assert.InRange(log.DamagedAt.Value, 14, 16);
+            Assert.InRange(log.FirstCorruptOffset.Value, 14, 16);
         }
     }
 
@@ -131,7 +131,7 @@ public sealed class ScrubTests
         disk.Root.FlipBit(Segments()[0], SegmentHeader.Size + 100, 1);
         using PartitionLog again = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now);
         Assert.True(ScrubAll(again, 1 << 20, Batches.Now).IsDamaged);
-        Assert.Equal(Offset.Zero, again.DamagedAt);
+        Assert.Equal(Offset.Zero, again.FirstCorruptOffset);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class ScrubTests
 
         log.Flush();
         Assert.Equal(new ScrubStep(null, 0, IsDamaged: false), log.Scrub(rest, 1000, Later(Interval)));
-        Assert.True(log.DamagedAt.IsNone);
+        Assert.True(log.FirstCorruptOffset.IsNone);
         Assert.False(ScrubAll(log, 1000, Later(Interval)).IsDamaged);
     }
 
@@ -204,7 +204,7 @@ public sealed class ScrubTests
 
         Assert.True(log.SizeBytes < before);
         Assert.False(log.Scrub(rest, 1 << 20, Later(Interval)).IsDamaged);
-        Assert.True(log.DamagedAt.IsNone);
+        Assert.True(log.FirstCorruptOffset.IsNone);
         Assert.False(ScrubAll(log, 1000, Later(Interval)).IsDamaged);
     }
 
@@ -221,7 +221,7 @@ public sealed class ScrubTests
         rest = log.Scrub(first, 1, Batches.Now).Rest!.Value;
         log.TruncateTo(rest.Next);
         Assert.Equal(new ScrubStep(null, 0, IsDamaged: false), log.Scrub(rest, 1000, Batches.Now));
-        Assert.True(log.DamagedAt.IsNone);
+        Assert.True(log.FirstCorruptOffset.IsNone);
     }
 
     private static (long Bytes, bool IsDamaged) ScrubAll(PartitionLog log, int step, UnixMillis now)

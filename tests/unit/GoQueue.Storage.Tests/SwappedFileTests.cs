@@ -32,7 +32,7 @@ public sealed class SwappedFileTests
         using PartitionLog log = Open();
         CorruptRange range = Assert.Single(log.CorruptRanges);
         Assert.Equal(long.Parse(victim.AsSpan(0, 20)), range.Start.Value);
-        Assert.Equal(range.Start, log.DamagedAt);
+        Assert.Equal(range.Start, log.FirstCorruptOffset);
         for (Offset at = range.Start; at < range.End; at = at.Next)
         {
             Assert.Equal(ErrorCode.CorruptLog, log.Read(at, log.EndOffset, 1 << 20).Error?.Code);
@@ -45,7 +45,7 @@ public sealed class SwappedFileTests
         Assert.Single(log.ReadAll(new Offset(log.EndOffset.Value - 1)));
         log.Close();
         using PartitionLog again = Open();
-        Assert.Equal(range.Start, again.DamagedAt);
+        Assert.Equal(range.Start, again.FirstCorruptOffset);
         Assert.Equal(range.End, again.CorruptRanges[0].End);
     }
 
@@ -71,7 +71,7 @@ public sealed class SwappedFileTests
         using (PartitionLog log = Open(Options with { SegmentBytes = 1 << 20 }))
         {
             Fill(log, 20);
-            log.NoteCommitted(log.EndOffset);
+            log.PersistCommitted(log.EndOffset);
         }
 
         using (PartitionLog log = OpenOther(Options with { SegmentBytes = 1 << 20 }))
@@ -109,7 +109,7 @@ public sealed class SwappedFileTests
 
         using PartitionLog found = Open();
         Assert.Equal(0, found.Recovery.TruncatedBytes);
-        Assert.Equal(Offset.Zero, found.DamagedAt);
+        Assert.Equal(Offset.Zero, found.FirstCorruptOffset);
         Assert.True(found.EndOffset > Offset.Zero, "its offsets are not used again at once");
     }
 
@@ -126,7 +126,7 @@ public sealed class SwappedFileTests
         }
 
         using PartitionLog log = Open();
-        Assert.Equal(Offset.Zero, log.DamagedAt);
+        Assert.Equal(Offset.Zero, log.FirstCorruptOffset);
         Assert.Equal(ErrorCode.CorruptLog, log.Read(Offset.Zero, log.EndOffset, 100).Error?.Code);
     }
 
@@ -142,7 +142,7 @@ public sealed class SwappedFileTests
         Copy(victim, victim);
         Offset at = new(long.Parse(victim.AsSpan(0, 20)));
         Assert.Equal(ErrorCode.CorruptLog, log.Read(at, log.EndOffset, 1 << 20).Error?.Code);
-        Assert.Equal(at, log.DamagedAt);
+        Assert.Equal(at, log.FirstCorruptOffset);
         Assert.False(log.DescribeSealed(at).IsOk);
     }
 
@@ -160,7 +160,7 @@ public sealed class SwappedFileTests
         }
 
         log.FinishRoll();
-        Assert.Equal(active, log.DamagedAt);
+        Assert.Equal(active, log.FirstCorruptOffset);
     }
 
     /// <summary>Both logs have batches of the same sizes, so every entry of the other index points to a batch here. Where gaps are allowed nothing else would show.</summary>

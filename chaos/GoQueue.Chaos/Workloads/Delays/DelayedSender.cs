@@ -49,15 +49,15 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
         ScheduleValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Record = new HistoryRecord(null, message), Due = history.Now + (delay * 1_000_000L) };
         object body = new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = value.Partition, deliverAt };
         process.Invoke(Operation.Schedule, value);
-        RestAnswer answer = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);
-        if (answer.IsOk && answer.Body.TryGetProperty("offset", out JsonElement offset))
+        NodeRestResponse response = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);
+        if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
         {
             process.Ok(Operation.Schedule, value);
             waiting.Add(new Waiting(message, value.Partition!.Value, offset.GetInt64(), value.Due, deliverAt));
         }
         else
         {
-            process.Refused(Road.RestPublish, Operation.Schedule, value, answer);
+            process.Refused(RequestChannel.RestPublish, Operation.Schedule, value, response);
         }
     }
 
@@ -73,15 +73,15 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
 
         CancelValue value = new() { Topic = plan.Topic, Partition = message.Partition, Message = message.Message };
         process.Invoke(Operation.Cancel, value);
-        RestAnswer answer = await nodes.SendAsync(HttpMethod.Delete, path, null);
-        if (answer.IsOk)
+        NodeRestResponse response = await nodes.SendAsync(HttpMethod.Delete, path, null);
+        if (response.IsOk)
         {
             process.Ok(Operation.Cancel, value);
             waiting.Remove(message);
         }
         else
         {
-            process.Refused(Road.RestPublish, Operation.Cancel, value, answer);
+            process.Refused(RequestChannel.RestPublish, Operation.Cancel, value, response);
         }
     }
 

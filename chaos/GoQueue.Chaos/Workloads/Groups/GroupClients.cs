@@ -9,9 +9,9 @@ internal sealed class GroupClients(AnyNode nodes, WorkloadPlan plan, IHistoryRec
     public static readonly TimeSpan Session = TimeSpan.FromSeconds(3);
 
     /// <param name="name">The consumer name sent to the broker.</param>
-    public Worker Worker(string name, Random random) => new(new QueueDesk(nodes, plan, recorder, name), random);
+    public Worker Worker(string name, Random random) => new(new RecordingQueueClient(nodes, plan, recorder, name), random);
 
-    public Latecomer Latecomer(string name, Random random) => new(new QueueDesk(nodes, plan, recorder, name), random);
+    public Latecomer Latecomer(string name, Random random) => new(new RecordingQueueClient(nodes, plan, recorder, name), random);
 
-    public Member Member(Random random) => new(new MemberDesk(nodes, plan, recorder, Session), Session, random);
+    public Member Member(Random random) => new(new RecordingMemberClient(nodes, plan, recorder, Session), Session, random);
 }

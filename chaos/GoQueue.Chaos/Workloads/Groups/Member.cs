@@ -6,9 +6,9 @@ namespace GoQueue.Chaos.Workloads.Groups;
 /// An exclusive group member that reads its partitions in order and commits. It occasionally leaves and rejoins, with or without
 /// committing. It also sometimes stalls beyond its session timeout and then continues as a zombie, starting with its pending commit.
 /// </summary>
-internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
+internal sealed class Member(RecordingMemberClient client, TimeSpan session, Random random)
 {
-    private const int MostMessages = 200;
+    private const int MaxMessages = 200;
     private const int OneInLeaves = 25;
     private const int OneInFails = 25;
     private const int OneInOversleeps = 60;
@@ -17,46 +17,46 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<int, long> uncommitted = [];
-    private Place? place;
-    private long heard;
+    private MemberAssignmentState? assignment;
+    private long lastHeartbeat;
     private bool mustResume;
 
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
-            if (place is null)
+            if (assignment is null)
             {
                 uncommitted.Clear();
                 mustResume = false;
-                place = await desk.JoinAsync();
-                heard = Stopwatch.GetTimestamp();
+                assignment = await client.JoinAsync();
+                lastHeartbeat = Stopwatch.GetTimestamp();
             }
             else
             {
-                await WorkAsync(place, stop);
+                await WorkAsync(assignment, stop);
             }
 
             await PauseAsync(Between, stop);
         }
 
-        if (place is not null)
+        if (assignment is not null)
         {
-            await desk.LeaveAsync(place);
+            await client.LeaveAsync(assignment);
         }
     }
 
-    private async Task WorkAsync(Place known, CancellationToken stop)
+    private async Task WorkAsync(MemberAssignmentState known, CancellationToken stop)
     {
-        if (Stopwatch.GetElapsedTime(heard) > known.HeartbeatInterval)
+        if (Stopwatch.GetElapsedTime(lastHeartbeat) > known.HeartbeatInterval)
         {
-            heard = Stopwatch.GetTimestamp();
-            if ((place = await BeatAsync(known)) is null)
+            lastHeartbeat = Stopwatch.GetTimestamp();
+            if ((assignment = await BeatAsync(known)) is null)
             {
                 return;
             }
 
-            known = place;
+            known = assignment;
         }
 
         if (known.Owned.Count == 0)
@@ -64,14 +64,14 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
             return;
         }
 
-        if (await desk.PollAsync(known, MostMessages, Wait, mustResume) is not { } read)
+        if (await client.PollAsync(known, MaxMessages, Wait, mustResume) is not { } read)
         {
             // Otherwise the next commit would skip messages that never arrived.
             mustResume = random.Next(2) == 0;
             if (!mustResume)
             {
-                await desk.LeaveAsync(known);
-                place = null;
+                await client.LeaveAsync(known);
+                assignment = null;
             }
 
             return;
@@ -82,13 +82,13 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
         {
             // The polled node learned of the assignment first. A commit before the member records that assignment would look like a former
             // owner's.
-            heard = Stopwatch.GetTimestamp();
-            if ((place = await BeatAsync(known)) is null)
+            lastHeartbeat = Stopwatch.GetTimestamp();
+            if ((assignment = await BeatAsync(known)) is null)
             {
                 return;
             }
 
-            known = place;
+            known = assignment;
             mustResume = !read.Keys.All(known.Owned.Contains);
         }
 
@@ -104,28 +104,28 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
 
         if (read.Count > 0 && random.Next(OneInFails) == 0)
         {
-            await desk.LeaveAsync(known); // simulated processing failure: the next owner must receive the messages again
-            place = null;
+            await client.LeaveAsync(known); // simulated processing failure: the next owner must receive the messages again
+            assignment = null;
         }
         else if (!await CommitAsync(known, [.. uncommitted.Keys]))
         {
-            place = null; // the new owners reread the uncommitted messages
+            assignment = null; // the new owners reread the uncommitted messages
         }
         else if (random.Next(OneInLeaves) == 0)
         {
-            await desk.LeaveAsync(known);
-            place = null;
+            await client.LeaveAsync(known);
+            assignment = null;
         }
     }
 
     /// <summary>Sends a heartbeat, and commits revoked partitions before releasing them.</summary>
-    private async Task<Place?> BeatAsync(Place known)
+    private async Task<MemberAssignmentState?> BeatAsync(MemberAssignmentState known)
     {
-        Place? now = await desk.HeartbeatAsync(known);
+        MemberAssignmentState? now = await client.HeartbeatAsync(known);
         if (now is { Revoked.Count: > 0 })
         {
             await CommitAsync(now, [.. now.Revoked]);
-            now = await desk.HeartbeatAsync(now);
+            now = await client.HeartbeatAsync(now);
         }
 
         foreach (int partition in uncommitted.Keys.Where(partition => now?.Owned.Contains(partition) != true).ToArray())
@@ -136,13 +136,13 @@ internal sealed class Member(MemberDesk desk, TimeSpan session, Random random)
         return now;
     }
 
-    private async Task<bool> CommitAsync(Place known, int[] partitions)
+    private async Task<bool> CommitAsync(MemberAssignmentState known, int[] partitions)
     {
         foreach (int partition in partitions)
         {
             if (uncommitted.TryGetValue(partition, out long next))
             {
-                if (!await desk.CommitAsync(known, partition, next))
+                if (!await client.CommitAsync(known, partition, next))
                 {
                     return false;
                 }

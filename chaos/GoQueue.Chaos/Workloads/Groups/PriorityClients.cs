@@ -32,17 +32,17 @@ internal sealed class PriorityClients(AnyNode nodes, WorkloadPlan plan, IHistory
 
     public async Task WorkAsync(CancellationToken stop)
     {
-        QueueDesk desk = new(nodes, plan, recorder, "patient");
+        RecordingQueueClient client = new(nodes, plan, recorder, "patient");
         Random own = new(random.Next());
-        await new Pace(DonePerSecond).RunAsync(() => WorkAsync(desk, own), stop);
+        await new Pace(DonePerSecond).RunAsync(() => WorkAsync(client, own), stop);
     }
 
-    private static async Task WorkAsync(QueueDesk desk, Random random)
+    private static async Task WorkAsync(RecordingQueueClient client, Random random)
     {
-        if (await desk.PollAsync(1, Wait, Visibility) is { Count: > 0 } messages)
+        if (await client.PollAsync(1, Wait, Visibility) is { Count: > 0 } messages)
         {
             bool isReturned = messages[0].Attempt == 1 && random.Next(OneInReturned) == 0;
-            await desk.SettleAsync(isReturned ? Operation.Nack : Operation.Ack, messages, isReturned ? 0 : null);
+            await client.SettleAsync(isReturned ? Operation.Nack : Operation.Ack, messages, isReturned ? 0 : null);
         }
     }
 
@@ -51,14 +51,14 @@ internal sealed class PriorityClients(AnyNode nodes, WorkloadPlan plan, IHistory
         MessageId message = process.NextMessage();
         SendValue value = new() { Topic = plan.Topic, Partition = 0, Records = [new HistoryRecord(null, message)], Priority = priority };
         process.Invoke(Operation.Send, value);
-        RestAnswer answer = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = 0, priority });
-        if (answer.IsOk && answer.Body.TryGetProperty("offset", out JsonElement offset))
+        NodeRestResponse response = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = 0, priority });
+        if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
         {
             process.Ok(Operation.Send, value with { Records = [new HistoryRecord(offset.GetInt64(), message)] });
         }
         else
         {
-            process.Refused(Road.RestPublish, Operation.Send, value, answer);
+            process.Refused(RequestChannel.RestPublish, Operation.Send, value, response);
         }
     }
 }

@@ -8,7 +8,7 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 /// <summary>Continuously queries start and end offsets. An end offset must exceed every offset acknowledged before the request.</summary>
 internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, Random random)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(8);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -18,7 +18,7 @@ internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistor
             ClientId = "chaos-ends",
             GroupId = "chaos-ends", // never joined
             IsolationLevel = IsolationLevel.ReadUncommitted, // otherwise the end is the last stable offset
-            SocketTimeoutMs = (int)Patience.TotalMilliseconds,
+            SocketTimeoutMs = (int)WaitTimeout.TotalMilliseconds,
         }).SetLogHandler(static (_, _) => { }).Build();
         ClientProcess process = new(recorder);
         await new Pace(perSecond).RunAsync(() => Task.Factory.StartNew(() => Ask(process, consumer), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default), stop);
@@ -30,12 +30,12 @@ internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistor
         process.Invoke(Operation.EndOffset, asked);
         try
         {
-            WatermarkOffsets offsets = consumer.QueryWatermarkOffsets(new TopicPartition(plan.Topic, asked.Partition), Patience);
+            WatermarkOffsets offsets = consumer.QueryWatermarkOffsets(new TopicPartition(plan.Topic, asked.Partition), WaitTimeout);
             process.Ok(Operation.EndOffset, asked with { Start = offsets.Low.Value, End = offsets.High.Value });
         }
-        catch (KafkaException refusal)
+        catch (KafkaException rejection)
         {
-            process.Refused(Road.Read, Operation.EndOffset, asked, refusal.Error.Code.ToString());
+            process.Refused(RequestChannel.Read, Operation.EndOffset, asked, rejection.Error.Code.ToString());
         }
     }
 }

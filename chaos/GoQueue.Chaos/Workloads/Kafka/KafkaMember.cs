@@ -13,17 +13,17 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 /// <param name="isNewer">Whether to use the new consumer group protocol (KIP-848).</param>
 internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, string name, bool isNewer, Random random)
 {
-    private const int MostMessages = 200;
+    private const int MaxMessages = 200;
     private const int OneInLeaves = 40;
     private const int OneInFails = 40;
     private const int OneInLooks = 4;
     private const int RequestMillis = 4_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Errors that guarantee that the committed offsets are unchanged.</summary>
-    private static readonly HashSet<ErrorCode> Refusals =
+    private static readonly HashSet<ErrorCode> DefiniteFailures =
     [
         ErrorCode.IllegalGeneration, ErrorCode.UnknownMemberId, ErrorCode.RebalanceInProgress, ErrorCode.FencedInstanceId, ErrorCode.StaleMemberEpoch, ErrorCode.FencedMemberEpoch, ErrorCode.Local_AssignmentLost,
     ];
@@ -57,12 +57,12 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
         PolledPartition[] polled;
         try
         {
-            polled = [.. KafkaPoller.Take(consumer, plan.Topic, Patience, MostMessages)];
+            polled = [.. KafkaPoller.Take(consumer, plan.Topic, WaitTimeout, MaxMessages)];
             process.Ok(Operation.Poll, asked with { Partitions = polled });
         }
         catch (KafkaException failure)
         {
-            process.Refused(Road.Read, Operation.Poll, asked, failure.Error.Code.ToString());
+            process.Refused(RequestChannel.Read, Operation.Poll, asked, failure.Error.Code.ToString());
             return !failure.Error.IsFatal;
         }
 
@@ -100,7 +100,7 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
         catch (KafkaException failure)
         {
             ErrorCode code = failure is TopicPartitionOffsetException { Results: [var only, ..] } ? only.Error.Code : failure.Error.Code;
-            process.Settled(Refusals.Contains(code) ? EventType.Fail : EventType.Info, Operation.Commit, asked, code.ToString());
+            process.Settled(DefiniteFailures.Contains(code) ? EventType.Fail : EventType.Info, Operation.Commit, asked, code.ToString());
             return false;
         }
     }
@@ -116,7 +116,7 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
         }
         catch (KafkaException failure)
         {
-            process.Refused(Road.Read, Operation.Committed, asked, failure.Error.Code.ToString());
+            process.Refused(RequestChannel.Read, Operation.Committed, asked, failure.Error.Code.ToString());
         }
     }
 

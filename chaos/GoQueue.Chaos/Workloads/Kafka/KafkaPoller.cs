@@ -9,9 +9,9 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, IEnumerable<int> partitions)
 {
     /// <summary>The approximate message limit per poll, which keeps history lines small. The next poll follows immediately.</summary>
-    private const int MostMessages = 5_000;
+    private const int MaxMessages = 5_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
 
     private readonly Dictionary<int, long> positions = partitions.ToDictionary(static partition => partition, static _ => 0L);
@@ -19,10 +19,10 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
     public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Waits for one message, then returns all available messages grouped by partition.</summary>
-    public static IEnumerable<PolledPartition> Take(IConsumer<Ignore, byte[]> consumer, string topic, TimeSpan patience, int most)
+    public static IEnumerable<PolledPartition> Take(IConsumer<Ignore, byte[]> consumer, string topic, TimeSpan timeout, int most)
     {
         List<ConsumeResult<Ignore, byte[]>> messages = [];
-        while (messages.Count < most && consumer.Consume(messages.Count == 0 ? patience : TimeSpan.Zero) is { } next)
+        while (messages.Count < most && consumer.Consume(messages.Count == 0 ? timeout : TimeSpan.Zero) is { } next)
         {
             messages.Add(next);
         }
@@ -68,7 +68,7 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
             process.Invoke(Operation.Poll, asked);
             try
             {
-                PolledPartition[] polled = [.. Take(consumer, plan.Topic, Patience, MostMessages).Select(one => one with { From = positions[one.Partition] })];
+                PolledPartition[] polled = [.. Take(consumer, plan.Topic, WaitTimeout, MaxMessages).Select(one => one with { From = positions[one.Partition] })];
                 foreach (PolledPartition one in polled)
                 {
                     positions[one.Partition] = one.Next!.Value;
@@ -78,7 +78,7 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
             }
             catch (KafkaException failure)
             {
-                process.Refused(Road.Read, Operation.Poll, asked with { Partitions = [] }, failure.Error.Code.ToString());
+                process.Refused(RequestChannel.Read, Operation.Poll, asked with { Partitions = [] }, failure.Error.Code.ToString());
                 return;
             }
         }

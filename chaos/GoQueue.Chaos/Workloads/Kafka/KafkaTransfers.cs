@@ -17,7 +17,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
     private const int OneInLeftOpen = 25;
     private const int TransactionMillis = 10_000;
     private const int RequestMillis = 4_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private IProducer<Null, byte[]>? producer;
 
@@ -67,14 +67,14 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
 
             if (random.Next(OneInAborted) == 0)
             {
-                producer.AbortTransaction(Patience);
+                producer.AbortTransaction(WaitTimeout);
                 process.Settled(EventType.Fail, Operation.Transaction, value, "aborted");
                 return;
             }
 
             value = value with { CommitSent = history.Now };
             isAsked = true;
-            producer.CommitTransaction(Patience);
+            producer.CommitTransaction(WaitTimeout);
             process.Ok(Operation.Transaction, value);
         }
         catch (KafkaException failure)
@@ -103,7 +103,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         }).SetLogHandler(static (_, _) => { }).Build();
         try
         {
-            begun.InitTransactions(Patience);
+            begun.InitTransactions(WaitTimeout);
             return begun;
         }
         catch
@@ -119,7 +119,7 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         {
             if (producer is not null && !failure.Error.IsFatal)
             {
-                producer.AbortTransaction(Patience);
+                producer.AbortTransaction(WaitTimeout);
                 return;
             }
         }

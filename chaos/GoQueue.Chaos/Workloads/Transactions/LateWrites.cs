@@ -14,7 +14,7 @@ namespace GoQueue.Chaos.Workloads.Transactions;
 /// </summary>
 internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWriter recorder, string name, double perSecond, Random random)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(4);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -66,26 +66,26 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
         }
 
         value = value with { CommitSent = recorder.Now };
-        RestAnswer answer = await PostAsync(node, "commit", transaction);
-        if (answer.IsOk)
+        NodeRestResponse response = await PostAsync(node, "commit", transaction);
+        if (response.IsOk)
         {
             process.Ok(Operation.Transaction, value, node.Id);
         }
-        else if (answer.Code == ErrorCodes.Name(ErrorCode.TransactionEnded))
+        else if (response.Code == ErrorCodes.Name(ErrorCode.TransactionEnded))
         {
             process.Aborted(value, ErrorCode.TransactionEnded);
         }
         else
         {
-            process.Unknown(Operation.Transaction, value, answer.Code);
+            process.Unknown(Operation.Transaction, value, response.Code);
         }
     }
 
     /// <summary>Begins a transaction and returns its identifying request fields, or null on failure.</summary>
     private async Task<Dictionary<string, object>?> BeginAsync(Node node)
     {
-        RestAnswer answer = await PostAsync(node, "begin", new { transactionalId = name, timeoutMs = 10_000 });
-        return answer.IsOk ? answer.Body.EnumerateObject().ToDictionary(static field => field.Name, static field => (object)field.Value) : null;
+        NodeRestResponse response = await PostAsync(node, "begin", new { transactionalId = name, timeoutMs = 10_000 });
+        return response.IsOk ? response.Body.EnumerateObject().ToDictionary(static field => field.Name, static field => (object)field.Value) : null;
     }
 
     /// <summary>Builds the history value and the request body for one message.</summary>
@@ -102,5 +102,5 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
         });
     }
 
-    private Task<RestAnswer> PostAsync(Node node, string what, object body) => cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/transactions/{what}", body, Patience, CancellationToken.None);
+    private Task<NodeRestResponse> PostAsync(Node node, string what, object body) => cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/transactions/{what}", body, WaitTimeout, CancellationToken.None);
 }

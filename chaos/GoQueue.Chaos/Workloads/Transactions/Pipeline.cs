@@ -16,7 +16,7 @@ namespace GoQueue.Chaos.Workloads.Transactions;
 /// <param name="quiet">Once cancelled, the member stays in the group, so that even a slow machine finishes the remaining input.</param>
 internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, string name, Random random, CancellationToken quiet)
 {
-    private const int MostMessages = 20;
+    private const int MaxMessages = 20;
     private const int ShortestStayMillis = 3_000;
     private const int LongestStayMillis = 15_000;
 
@@ -44,7 +44,7 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
             await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(options);
             try
             {
-                await consumer.RunTransactionsAsync(name, (messages, transaction, _) => HandleAsync(messages, transaction), MostMessages, leave.Token);
+                await consumer.RunTransactionsAsync(name, (messages, transaction, _) => HandleAsync(messages, transaction), MaxMessages, leave.Token);
             }
             catch (GoQueueException)
             {

@@ -152,14 +152,14 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
             if (!orphans.TryGetValue(key, out Orphan since))
             {
-                orphans.Add(key, new Orphan(at.Time, at.Index, IsTold: false));
+                orphans.Add(key, new Orphan(at.Time, at.Index, IsReported: false));
                 continue;
             }
 
             long bound = CheckContext.Nanos(Context.Configuration.RebalanceBoundMillis);
-            if (!since.IsTold && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
+            if (!since.IsReported && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
             {
-                orphans[key] = since with { IsTold = true };
+                orphans[key] = since with { IsReported = true };
                 Report("O6", $"no member of {state.Group} owned the partition for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], key.Item2);
             }
         }
@@ -167,5 +167,5 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
     private readonly record struct Owner(string Member, long Generation, long Event);
 
-    private readonly record struct Orphan(long Time, long Event, bool IsTold);
+    private readonly record struct Orphan(long Time, long Event, bool IsReported);
 }

@@ -101,10 +101,10 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
             }
         }
 
-        JudgeReads();
+        CheckReads();
         foreach (string key in registers.Keys)
         {
-            Judge(key);
+            CheckRegister(key);
         }
 
         CheckSkipped();
@@ -179,7 +179,7 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         }
     }
 
-    private void JudgeReads()
+    private void CheckReads()
     {
         foreach ((string key, int partition, long offset, long reached, long call, long end) in reads)
         {
@@ -212,7 +212,7 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         return isKnown && from == to;
     }
 
-    private void Judge(string key)
+    private void CheckRegister(string key)
     {
         SearchResult result = registers.Search(key, None, Context.Options.MaxSearchSteps);
         if (result.Outcome == SearchOutcome.GaveUp)

@@ -9,7 +9,7 @@ namespace GoQueue.History.Checking.Groups;
 internal sealed class HandoverCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<(string Group, int Partition), Holder> holders = [];
-    private readonly Dictionary<string, long> heard = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> lastHeartbeats = new(StringComparer.Ordinal);
     private readonly HashSet<string> doubtful = new(StringComparer.Ordinal); // members whose heartbeat was so late that they may be evicted
 
     private long Session => CheckContext.Nanos(Context.Configuration.SessionMillis);
@@ -34,13 +34,13 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
     {
         if (outcome is { Type: EventType.Ok, Operation: Operation.Heartbeat, Value: MembershipValue beat })
         {
-            bool isLate = heard.TryGetValue(beat.Member, out long before) && outcome.Time - before > Session - Bound;
+            bool isLate = lastHeartbeats.TryGetValue(beat.Member, out long before) && outcome.Time - before > Session - Bound;
             _ = isLate ? doubtful.Add(beat.Member) : doubtful.Remove(beat.Member);
-            heard[beat.Member] = invocation.Time;
+            lastHeartbeats[beat.Member] = invocation.Time;
         }
         else if (outcome is { Type: EventType.Ok, Value: SubscribeValue { Member: { } joined } })
         {
-            heard[joined] = invocation.Time;
+            lastHeartbeats[joined] = invocation.Time;
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
                 continue; // a stale response
             }
 
-            if (holder.Member is { } other && other != told.Member && !doubtful.Contains(other) && seen.Time - heard.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound
+            if (holder.Member is { } other && other != told.Member && !doubtful.Contains(other) && seen.Time - lastHeartbeats.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound
                 && Context.Faults.WasQuietFor(2 * Session, seen.Time))
             {
                 Report("O3", $"{told.Member} of {told.Group} was assigned the partition before the live member {other} released it", [holder.Event, seen.Index], key.Item2);

@@ -39,7 +39,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         switch (outcome.Value)
         {
             case SendValue send:
-                Answered(outcome, send);
+                SendCompleted(outcome, send);
                 break;
             case PollValue poll when outcome.Type == EventType.Ok:
                 Polled(outcome, poll);
@@ -57,7 +57,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
                 {
                     if (step.Send is { } send)
                     {
-                        Answered(outcome, send);
+                        SendCompleted(outcome, send);
                     }
                     else if (step.Poll is { } poll)
                     {
@@ -129,7 +129,7 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         message.Marks |= (isIdempotent ? MessageMarks.Idempotent : 0) | (record.IsTombstone ? MessageMarks.Tombstone : 0);
     }
 
-    private void Answered(HistoryEvent at, SendValue send)
+    private void SendCompleted(HistoryEvent at, SendValue send)
     {
         foreach (HistoryRecord record in send.Records)
         {

@@ -176,11 +176,11 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
     {
         foreach ((int partition, List<Gap> kept) in gaps)
         {
-            JudgeGaps(partition, kept);
+            CheckGaps(partition, kept);
         }
     }
 
-    private void JudgeGaps(int partition, List<Gap> kept)
+    private void CheckGaps(int partition, List<Gap> kept)
     {
         PartitionFacts facts = Context.Partitions[partition];
         List<long> committed = [];

@@ -58,7 +58,7 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
         {
             if (record.Offset is { } offset and >= 0)
             {
-                replica.Records[offset] = Print(record);
+                replica.Records[offset] = Fingerprint(record);
             }
         }
 
@@ -148,7 +148,7 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
     }
 
     /// <summary>Returns a record's fingerprint. It is never 0, which marks an empty slot.</summary>
-    private static ulong Print(HistoryRecord record)
+    private static ulong Fingerprint(HistoryRecord record)
     {
         ulong print = 14695981039346656037;
         Mix(ref print, (ulong)(record.Message?.Process + 1 ?? 0));

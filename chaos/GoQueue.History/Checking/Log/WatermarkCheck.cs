@@ -11,7 +11,7 @@ namespace GoQueue.History.Checking.Log;
 internal sealed class WatermarkCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<int, List<(int Partition, long Acknowledged)>> asked = [];
-    private readonly Dictionary<(int Process, int Partition), Told> told = [];
+    private readonly Dictionary<(int Process, int Partition), ReportedMarks> reported = [];
     private readonly Dictionary<int, Stuck> stuck = [];
     private readonly List<Back> back = [];
 
@@ -101,8 +101,8 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
     /// <param name="isProved">The leader has proved that it still leads.</param>
     private void CheckBack(HistoryEvent at, int partition, long? end, long? start, long? stable, bool isProved)
     {
-        Told before = told.GetValueOrDefault((at.Process, partition));
-        told[(at.Process, partition)] = new Told(
+        ReportedMarks before = reported.GetValueOrDefault((at.Process, partition));
+        reported[(at.Process, partition)] = new ReportedMarks(
             Highest(at, partition, before.End, "end", end, isProved),
             Highest(at, partition, before.Start, "start", start, isProved: true), // every eligible leader has promised this start offset
             Highest(at, partition, before.Stable, "last stable offset", stable, isProved));
@@ -133,19 +133,19 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
 
         if (!stuck.TryGetValue(partition, out Stuck since) || since.At != stable)
         {
-            stuck[partition] = new Stuck(stable.Value, at.Time, at.Index, IsTold: false);
+            stuck[partition] = new Stuck(stable.Value, at.Time, at.Index, IsReported: false);
             return;
         }
 
         long bound = CheckContext.Nanos(Context.Configuration.TransactionTimeoutMillis + Context.Configuration.RecoveryBoundMillis);
-        if (!since.IsTold && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
+        if (!since.IsReported && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
         {
-            stuck[partition] = since with { IsTold = true };
+            stuck[partition] = since with { IsReported = true };
             Report("T10", $"the last stable offset stalled at {stable} below the end offset {end} for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], partition, stable);
         }
     }
 
-    private readonly record struct Told(Mark End, Mark Start, Mark Stable);
+    private readonly record struct ReportedMarks(Mark End, Mark Start, Mark Stable);
 
     /// <summary>The highest offset reported to a client, and when it was last reported.</summary>
     private readonly record struct Mark(long Offset, long Event, long Time);
@@ -153,5 +153,5 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
     /// <param name="Since">When the higher offset was reported, in nanoseconds.</param>
     private readonly record struct Back(string Text, long[] Events, int Partition, long To, long Since, long Until, bool IsProved);
 
-    private readonly record struct Stuck(long At, long Time, long Event, bool IsTold);
+    private readonly record struct Stuck(long At, long Time, long Event, bool IsReported);
 }

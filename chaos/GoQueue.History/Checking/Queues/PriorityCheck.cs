@@ -12,10 +12,10 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
     /// How many later messages of the same priority may overtake a waiting one. A correct queue allows none; the margin ensures that more
     /// than one poll shows it.
     /// </summary>
-    private const int MostPassed = 20;
+    private const int MaxPassed = 20;
 
     /// <summary>The default number of delivery attempts before dead-lettering.</summary>
-    private const int UsualAttempts = 3;
+    private const int DefaultAttempts = 3;
 
     private readonly Dictionary<int, string> published = []; // by message, here and below
     private readonly Dictionary<string, PriorityFacts> queues = new(StringComparer.Ordinal);
@@ -25,7 +25,7 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
 
     private long ObservationBound => CheckContext.Nanos(Context.Configuration.ObservationBoundMillis);
 
-    private int Attempts(string topic) => Context.Topic(topic)?.MaxDeliveries ?? UsualAttempts;
+    private int Attempts(string topic) => Context.Topic(topic)?.MaxDeliveries ?? DefaultAttempts;
 
     public override void Invoked(HistoryEvent invocation)
     {
@@ -47,7 +47,7 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 Sent(outcome, send, priority);
                 break;
             case ReceiveValue receive:
-                CheckTold(outcome, receive);
+                CheckReportedPriority(outcome, receive);
                 if (Queue(receive.Topic, receive.Group) is not { } queue)
                 {
                     break;
@@ -71,9 +71,9 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 {
                     int number = Context.Messages.Number(message.Message);
                     // a second failure may have been the final attempt
-                    if (returned.Returned.Add(number) && returned.Places.TryGetValue(number, out Place place))
+                    if (returned.Returned.Add(number) && returned.Positions.TryGetValue(number, out PrioritizedPosition position))
                     {
-                        returned.Waiting[number] = new WaitingMessage(place, outcome.Time + CheckContext.Nanos(delay), outcome.Index, returned.Lost + Attempts(settle.Topic) - 1);
+                        returned.Waiting[number] = new WaitingMessage(position, outcome.Time + CheckContext.Nanos(delay), outcome.Index, returned.Lost + Attempts(settle.Topic) - 1);
                     }
                 }
 
@@ -125,16 +125,16 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
             published[number] = priority;
             if (Context.Topic(send.Topic) is { HasPriorities: true } topic && outcome.Type == EventType.Ok && record.Offset is { } offset && send.Partition is { } partition)
             {
-                Place place = new(Context.Partitions.Number(send.Topic, partition), offset, priority);
-                foreach (PriorityFacts queue in topic.Queues.Select(group => Queue(send.Topic, group)!).Where(queue => !queue.Places.ContainsKey(number)))
+                PrioritizedPosition position = new(Context.Partitions.Number(send.Topic, partition), offset, priority);
+                foreach (PriorityFacts queue in topic.Queues.Select(group => Queue(send.Topic, group)!).Where(queue => !queue.Positions.ContainsKey(number)))
                 {
-                    queue.Waiting[number] = new WaitingMessage(place, outcome.Time, outcome.Index, queue.Lost + Attempts(send.Topic));
+                    queue.Waiting[number] = new WaitingMessage(position, outcome.Time, outcome.Index, queue.Lost + Attempts(send.Topic));
                 }
             }
         }
     }
 
-    private void CheckTold(HistoryEvent outcome, ReceiveValue receive)
+    private void CheckReportedPriority(HistoryEvent outcome, ReceiveValue receive)
     {
         foreach (Delivery delivery in receive.Deliveries)
         {
@@ -147,61 +147,61 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
 
     private void Received(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, ReceiveValue receive)
     {
-        List<Place> places = [];
+        List<PrioritizedPosition> places = [];
         foreach (Delivery delivery in receive.Deliveries)
         {
             int number = Context.Messages.Number(delivery.Message);
             int partition = Context.Partitions.Number(receive.Topic, delivery.Partition);
             string priority = published.GetValueOrDefault(number) ?? delivery.Priority ?? "normal";
             queue.Waiting.Remove(number);
-            places.Add(queue.Places[number] = new Place(partition, delivery.Offset, priority));
+            places.Add(queue.Positions[number] = new PrioritizedPosition(partition, delivery.Offset, priority));
         }
 
         if (queue.Open == 0 && invocation.Time > queue.DoubtUntil)
         {
-            foreach (IGrouping<int, Place> some in places.GroupBy(static place => place.Partition))
+            foreach (IGrouping<int, PrioritizedPosition> some in places.GroupBy(static position => position.Partition))
             {
                 CheckPassed(queue, invocation, outcome, [.. some]);
                 CheckStarved(queue, invocation, outcome, [.. some]);
             }
         }
 
-        foreach (Place place in places)
+        foreach (PrioritizedPosition prioritizedPosition in places)
         {
-            queue.Served[(place.Partition, place.Priority)] = outcome.Time;
+            queue.Served[(prioritizedPosition.Partition, prioritizedPosition.Priority)] = outcome.Time;
         }
     }
 
-    private void CheckPassed(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, Place[] delivered)
+    private void CheckPassed(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, PrioritizedPosition[] delivered)
     {
         foreach ((int number, WaitingMessage message) in queue.Waiting)
         {
-            if (message.Place.Partition != delivered[0].Partition || message.Since + ClockBound >= invocation.Time || message.Passed > MostPassed || queue.Lost >= message.EndsWith)
+            if (message.Position.Partition != delivered[0].Partition || message.Since + ClockBound >= invocation.Time || message.Passed > MaxPassed || queue.Lost >= message.EndsWith)
             {
                 continue;
             }
 
-            message.Passed += delivered.Count(place => place.Priority == message.Place.Priority && place.Offset > message.Place.Offset);
-            if (message.Passed > MostPassed)
+            message.Passed += delivered.Count(position => position.Priority == message.Position.Priority && position.Offset > message.Position.Offset);
+            if (message.Passed > MaxPassed)
             {
                 Report(
                     "Q9",
-                    $"{message.Passed} later messages of priority {message.Place.Priority} were delivered while {Context.Messages[number].Id} waited{(queue.Returned.Contains(number) ? " to be delivered again" : "")}",
+                    $"{message.Passed} later messages of priority {message.Position.Priority} were delivered while {Context.Messages[number].Id} waited{(queue.Returned.Contains(number) ? " to be delivered again" : "")}",
                     [message.Event, outcome.Index],
-                    message.Place.Partition,
-                    message.Place.Offset);
+                    message.Position.Partition,
+                    message.Position.Offset);
             }
         }
     }
 
-    private void CheckStarved(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, Place[] delivered)
+    private void CheckStarved(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, PrioritizedPosition[] delivered)
     {
         int partition = delivered[0].Partition;
-        foreach (IGrouping<string, WaitingMessage> some in queue.Waiting.Values.Where(message => message.Place.Partition == partition && queue.Lost < message.EndsWith).GroupBy(static message => message.Place.Priority))
+        foreach (IGrouping<string, WaitingMessage> some in queue.Waiting.Values.Where(message => message.Position.Partition == partition && queue.Lost < message.EndsWith).GroupBy(static message => message.Position.Priority))
         {
             WaitingMessage first = some.MinBy(static message => message.Since)!;
             long since = Math.Max(Math.Max(first.Since, queue.DoubtUntil), queue.Served.GetValueOrDefault((partition, some.Key)));
-            if (invocation.Time - since > CheckContext.Nanos(Context.Configuration.StarvationBoundMillis) && !delivered.Any(place => place.Priority == some.Key))
+            if (invocation.Time - since > CheckContext.Nanos(Context.Configuration.StarvationBoundMillis) && !delivered.Any(position => position.Priority == some.Key))
             {
                 gaps.Add(new Gap(partition, some.Key, since, invocation.Time, first.Event, outcome.Index));
                 queue.Served[(partition, some.Key)] = invocation.Time; // report each starvation period once

@@ -7,7 +7,7 @@ internal sealed class PriorityFacts
     public Dictionary<int, WaitingMessage> Waiting { get; } = [];
 
     /// <summary>Messages that were handed out.</summary>
-    public Dictionary<int, Place> Places { get; } = [];
+    public Dictionary<int, PrioritizedPosition> Positions { get; } = [];
 
     /// <summary>Messages that were nacked.</summary>
     public HashSet<int> Returned { get; } = [];
@@ -29,16 +29,16 @@ internal sealed class PriorityFacts
 }
 
 /// <summary>A message's partition, offset and priority.</summary>
-internal readonly record struct Place(int Partition, long Offset, string Priority);
+internal readonly record struct PrioritizedPosition(int Partition, long Offset, string Priority);
 
 /// <param name="since">The time from which the message is certainly waiting, in nanoseconds.</param>
 /// <param name="known">The event that proves this.</param>
 /// <param name="endsWith">The value of <see cref="PriorityFacts.Lost"/> at which the message may have been dead-lettered.</param>
-internal sealed class WaitingMessage(Place place, long since, long known, int endsWith)
+internal sealed class WaitingMessage(PrioritizedPosition position, long since, long known, int endsWith)
 {
     public int EndsWith => endsWith;
 
-    public Place Place => place;
+    public PrioritizedPosition Position => position;
 
     public long Since => since;
 

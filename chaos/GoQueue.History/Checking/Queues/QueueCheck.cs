@@ -25,9 +25,9 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             {
                 QueuedFacts message = queue.Message(Context.Messages.Number(settled.Message));
                 message.AckCalls += invocation.Operation is Operation.Ack or Operation.Reject ? 1 : 0;
-                if (IsStale(message, settled.Receipt, invocation) is { } why)
+                if (IsStale(message, settled.Receipt, invocation) is { } reason)
                 {
-                    staleAtCall[(invocation.Process, settled.Message)] = why;
+                    staleAtCall[(invocation.Process, settled.Message)] = reason;
                 }
 
                 Change(message, settled.Receipt, lease => lease with { IsReleased = true, IsOpenEnded = lease.IsOpenEnded || invocation.Operation == Operation.Extend });
@@ -100,7 +100,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             foreach ((int number, QueuedFacts message) in queue.Messages)
             {
-                CheckPlaces(queue, number, message);
+                CheckFinalState(queue, number, message);
                 CheckStuck(queue, number, message);
             }
 
@@ -173,7 +173,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             if (!message.Known.Exists(lease => lease.Receipt == delivery.Receipt))
             {
-                message.Known.Add(new Lease(delivery.Receipt, outcome.Process, invocation.Time, outcome.Time, CheckContext.Nanos(receive.LeaseMillis), outcome.Index, IsReleased: IsBehindItsKey(receive, number)));
+                message.Known.Add(new Lease(delivery.Receipt, outcome.Process, invocation.Time, outcome.Time, CheckContext.Nanos(receive.LeaseMillis), outcome.Index, IsReleased: FollowsSameKey(receive, number)));
             }
         }
     }
@@ -182,7 +182,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
     /// Returns whether the same response has an earlier message with this key. In a key-ordered group, returning that message also returns
     /// this one.
     /// </summary>
-    private bool IsBehindItsKey(ReceiveValue receive, int number)
+    private bool FollowsSameKey(ReceiveValue receive, int number)
     {
         int key = Context.Messages[number].Key;
         return key >= 0 && receive.Deliveries.TakeWhile(delivery => delivery.Message != Id(number)).Any(delivery => Context.Messages[Context.Messages.Number(delivery.Message)].Key == key);
@@ -207,7 +207,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             // Whichever lease came first, it was granted before its response and lasted at least until its invocation plus its duration.
             long length = CheckContext.Nanos(outcome.As<ReceiveValue>().LeaseMillis);
-            if (outcome.Time < lease.Invoked + lease.Length - ClockBound && lease.Answered < invocation.Time + length - ClockBound && lease.Process != outcome.Process)
+            if (outcome.Time < lease.Invoked + lease.Length - ClockBound && lease.RespondedAt < invocation.Time + length - ClockBound && lease.Process != outcome.Process)
             {
                 ReportUnlessForgotten("Q3", $"{delivery.Message} has two concurrent leases", lease, invocation, outcome, partition, delivery.Offset);
             }
@@ -269,7 +269,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         foreach (SettledMessage settled in settle.Messages)
         {
             QueuedFacts message = queue.Message(Context.Messages.Number(settled.Message));
-            bool wasStale = staleAtCall.Remove((outcome.Process, settled.Message), out string? why);
+            bool wasStale = staleAtCall.Remove((outcome.Process, settled.Message), out string? reason);
             if (outcome is { Type: EventType.Fail, Operation: Operation.Ack or Operation.Reject })
             {
                 message.AckCalls--;
@@ -288,7 +288,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             if (wasStale)
             {
-                Report("Q4", $"{outcome.Operation.Name()} of {settled.Message} worked with a receipt that {why}", [invocation.Index, outcome.Index]);
+                Report("Q4", $"{outcome.Operation.Name()} of {settled.Message} worked with a receipt that {reason}", [invocation.Index, outcome.Index]);
             }
 
             if (outcome.Operation is Operation.Ack && message.AckedAt < 0)
@@ -300,7 +300,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             if (outcome.Operation == Operation.Extend)
             {
                 long end = outcome.Time + CheckContext.Nanos(settle.LeaseMillis ?? 0); // at the latest
-                Change(message, settled.Receipt, lease => lease with { Length = Math.Max(lease.Length, end - lease.Answered), IsOpenEnded = false });
+                Change(message, settled.Receipt, lease => lease with { Length = Math.Max(lease.Length, end - lease.RespondedAt), IsOpenEnded = false });
             }
         }
     }
@@ -314,12 +314,12 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
 
         Lease lease = message.Known[at];
-        if (message.Known.Exists(other => other.Receipt != receipt && other.Invoked > lease.Answered))
+        if (message.Known.Exists(other => other.Receipt != receipt && other.Invoked > lease.RespondedAt))
         {
             return "had been replaced";
         }
 
-        return !lease.IsOpenEnded && invocation.Time > lease.Answered + lease.Length + ClockBound ? "had expired" : null;
+        return !lease.IsOpenEnded && invocation.Time > lease.RespondedAt + lease.Length + ClockBound ? "had expired" : null;
     }
 
     private static void Change(QueuedFacts message, string receipt, Func<Lease, Lease> change)
@@ -331,7 +331,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
     }
 
-    private void CheckPlaces(QueueFacts queue, int number, QueuedFacts message)
+    private void CheckFinalState(QueueFacts queue, int number, QueuedFacts message)
     {
         List<string> places = [];
         if (message.IsInQueue)
@@ -367,7 +367,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
 
         Lease last = message.Known[^1];
-        long due = Math.Max(last.Answered + last.Length + ClockBound, Context.Faults.QuietSince) + CheckContext.Nanos(Context.Configuration.RecoveryBoundMillis);
+        long due = Math.Max(last.RespondedAt + last.Length + ClockBound, Context.Faults.QuietSince) + CheckContext.Nanos(Context.Configuration.RecoveryBoundMillis);
         if (state.Time > due && queue.LastReceive is { } receive && receive.Time > due)
         {
             Report("Q8", $"the lease on {Id(number)} expired {(state.Time - due) / 1_000_000} ms before the recovery limit, but the message was not redelivered", [last.Event, receive.Index]);
@@ -389,9 +389,9 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 QueueFacts queue = Queue(topic.Name, group);
                 bool isKnown = queue.Messages.TryGetValue(number, out QueuedFacts? facts);
                 bool isThere = isKnown && (facts!.AckInvoked || facts.IsInQueue || facts.IsAckedInState || facts.DeadLetters > 0);
-                if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false } && queue.DeadLettersEvent is { } letters)
+                if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false } && queue.DeadLettersEvent is { } deadLetters)
                 {
-                    Report("Q1", $"{message.Id} was rejected by {group} but not dead-lettered", [facts.RejectedAt, letters.Index], message.Partition, message.AckOffset);
+                    Report("Q1", $"{message.Id} was rejected by {group} but not dead-lettered", [facts.RejectedAt, deadLetters.Index], message.Partition, message.AckOffset);
                 }
                 else if (queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state && !isThere)
                 {

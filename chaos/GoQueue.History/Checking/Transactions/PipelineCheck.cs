@@ -25,13 +25,13 @@ internal sealed class PipelineCheck(CheckContext context) : Check(context)
             {
                 if (Context.Partitions.Name(partition).Topic == pipeline.Input && Context.Partitions[partition].WasReadFinally)
                 {
-                    Judge(pipeline, partition);
+                    CheckPartition(pipeline, partition);
                 }
             }
         }
     }
 
-    private void Judge(PipelineConfiguration pipeline, int partition)
+    private void CheckPartition(PipelineConfiguration pipeline, int partition)
     {
         PartitionName name = Context.Partitions.Name(partition);
         bool isKnown = Context.Transactions.FinalOffsets.TryGetValue(TransactionTable.CommitKey(pipeline.Group, name.Topic, name.Index), out long? committed);

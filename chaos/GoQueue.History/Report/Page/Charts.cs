@@ -12,8 +12,8 @@ internal sealed class Charts
 {
     private const int MaxColumns = 240;
     private const int Height = 100;
-    private const double LeastMillis = 0.5;
-    private const double MostMillis = 60_000;
+    private const double MinMillis = 0.5;
+    private const double MaxMillis = 60_000;
     private static readonly (double Millis, string Label)[] LatencyLines = [(1, "1 ms"), (10, "10 ms"), (100, "100 ms"), (1_000, "1 s"), (10_000, "10 s")];
 
     private readonly TrialReport trial;
@@ -218,7 +218,7 @@ internal sealed class Charts
     }
 
     private static double Y(double millis) =>
-        Height * (1 - (Math.Log(Math.Clamp(millis, LeastMillis, MostMillis) / LeastMillis) / Math.Log(MostMillis / LeastMillis)));
+        Height * (1 - (Math.Log(Math.Clamp(millis, MinMillis, MaxMillis) / MinMillis) / Math.Log(MaxMillis / MinMillis)));
 
     private (double Left, double Right) Extent(FaultReport fault)
     {

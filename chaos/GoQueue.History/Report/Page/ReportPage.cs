@@ -22,7 +22,7 @@ public static class ReportPage
         Claims(page, run);
         TrialSections.Write(page, run);
         WhatRan(page, run);
-        Judged(page, run);
+        ChecksUsed(page, run);
         page.Tag("</main><script>").Tag(Resource("report.js")).Tag("</script></body></html>\n");
         return page.ToString();
     }
@@ -34,33 +34,33 @@ public static class ReportPage
         double[] shares = [.. run.Trials.Select(static trial => trial.Timeline.AvailableShare).OfType<double>()];
         TimeSpan?[] again = [.. run.Trials.SelectMany(static trial => trial.Faults).Select(static fault => fault.WrittenAgainAfter).Where(static span => span is not null)];
         page.Tag("<section class=\"figures\">");
-        Figure(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Operations)), "operations");
-        Figure(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Verdict.Broken)), "anomalies");
-        Figure(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Faults.Count)), "faults");
+        Stat(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Operations)), "operations");
+        Stat(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Verdict.Broken)), "anomalies");
+        Stat(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Faults.Count)), "faults");
         if (run.Trials.Count > 1)
         {
-            Figure(page, HtmlText.Number(run.Trials.Count), "trials");
+            Stat(page, HtmlText.Number(run.Trials.Count), "trials");
         }
 
         if (run.Duration > TimeSpan.Zero)
         {
-            Figure(page, HtmlText.Length(run.Duration), "duration");
+            Stat(page, HtmlText.Length(run.Duration), "duration");
         }
 
         if (shares.Length > 0)
         {
-            Figure(page, HtmlText.Percent(shares.Average()), "of seconds accepted writes");
+            Stat(page, HtmlText.Percent(shares.Average()), "of seconds accepted writes");
         }
 
         if (again.Length > 0)
         {
-            Figure(page, HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)), "median until every partition accepted writes after a fault");
+            Stat(page, HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)), "median until every partition accepted writes after a fault");
         }
 
         page.Tag("</section>");
     }
 
-    private static void Figure(HtmlText page, string value, string name) => page.Tag("<div>").Element("b", value).Element("span", name).Tag("</div>");
+    private static void Stat(HtmlText page, string value, string name) => page.Tag("<div>").Element("b", value).Element("span", name).Tag("</div>");
 
     private static void Claims(HtmlText page, RunReport run)
     {
@@ -141,7 +141,7 @@ public static class ReportPage
         }
     }
 
-    private static void Judged(HtmlText page, RunReport run)
+    private static void ChecksUsed(HtmlText page, RunReport run)
     {
         Dictionary<string, long> counts = run.Trials.SelectMany(static trial => trial.Verdict.Anomalies)
             .GroupBy(static anomaly => anomaly.Definition.Id).ToDictionary(static group => group.Key, static group => group.Sum(static anomaly => anomaly.Count));

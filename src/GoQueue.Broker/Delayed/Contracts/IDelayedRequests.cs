@@ -37,7 +37,7 @@ public interface IDelayedRequests
     ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken);
 
     /// <summary>Returns a topic's pending count, delivered count and lateness.</summary>
-    ValueTask<Result<DelayFigures>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken);
+    ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken);
 
     /// <summary>Gets one pending message. Errors: AlreadyDelivered.</summary>
     ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);

@@ -7,9 +7,9 @@ namespace GoQueue.Broker.Delayed.Operations;
 /// <summary>Encodes the request and response for a partition's delayed-message statistics.</summary>
 internal static class DelayDescription
 {
-    public static readonly PartitionOperation Question = new(OperationKind.DescribeDelays, default) { IsRepeatable = true };
+    public static readonly PartitionOperation Query = new(OperationKind.DescribeDelays, default) { IsIdempotent = true };
 
-    public static OperationReply Reply(long pending, long delivered, LatenessCounts lateness)
+    public static OperationReply Reply(long pending, long delivered, LatenessHistogram lateness)
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt64(pending);
@@ -19,7 +19,7 @@ internal static class DelayDescription
     }
 
     /// <summary>Parses the response and merges its lateness into the given histogram. Returns null if it is malformed.</summary>
-    public static (long Pending, long Delivered)? Read(ReadOnlySpan<byte> body, LatenessCounts lateness)
+    public static (long Pending, long Delivered)? Read(ReadOnlySpan<byte> body, LatenessHistogram lateness)
     {
         FieldReader from = new(body);
         (long Pending, long Delivered) counts = (from.ReadNumber(), from.ReadNumber());

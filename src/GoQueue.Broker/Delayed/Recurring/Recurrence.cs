@@ -34,18 +34,18 @@ internal sealed class Recurrence
     {
         if (rule.EveryMillis != 0 == rule.Cron.Length > 0)
         {
-            return Wrong("a schedule requires either an interval or a cron expression, but not both");
+            return Invalid("a schedule requires either an interval or a cron expression, but not both");
         }
 
         if (rule.StartAt.Value > End)
         {
-            return Wrong("the start time is after the year 9999");
+            return Invalid("the start time is after the year 9999");
         }
 
         if (rule.Cron.Length == 0)
         {
-            return rule.EveryMillis is < ShortestMillis or > LongestMillis ? Wrong("the interval is shorter than a second or longer than ten years")
-                : rule.TimeZone.Length > 0 ? Wrong(
+            return rule.EveryMillis is < ShortestMillis or > LongestMillis ? Invalid("the interval is shorter than a second or longer than ten years")
+                : rule.TimeZone.Length > 0 ? Invalid(
                     "a time zone cannot be combined with an interval; use a cron expression to schedule a time of day")
                 : rule;
         }
@@ -61,7 +61,7 @@ internal sealed class Recurrence
         }
 
         ScheduleRule checkedRule = rule with { Cron = CronSyntax.Normalize(rule.Cron), TimeZone = zone.Id };
-        return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Wrong(
+        return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Invalid(
             $"the cron expression '{rule.Cron}' never matches: the date does not exist") : checkedRule;
     }
 
@@ -109,5 +109,5 @@ internal sealed class Recurrence
         return newest is { } found && found.ToUnixTimeMilliseconds() > from.Value ? new UnixMillis(found.ToUnixTimeMilliseconds()) : from;
     }
 
-    private static Error Wrong(string why) => new(ErrorCode.InvalidArgument, why);
+    private static Error Invalid(string reason) => new(ErrorCode.InvalidArgument, reason);
 }

@@ -9,7 +9,7 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Broker.Delayed.Recurring;
 
 /// <summary>Handles recurring-schedule operations for the partitions that this node leads.</summary>
-internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds rounds, SchemaGate schemas)
+internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliveryLoop loop, SchemaGate schemas)
 {
     /// <summary>Limited because leaders keep schedule messages in memory.</summary>
     private const int MaxMessageBytes = 64 << 10;
@@ -21,32 +21,32 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
     public static Error Exists(string name) => new(ErrorCode.ScheduleAlreadyExists,
         $"a different schedule named '{name}' already exists: delete it first, or choose another name");
 
-    public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOrder order)
+    public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOperation operation)
     {
-        if (!(await ScheduleTable.PassAsync(partition, schemas, order.Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error bad))
+        if (!(await ScheduleTable.ValidateAsync(partition, schemas, operation.Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error bad))
         {
             return OperationReply.Refused(bad);
         }
 
-        order = order with { Batch = batch };
+        operation = operation with { Batch = batch };
 
-        if (order.Batch.Length > MaxMessageBytes)
+        if (operation.Batch.Length > MaxMessageBytes)
         {
             return OperationReply.Refused(ErrorCode.MessageTooLarge,
-                $"the message of the schedule has {order.Batch.Length} bytes; the limit is {MaxMessageBytes}");
+                $"the message of the schedule has {operation.Batch.Length} bytes; the limit is {MaxMessageBytes}");
         }
 
-        await rounds.Begun; // compute the first run only from a verified clock
+        await loop.Begun; // compute the first run only from a verified clock
         UnixMillis now = Now;
-        if (!Recurrence.Check(order.Rule, now).TryGet(out ScheduleRule? rule, out Error refused))
+        if (!Recurrence.Check(operation.Rule, now).TryGet(out ScheduleRule? rule, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
         await gate.WaitAsync();
         try
         {
-            return await CreateInTurnAsync(partition, order with { Rule = rule }, now);
+            return await CreateLockedAsync(partition, operation with { Rule = rule }, now);
         }
         finally
         {
@@ -57,9 +57,9 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
     public async ValueTask<OperationReply> ListAsync(PartitionLoop partition, string name)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
-        return (await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error refused)
-            ? await CommittedAsync(partition, leadership, RecurringQuestion.Reply(schedules, hasMessages: name.Length > 0))
-            : OperationReply.Refused(refused);
+        return (await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error error)
+            ? await CommittedAsync(partition, leadership, RecurringQuery.Reply(schedules, hasMessages: name.Length > 0))
+            : OperationReply.Refused(error);
     }
 
     /// <summary>Deletes a schedule and returns it if it existed.</summary>
@@ -69,18 +69,18 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
         try
         {
             LeaderEpoch leadership = partition.LeadingEpoch;
-            if (!(await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error refused))
+            if (!(await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error error))
             {
-                return OperationReply.Refused(refused);
+                return OperationReply.Refused(error);
             }
 
             if (schedules.Length == 0)
             {
-                return await CommittedAsync(partition, leadership, RecurringQuestion.Reply([], hasMessages: false));
+                return await CommittedAsync(partition, leadership, RecurringQuery.Reply([], hasMessages: false));
             }
 
             PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Deleted(schedules[0].Id, Now), leadership);
-            return receipt.IsOk ? RecurringQuestion.Reply(schedules, hasMessages: false) : OperationReply.Refused(receipt.Error);
+            return receipt.IsOk ? RecurringQuery.Reply(schedules, hasMessages: false) : OperationReply.Refused(receipt.Error);
         }
         finally
         {
@@ -88,18 +88,18 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
         }
     }
 
-    private async ValueTask<OperationReply> CreateInTurnAsync(PartitionLoop partition, RecurringOrder order, UnixMillis now)
+    private async ValueTask<OperationReply> CreateLockedAsync(PartitionLoop partition, RecurringOperation operation, UnixMillis now)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
-        if (!(await KnownAsync(partition, string.Empty)).TryGet(out RecurringSchedule[]? known, out Error refused))
+        if (!(await KnownAsync(partition, string.Empty)).TryGet(out RecurringSchedule[]? known, out Error error))
         {
-            return OperationReply.Refused(refused);
+            return OperationReply.Refused(error);
         }
 
-        byte[] rule = ScheduleRules.Write(order.Rule);
-        if (Array.Find(known, schedule => schedule.Name == order.Name) is { } same)
+        byte[] rule = ScheduleRules.Write(operation.Rule);
+        if (Array.Find(known, schedule => schedule.Name == operation.Name) is { } same)
         {
-            return await CommittedAsync(partition, leadership, same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, order.Batch.Span) ? RecurringQuestion.Reply([same], hasMessages: true) : OperationReply.Refused(Exists(order.Name)));
+            return await CommittedAsync(partition, leadership, same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span) ? RecurringQuery.Reply([same], hasMessages: true) : OperationReply.Refused(Exists(operation.Name)));
         }
 
         if (known.Length >= SchedulePart.MaxRecurring)
@@ -108,19 +108,19 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DueRounds ro
                 $"partition {partition.Partition.Partition} has reached the limit of {known.Length} schedules; delete unused schedules");
         }
 
-        UnixMillis first = Recurrence.Of(order.Rule, out _).Next(now)!.Value;
-        ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(order.Batch, order.Producer.Span);
-        PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(order.Name, rule, first, batch.Span, now), leadership);
-        rounds.Expect(partition, first); // even if the outcome is unknown, the record may be stored
-        RecurringSchedule made = new(receipt.BaseOffset, order.Name, rule, batch, first, default, default);
-        return receipt.IsOk ? RecurringQuestion.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
+        UnixMillis first = Recurrence.Of(operation.Rule, out _).Next(now)!.Value;
+        ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(operation.Batch, operation.Producer.Span);
+        PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(operation.Name, rule, first, batch.Span, now), leadership);
+        loop.Expect(partition, first); // even if the outcome is unknown, the record may be stored
+        RecurringSchedule made = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default);
+        return receipt.IsOk ? RecurringQuery.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
     }
 
     /// <summary>Returns the response once the state it reports is committed and so survives a leader change.</summary>
     private static async ValueTask<OperationReply> CommittedAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply)
     {
-        Error open = await ScheduleTable.WhyNotCommittedAsync(partition, leadership);
-        return open.Code == ErrorCode.None ? await ScheduleTable.ProvedAsync(partition, leadership, reply)
+        Error open = await ScheduleTable.CheckCommittedAsync(partition, leadership);
+        return open.Code == ErrorCode.None ? await ScheduleTable.ReplyIfLeaderAsync(partition, leadership, reply)
             : OperationReply.Refused(open.Code == ErrorCode.OutcomeUnknown ? open with { Code = ErrorCode.NotEnoughReplicas } : open);
     }
 

@@ -50,7 +50,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
         }
 
-        PartitionIndex home = partition ?? HomeOf(topic, name, batch.Span);
+        PartitionIndex home = partition ?? ChoosePartition(topic, name, batch.Span);
         if (all.FirstOrDefault(known => known.Name == name) is { } same ? same.Partition != home : all.Length >= SchedulePart.MaxRecurring)
         {
             return all.Any(known => known.Name == name) ? RecurringTable.Exists(name)
@@ -59,16 +59,16 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
                     + "schedules, or publish individual messages with deliverAt");
         }
 
-        using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOrder(name, meant, Named(batch.Span, name)) { Producer = ProducerHeader.Encode(producer) }.ToOperation(), cancellationToken);
-        return Read(reply, home).TryGet(out ScheduleDescription[]? made, out Error why) && made.Length == 1 ? made[0] : why;
+        using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOperation(name, meant, WithScheduleHeader(batch.Span, name)) { Producer = ProducerHeader.Encode(producer) }.ToOperation(), cancellationToken);
+        return Read(reply, home).TryGet(out ScheduleDescription[]? made, out Error reason) && made.Length == 1 ? made[0] : reason;
     }
 
     public async ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken)
     {
-        Result<ScheduleDescription[]> found = await AskAsync(topic, string.Empty, OperationKind.ListSchedules, cancellationToken);
-        return found.TryGet(out ScheduleDescription[]? schedules, out Error refused)
+        Result<ScheduleDescription[]> found = await QueryAsync(topic, string.Empty, OperationKind.ListSchedules, cancellationToken);
+        return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
             ? schedules.OrderBy(static schedule => schedule.Name, StringComparer.Ordinal).ToArray()
-            : refused;
+            : error;
     }
 
     public async ValueTask<Result<ScheduleDescription>> GetAsync(TopicImage topic, string name, CancellationToken cancellationToken)
@@ -78,8 +78,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrong;
         }
 
-        Result<ScheduleDescription[]> found = await AskAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
-        return found.TryGet(out ScheduleDescription[]? schedules, out Error refused) ? schedules.Length > 0 ? schedules[0] : Unknown(topic, name) : refused;
+        Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
+        return found.TryGet(out ScheduleDescription[]? schedules, out Error error) ? schedules.Length > 0 ? schedules[0] : Unknown(topic, name) : error;
     }
 
     public async ValueTask<Error> DeleteAsync(TopicImage topic, string name, CancellationToken cancellationToken)
@@ -89,8 +89,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrong;
         }
 
-        Result<ScheduleDescription[]> found = await AskAsync(topic, name, OperationKind.DeleteSchedule, cancellationToken);
-        return found.TryGet(out ScheduleDescription[]? schedules, out Error refused) ? schedules.Length > 0 ? default : Unknown(topic, name) : refused;
+        Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.DeleteSchedule, cancellationToken);
+        return found.TryGet(out ScheduleDescription[]? schedules, out Error error) ? schedules.Length > 0 ? default : Unknown(topic, name) : error;
     }
 
     public Result<UnixMillis[]> Preview(ScheduleRule rule, UnixMillis? first, int count)
@@ -112,7 +112,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     }
 
     /// <summary>Chooses the partition by message key, or by schedule name if there is no key.</summary>
-    private static PartitionIndex HomeOf(TopicImage topic, string name, ReadOnlySpan<byte> batch)
+    private static PartitionIndex ChoosePartition(TopicImage topic, string name, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
@@ -127,7 +127,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     }
 
     /// <summary>Adds the schedule name header to the message.</summary>
-    private static byte[] Named(ReadOnlySpan<byte> batch, string name)
+    private static byte[] WithScheduleHeader(ReadOnlySpan<byte> batch, string name)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         using RecordBatchBuilder builder = new();
@@ -144,15 +144,15 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     /// <summary>
     /// Queries all partitions and merges the results. Ignores a failed partition if another one has the requested schedule.
     /// </summary>
-    private async ValueTask<Result<ScheduleDescription[]>> AskAsync(TopicImage topic, string name, OperationKind kind, CancellationToken cancellationToken)
+    private async ValueTask<Result<ScheduleDescription[]>> QueryAsync(TopicImage topic, string name, OperationKind kind, CancellationToken cancellationToken)
     {
-        Task<Result<ScheduleDescription[]>>[] asked = [.. topic.Partitions.Select(partition => AskAsync(new TopicPartition(topic.Id, partition.Index), name, kind, cancellationToken))];
+        Task<Result<ScheduleDescription[]>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), name, kind, cancellationToken))];
         await TaskWaiting.AllAsync(asked);
         List<ScheduleDescription> schedules = [];
         Error? failed = null;
-        foreach (Task<Result<ScheduleDescription[]>> answer in asked)
+        foreach (Task<Result<ScheduleDescription[]>> response in asked)
         {
-            if ((await answer).TryGet(out ScheduleDescription[]? some, out Error refused))
+            if ((await response).TryGet(out ScheduleDescription[]? some, out Error refused))
             {
                 schedules.AddRange(some);
             }
@@ -165,15 +165,15 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return failed is { } error && (schedules.Count == 0 || name.Length == 0) ? error : schedules.ToArray();
     }
 
-    private async Task<Result<ScheduleDescription[]>> AskAsync(TopicPartition partition, string name, OperationKind kind, CancellationToken cancellationToken)
+    private async Task<Result<ScheduleDescription[]>> QueryAsync(TopicPartition partition, string name, OperationKind kind, CancellationToken cancellationToken)
     {
-        using OperationReply reply = await routes.OperateAsync(partition, new RecurringQuestion(name).ToOperation(kind), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(partition, new RecurringQuery(name).ToOperation(kind), cancellationToken);
         return Read(reply, partition.Partition);
     }
 
     private static Result<ScheduleDescription[]> Read(OperationReply reply, PartitionIndex partition) =>
         reply.Error.Code != ErrorCode.None ? reply.Error
-        : RecurringQuestion.ReadReply(reply.Body.Span, partition) is { } schedules ? schedules
+        : RecurringQuery.ReadReply(reply.Body.Span, partition) is { } schedules ? schedules
         : new Error(ErrorCode.Internal, $"the leader of partition {partition} returned an unexpected response to a request for schedules");
 
     private static Error Unknown(TopicImage topic, string name) => new(ErrorCode.UnknownSchedule, $"topic {topic.Name} has no schedule '{name}'");

@@ -35,10 +35,10 @@ internal static class TimeZones
         }
 
         IReadOnlyCollection<TimeZoneInfo> all = TimeZoneInfo.GetSystemTimeZones();
-        return all.FirstOrDefault(known => known.Id.Equals(wanted, StringComparison.OrdinalIgnoreCase)) is { } found ? found : new Error(ErrorCode.InvalidArgument, WhyNot(name, wanted, all));
+        return all.FirstOrDefault(known => known.Id.Equals(wanted, StringComparison.OrdinalIgnoreCase)) is { } found ? found : new Error(ErrorCode.InvalidArgument, DescribeUnknownZone(name, wanted, all));
     }
 
-    private static string WhyNot(string name, string wanted, IReadOnlyCollection<TimeZoneInfo> all)
+    private static string DescribeUnknownZone(string name, string wanted, IReadOnlyCollection<TimeZoneInfo> all)
     {
         if (all.Count < 10)
         {
@@ -56,10 +56,10 @@ internal static class TimeZones
 
     /// <summary>Returns the smaller edit distance of the full name and its last segment.</summary>
     private static int Distance(string wanted, string id) =>
-        Math.Min(Letters(wanted, id), Letters(wanted[(wanted.LastIndexOf('/') + 1)..], id[(id.LastIndexOf('/') + 1)..]));
+        Math.Min(EditDistance(wanted, id), EditDistance(wanted[(wanted.LastIndexOf('/') + 1)..], id[(id.LastIndexOf('/') + 1)..]));
 
     /// <summary>Returns the case-insensitive Levenshtein distance.</summary>
-    private static int Letters(string one, string other)
+    private static int EditDistance(string one, string other)
     {
         int[] row = [.. Enumerable.Range(0, other.Length + 1)];
         for (int i = 1; i <= one.Length; i++)

@@ -8,8 +8,8 @@ namespace GoQueue.Broker.Delivery.Lanes;
 /// </summary>
 internal sealed class LaneBacklog
 {
-    private readonly Dictionary<uint, Customer> customers = [];
-    private readonly PriorityQueue<Customer, long> turns = new(); // one entry per key, by bytes served
+    private readonly Dictionary<uint, FairnessKeyQueue> keyQueues = [];
+    private readonly PriorityQueue<FairnessKeyQueue, long> turns = new(); // one entry per key, by bytes served
     private long served; // bytes-served count of the last selected key, at selection
 
     /// <summary>The lane's first unscanned offset.</summary>
@@ -18,7 +18,7 @@ internal sealed class LaneBacklog
     /// <summary>Whether fairness keys were seen, which makes it worth scanning further for other keys.</summary>
     public bool IsShared { get; set; }
 
-    public int Customers => customers.Count;
+    public int KeyCount => keyQueues.Count;
 
     public int Runs { get; private set; }
 
@@ -27,28 +27,28 @@ internal sealed class LaneBacklog
     public bool IsEmpty => Messages == 0;
 
     /// <summary>The lowest queued offset across all keys. The backlog must not be empty.</summary>
-    public Offset Oldest => customers.Values.Min(static customer => customer.First);
+    public Offset Oldest => keyQueues.Values.Min(static queue => queue.First);
 
     public void Add(uint key, in FoundRun run)
     {
-        if (!customers.TryGetValue(key, out Customer? customer))
+        if (!keyQueues.TryGetValue(key, out FairnessKeyQueue? queue))
         {
-            customers.Add(key, customer = new Customer(key, served));
-            turns.Enqueue(customer, served);
+            keyQueues.Add(key, queue = new FairnessKeyQueue(key, served));
+            turns.Enqueue(queue, served);
         }
 
-        customer.Add(run);
+        queue.Add(run);
         Runs++;
         Messages += run.Count;
     }
 
     /// <summary>Dequeues the next messages, or just one if several keys are waiting.</summary>
-    public FoundRun Take(int most, long bytes) => Take(turns.Dequeue(), customers.Count > 1 ? 1 : most, bytes);
+    public FoundRun Take(int most, long bytes) => Take(turns.Dequeue(), keyQueues.Count > 1 ? 1 : most, bytes);
 
     /// <summary>Dequeues the oldest message across all keys.</summary>
     public FoundRun TakeOldest()
     {
-        Customer oldest = customers.Values.MinBy(static customer => customer.First)!;
+        FairnessKeyQueue oldest = keyQueues.Values.MinBy(static queue => queue.First)!;
         turns.Remove(oldest, out _, out _);
         return Take(oldest, 1, 1);
     }
@@ -62,33 +62,33 @@ internal sealed class LaneBacklog
             return;
         }
 
-        foreach (Customer customer in customers.Values.ToArray())
+        foreach (FairnessKeyQueue queue in keyQueues.Values.ToArray())
         {
-            Runs -= customer.Runs;
-            Messages -= customer.PassTo(position);
-            Runs += customer.Runs;
-            if (customer.Runs == 0)
+            Runs -= queue.Runs;
+            Messages -= queue.PassTo(position);
+            Runs += queue.Runs;
+            if (queue.Runs == 0)
             {
-                customers.Remove(customer.Key);
-                turns.Remove(customer, out _, out _);
+                keyQueues.Remove(queue.Key);
+                turns.Remove(queue, out _, out _);
             }
         }
     }
 
-    private FoundRun Take(Customer customer, int most, long bytes)
+    private FoundRun Take(FairnessKeyQueue queue, int most, long bytes)
     {
-        Runs -= customer.Runs;
-        FoundRun taken = customer.Take(most, bytes);
-        Runs += customer.Runs;
+        Runs -= queue.Runs;
+        FoundRun taken = queue.Take(most, bytes);
+        Runs += queue.Runs;
         Messages -= taken.Count;
-        served = Math.Max(served, customer.Served);
-        if (customer.Runs > 0)
+        served = Math.Max(served, queue.Served);
+        if (queue.Runs > 0)
         {
-            turns.Enqueue(customer, customer.Served);
+            turns.Enqueue(queue, queue.Served);
         }
         else
         {
-            customers.Remove(customer.Key);
+            keyQueues.Remove(queue.Key);
         }
 
         return taken;

@@ -11,19 +11,19 @@ namespace GoQueue.Broker.Delivery.Lanes;
 internal sealed class LaneQueues
 {
     /// <summary>The look-ahead limit per lane, in runs.</summary>
-    private const int EnoughRuns = 1000;
+    private const int MaxRuns = 1000;
 
     /// <summary>The larger look-ahead limit for lanes with fairness keys, so that more keys are found.</summary>
-    private const int MostRuns = 10_000;
+    private const int MaxFairnessRuns = 10_000;
 
     /// <summary>Look-ahead stops at this many fairness keys.</summary>
-    private const int EnoughCustomers = 1000;
+    private const int MaxFairnessKeys = 1000;
 
     private static readonly Offset Nowhere = new(long.MaxValue);
 
     private readonly LaneBacklog[] lanes = new LaneBacklog[5]; // this array and the next are indexed by lane
     private readonly bool[] hasMessages = new bool[5];
-    private readonly LaneTurns turns = new();
+    private readonly LaneScheduler scheduler = new();
     private bool isOldestNext;
 
     /// <param name="next">The initial scan position of every lane.</param>
@@ -84,11 +84,11 @@ internal sealed class LaneQueues
     /// <summary>Adds look-ahead results to every lane whose scan position is in the range.</summary>
     /// <param name="range">What was read.</param>
     /// <param name="sorting">Puts the messages into these lanes.</param>
-    public void TakeIn(IReadOnlyList<BufferSlice> slices, OffsetRange range, LanePart map, History history, LaneSorting sorting)
+    public void TakeIn(IReadOnlyList<BufferSlice> slices, OffsetRange range, LanePart map, DeliveryAttempts attempts, LaneSorting sorting)
     {
         Advance(map, range.End);
         Offset[] firstOf = Array.ConvertAll(lanes, lane => lane.Next >= range.First && WantsMore(lane) ? lane.Next : Nowhere);
-        sorting.Add(slices, map, range, firstOf, history);
+        sorting.Add(slices, map, range, firstOf, attempts);
         for (int lane = 0; lane < lanes.Length; lane++)
         {
             lanes[lane].Next = firstOf[lane] < range.End ? range.End : lanes[lane].Next;
@@ -126,7 +126,7 @@ internal sealed class LaneQueues
     {
         if (run.IsCharged)
         {
-            turns.Refund(run.Run.History.Lane, messages * shares.CostOf(run));
+            scheduler.Refund(run.Run.History.Lane, messages * shares.CostOf(run));
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class LaneQueues
         }
     }
 
-    private static bool WantsMore(LaneBacklog lane) => lane.Runs < (lane.IsShared ? MostRuns : EnoughRuns) && lane.Customers < EnoughCustomers;
+    private static bool WantsMore(LaneBacklog lane) => lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
 
     private FoundRun TakeNext(int messages, long bytes, in LaneShares shares, TimeSpan now)
     {
@@ -156,15 +156,15 @@ internal sealed class LaneQueues
             waiting += hasMessages[lane] ? 1 : 0;
         }
 
-        PriorityLane next = turns.Next(hasMessages, shares, now);
+        PriorityLane next = scheduler.Next(hasMessages, shares, now);
         if (waiting > 1)
         {
             FoundRun one = Of(next).Take(1, bytes);
-            turns.Spend(next, shares.CostOf(one), now);
+            scheduler.Spend(next, shares.CostOf(one), now);
             return one with { IsCharged = true };
         }
 
-        turns.Served(next, now); // no other lane is waiting, so no charge
+        scheduler.Served(next, now); // no other lane is waiting, so no charge
         return Of(next).Take(messages, bytes);
     }
 

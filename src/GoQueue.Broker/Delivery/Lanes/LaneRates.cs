@@ -16,18 +16,18 @@ internal sealed class LaneRates
 
     public void Add(PriorityLane lane, int messages, TimeSpan at)
     {
-        Turn(at);
+        AdvanceWindow(at);
         now[(int)lane] += messages;
     }
 
     /// <summary>Returns the rate. The previous window is weighted by its overlap with the last ten seconds.</summary>
     public double Of(PriorityLane lane, TimeSpan at)
     {
-        Turn(at);
+        AdvanceWindow(at);
         return (now[(int)lane] + (before[(int)lane] * (1 - ((at - began) / Window)))) / Window.TotalSeconds;
     }
 
-    private void Turn(TimeSpan at)
+    private void AdvanceWindow(TimeSpan at)
     {
         if (at - began < Window)
         {

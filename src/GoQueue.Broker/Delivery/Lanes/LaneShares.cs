@@ -13,17 +13,17 @@ internal readonly record struct LaneShares(LaneWeights Weights, PriorityUnit Uni
     /// The cost of a message when shares are counted in messages. Chosen so that a round is about as long as with small messages counted in
     /// bytes.
     /// </summary>
-    private const long CostOfAny = 128;
+    private const long CostPerMessage = 128;
 
     public bool IsStrict => Weights.IsStrict;
 
     public static LaneShares Of(TopicSettings topic) => new(topic.PriorityWeights, topic.PriorityUnit);
 
-    public long CostOf(in FoundRun run) => Unit == PriorityUnit.Messages ? CostOfAny : Math.Max(1, run.Size);
+    public long CostOf(in FoundRun run) => Unit == PriorityUnit.Messages ? CostPerMessage : Math.Max(1, run.Size);
 
     /// <summary>Returns the credit that a lane receives per round.</summary>
-    public long QuantumOf(PriorityLane lane) => Weights.Of(lane) * LaneTurns.QuantumOfOne;
+    public long QuantumOf(PriorityLane lane) => Weights.Of(lane) * LaneScheduler.QuantumPerWeight;
 
     /// <summary>Returns how many messages a starved lane may deliver ahead of all other lanes.</summary>
-    public int OwedTo(PriorityLane lane) => IsStrict ? LaneWeights.Default.Of(lane) : 1;
+    public int StarvationBurstOf(PriorityLane lane) => IsStrict ? LaneWeights.Default.Of(lane) : 1;
 }

@@ -20,7 +20,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
     /// <summary>Adds the messages within a range.</summary>
     /// <param name="slices">All stored batches of the range.</param>
     /// <param name="firstOf">The first offset to accept, indexed by lane.</param>
-    public void Add(IReadOnlyList<BufferSlice> slices, LanePart map, OffsetRange range, ReadOnlySpan<Offset> firstOf, History history)
+    public void Add(IReadOnlyList<BufferSlice> slices, LanePart map, OffsetRange range, ReadOnlySpan<Offset> firstOf, DeliveryAttempts attempts)
     {
         Offset passed = range.First;
         foreach (BufferSlice slice in slices)
@@ -33,7 +33,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
                 PriorityLane lane = map.LaneOf(header);
                 if (!header.IsControl && header.BaseOffset < range.End && firstOf[(int)lane] < header.NextOffset)
                 {
-                    AddBatch(lane, batch, firstOf[(int)lane], range.End, history);
+                    AddBatch(lane, batch, firstOf[(int)lane], range.End, attempts);
                 }
             }
         }
@@ -42,16 +42,16 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         End();
     }
 
-    private void AddBatch(PriorityLane lane, ReadOnlySpan<byte> batch, Offset from, Offset upTo, History history)
+    private void AddBatch(PriorityLane lane, ReadOnlySpan<byte> batch, Offset from, Offset upTo, DeliveryAttempts attempts)
     {
         RecordBatchHeader header = new(batch);
-        history = history with { Lane = lane };
+        attempts = attempts with { Lane = lane };
         long size = (header.TotalSize - RecordBatchLayout.HeaderSize) / Math.Max(1, header.RecordCount);
         LaneBacklog backlog = lanes.Of(lane);
         if (header.HasFairnessKeys)
         {
             backlog.IsShared = true;
-            AddRecords(backlog, batch, new OffsetRange(from, upTo), size, history);
+            AddRecords(backlog, batch, new OffsetRange(from, upTo), size, attempts);
             return;
         }
 
@@ -59,7 +59,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         MessageOffsets.AddBatch(ranges, batch, from, upTo, holes);
         foreach (OffsetRange range in ranges)
         {
-            AddUnsettled(backlog, FairnessKey.None, range, size, history);
+            AddUnsettled(backlog, FairnessKey.None, range, size, attempts);
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         openLane = null;
     }
 
-    private void AddRecords(LaneBacklog backlog, ReadOnlySpan<byte> batch, OffsetRange wanted, long size, History history)
+    private void AddRecords(LaneBacklog backlog, ReadOnlySpan<byte> batch, OffsetRange wanted, long size, DeliveryAttempts attempts)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // it was checked when it was stored
         Offset passed = Offset.Max(wanted.First, reader.Header.BaseOffset);
@@ -79,7 +79,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
             if (record.Offset >= passed && record.Offset < end)
             {
                 AddHole(passed, record.Offset);
-                AddUnsettled(backlog, FairnessKey.Of(record), new OffsetRange(record.Offset, record.Offset.Next), size, history);
+                AddUnsettled(backlog, FairnessKey.Of(record), new OffsetRange(record.Offset, record.Offset.Next), size, attempts);
                 passed = record.Offset.Next;
             }
         }
@@ -95,7 +95,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         }
     }
 
-    private void AddUnsettled(LaneBacklog backlog, uint key, OffsetRange range, long size, History history)
+    private void AddUnsettled(LaneBacklog backlog, uint key, OffsetRange range, long size, DeliveryAttempts attempts)
     {
         Offset at = range.First;
         while (at < range.End)
@@ -103,7 +103,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
             OffsetRange done = settled?.SettledFrom(at) is { } next && next.First < range.End ? next : new OffsetRange(range.End, range.End);
             if (done.First > at)
             {
-                Join(backlog, key, new FoundRun(new MessageRun(at, (int)(done.First - at), history), size));
+                Join(backlog, key, new FoundRun(new MessageRun(at, (int)(done.First - at), attempts), size));
             }
 
             at = done.End;

@@ -8,24 +8,24 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Broker.Delivery.Operations;
 
 /// <summary>A partition's backlog per priority, by group. The group id is zero if no group reads the partition.</summary>
-internal sealed record LanesReply(IReadOnlyList<(GroupId Group, LaneFigures[] Lanes)> Groups)
+internal sealed record LanesReply(IReadOnlyList<(GroupId Group, LaneStats[] Lanes)> Groups)
 {
-    private const int FiguresSize = 8 + 4 + 4;
+    private const int StatsSize = 8 + 4 + 4;
 
-    public static PartitionOperation Question => new(OperationKind.DescribeLanes, default) { IsRepeatable = true };
+    public static PartitionOperation Query => new(OperationKind.DescribeLanes, default) { IsIdempotent = true };
 
     public OperationReply ToReply()
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt32(Groups.Count);
-        foreach ((GroupId group, LaneFigures[] lanes) in Groups)
+        foreach ((GroupId group, LaneStats[] lanes) in Groups)
         {
             to.WriteGuid(group.Value);
-            foreach (LaneFigures figures in lanes)
+            foreach (LaneStats stats in lanes)
             {
-                to.WriteInt64(figures.Ready);
-                to.WriteInt32(figures.InFlight);
-                to.WriteInt32((int)Math.Min(int.MaxValue, figures.DeliveredPerSecond * 100));
+                to.WriteInt64(stats.Ready);
+                to.WriteInt32(stats.InFlight);
+                to.WriteInt32((int)Math.Min(int.MaxValue, stats.DeliveredPerSecond * 100));
             }
         }
 
@@ -36,14 +36,14 @@ internal sealed record LanesReply(IReadOnlyList<(GroupId Group, LaneFigures[] La
     public static LanesReply? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        (GroupId, LaneFigures[])[] groups = new (GroupId, LaneFigures[])[from.ReadCount(16 + (5 * FiguresSize), int.MaxValue)];
+        (GroupId, LaneStats[])[] groups = new (GroupId, LaneStats[])[from.ReadCount(16 + (5 * StatsSize), int.MaxValue)];
         for (int i = 0; i < groups.Length; i++)
         {
             GroupId group = new(from.ReadGuid());
-            LaneFigures[] lanes = new LaneFigures[LaneShares.Order.Length];
+            LaneStats[] lanes = new LaneStats[LaneShares.Order.Length];
             for (int lane = 0; lane < lanes.Length; lane++)
             {
-                lanes[lane] = new LaneFigures(LaneShares.Order[lane], from.ReadInt64(), from.ReadInt32(), from.ReadInt32() / 100.0);
+                lanes[lane] = new LaneStats(LaneShares.Order[lane], from.ReadInt64(), from.ReadInt32(), from.ReadInt32() / 100.0);
             }
 
             groups[i] = (group, lanes);

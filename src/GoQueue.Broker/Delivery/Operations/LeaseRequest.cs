@@ -35,7 +35,7 @@ internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, 
     private const int MaxConsumerBytes = 1024;
 
     /// <summary>Builds the long-poll operation that returns when this request may find messages.</summary>
-    public PartitionOperation ToWait(TimeSpan maxWait) => ToOperation() with { Kind = OperationKind.AwaitMessages, MaxWait = maxWait, IsRepeatable = true };
+    public PartitionOperation ToWait(TimeSpan maxWait) => ToOperation() with { Kind = OperationKind.AwaitMessages, MaxWait = maxWait, IsIdempotent = true };
 
     public PartitionOperation ToOperation()
     {

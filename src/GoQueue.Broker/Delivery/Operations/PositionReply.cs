@@ -15,7 +15,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
     private const int MaxDetailBytes = 1000;
 
     /// <summary>The error that currently blocks dead-lettering; empty if no message is blocked.</summary>
-    public string LettersRefused { get; init; } = string.Empty;
+    public string DeadLetterError { get; init; } = string.Empty;
 
     /// <summary>Whether an open transaction may change the committed offset.</summary>
     public bool IsUndecided { get; init; }
@@ -29,7 +29,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
         to.WriteInt64(Lag);
         to.WriteInt64(OldestAt.Value);
         to.WriteInt32(InFlight);
-        byte[] refused = Encoding.UTF8.GetBytes(LettersRefused);
+        byte[] refused = Encoding.UTF8.GetBytes(DeadLetterError);
         to.WriteBlob(refused.AsSpan(0, Math.Min(refused.Length, MaxDetailBytes)));
         to.WriteBoolean(IsUndecided);
         return OperationReply.Of(to.WrittenMemory);
@@ -42,7 +42,7 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
         PositionReply reply = new(
             new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), new UnixMillis(from.ReadInt64()), from.ReadInt32())
         {
-            LettersRefused = Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes)),
+            DeadLetterError = Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes)),
             IsUndecided = from.ReadBoolean(),
         };
         return from.IsAtEnd ? reply : null;

@@ -8,7 +8,7 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Start">The committed offset; None if the group has none.</param>
 /// <param name="Known">The end of the range covered. Query again from here for more.</param>
 /// <param name="Settled">The ranges settled out of order, sorted by offset.</param>
-public sealed record GroupMessages(Offset Start, Offset Known, IReadOnlyList<OffsetRange> Settled, IReadOnlyList<MessagesInWork> InWork, IReadOnlyList<MessagesToRetry> ToRetry)
+public sealed record GroupMessages(Offset Start, Offset Known, IReadOnlyList<OffsetRange> Settled, IReadOnlyList<InFlightMessages> InWork, IReadOnlyList<MessagesToRetry> ToRetry)
 {
     public bool IsDone(Offset message) => message < Start || Settled.Any(range => message >= range.First && message < range.End);
 }
@@ -17,7 +17,7 @@ public sealed record GroupMessages(Offset Start, Offset Known, IReadOnlyList<Off
 /// <param name="Attempt">1 for the first delivery.</param>
 /// <param name="MillisLeft">The remaining lease time; -1 if the lease lasts as long as the assignment.</param>
 /// <param name="Delivery">The delivery id in their <see cref="Receipt"/>.</param>
-public readonly record struct MessagesInWork(OffsetRange Range, int Attempt, string Consumer, long MillisLeft, long Delivery);
+public readonly record struct InFlightMessages(OffsetRange Range, int Attempt, string Consumer, long MillisLeft, long Delivery);
 
 /// <summary>Consecutive messages that have failed and are not settled.</summary>
 /// <param name="RetryAt">The earliest redelivery time.</param>

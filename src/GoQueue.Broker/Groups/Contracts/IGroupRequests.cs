@@ -29,7 +29,7 @@ public interface IGroupRequests
     /// Handles a rebalance step in a group with client-side assignment. Counts as a heartbeat and waits briefly for the other members.
     /// Errors: UnknownGroup, UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.
     /// </summary>
-    ValueTask<Result<RoundNews>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken);
+    ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken);
 
     /// <summary>Leaves a group; returns None on success. Errors: UnknownGroup, UnknownMember.</summary>
     ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken);

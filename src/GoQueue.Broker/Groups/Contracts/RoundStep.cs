@@ -23,8 +23,8 @@ public abstract record RoundStep
     /// <param name="Ticket">Stays the same across retries. A new ticket starts a new round.</param>
     /// <param name="Family">The protocol type, which all members must share.</param>
     /// <param name="Protocols">The supported protocols by name, in order of preference.</param>
-    /// <param name="Patience">The rebalance timeout, in whole milliseconds.</param>
-    public sealed record Offer(Guid Ticket, string Family, IReadOnlyList<RoundPart> Protocols, TimeSpan Patience) : RoundStep;
+    /// <param name="RebalanceTimeout">The rebalance timeout, in whole milliseconds.</param>
+    public sealed record Offer(Guid Ticket, string Family, IReadOnlyList<RoundPart> Protocols, TimeSpan RebalanceTimeout) : RoundStep;
 
     /// <summary>Requests the member's assignment, like Kafka's SyncGroup. Completes when the leader has assigned.</summary>
     /// <param name="Shares">Assignments by member id. Used only if sent by the leader.</param>

@@ -3,9 +3,9 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>Selects the dead-lettered messages to redrive or discard, and sets the target and rate. All given filters must match.</summary>
 public sealed record RedriveChoice
 {
-    public const int MaxLetters = 1000;
+    public const int MaxDeadLetters = 1000;
 
-    public const int UsualMaxRedrives = 3;
+    public const int DefaultMaxRedrives = 3;
 
     /// <summary>Matches this exact reason, after truncation to the length shown in lists.</summary>
     public string? Reason { get; init; }
@@ -19,7 +19,7 @@ public sealed record RedriveChoice
     public string? Key { get; init; }
 
     /// <summary>Matches only these messages.</summary>
-    public IReadOnlyList<LetterPlace>? Letters { get; init; }
+    public IReadOnlyList<DeadLetterPosition>? Letters { get; init; }
 
     /// <summary>The exclusive end offset per partition. Always set in a plan.</summary>
     public IReadOnlyList<long>? Ends { get; init; }
@@ -36,7 +36,7 @@ public sealed record RedriveChoice
     public long? Max { get; init; }
 
     /// <summary>Messages already redriven this many times are skipped.</summary>
-    public int MaxRedrives { get; init; } = UsualMaxRedrives;
+    public int MaxRedrives { get; init; } = DefaultMaxRedrives;
 
     /// <summary>Describes the filters for display.</summary>
     public override string ToString()
@@ -54,4 +54,4 @@ public sealed record RedriveChoice
 }
 
 /// <summary>The partition and offset of a dead-lettered message.</summary>
-public readonly record struct LetterPlace(int Partition, long Offset);
+public readonly record struct DeadLetterPosition(int Partition, long Offset);

@@ -10,7 +10,7 @@ public interface ICatchUpRequests
     /// Adds the leaders' reports on the added replicas to the progress. Omits any leader that does not respond within two seconds instead
     /// of failing.
     /// </summary>
-    ValueTask<ReassignmentProgress> AskLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken);
+    ValueTask<ReassignmentProgress> QueryLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken);
 }
 
 /// <summary>A replica being added by a reassignment.</summary>

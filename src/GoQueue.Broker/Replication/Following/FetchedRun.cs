@@ -28,7 +28,7 @@ internal sealed class FetchedRun : IDisposable
     /// decrease nor exceed the leader's. Then retains the buffer. A run that is a small part of the response is copied, so that the tail
     /// cache does not pin the whole response.
     /// </summary>
-    public static Result<FetchedRun> Check(SharedBuffer response, int start, int length, in FetchAnswer answer)
+    public static Result<FetchedRun> Check(SharedBuffer response, int start, int length, in PartitionFetchResponse partitionFetchResponse)
     {
         ReadOnlySpan<byte> bytes = response.Span.Slice(start, length);
         Offset first = Offset.None;
@@ -53,9 +53,9 @@ internal sealed class FetchedRun : IDisposable
                 return error;
             }
 
-            if (header.BaseOffset < next || header.LeaderEpoch < epoch || header.LeaderEpoch > answer.LeaderEpoch)
+            if (header.BaseOffset < next || header.LeaderEpoch < epoch || header.LeaderEpoch > partitionFetchResponse.LeaderEpoch)
             {
-                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {answer.LeaderEpoch}");
+                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {partitionFetchResponse.LeaderEpoch}");
             }
 
             if (HashedIds.AreIn(header))

@@ -18,37 +18,37 @@ internal sealed partial class LeaderFetcher
     /// <summary>How long after its long-poll time a response counts as late. Also the probe's timeout, after which it is resent.</summary>
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
 
-    private bool isAskingAfter;
+    private bool isProbing;
 
-    private void AskAfterLate()
+    private void ProbeIfLate()
     {
         Exchange late;
         lock (gate)
         {
-            if (isAskingAfter || isStopped || underWay.Count == 0 || Now - underWay[0].SentAt < options.FetchMaxWait + Lateness)
+            if (isProbing || isStopped || inFlight.Count == 0 || Now - inFlight[0].SentAt < options.FetchMaxWait + Lateness)
             {
                 return;
             }
 
-            isAskingAfter = true;
-            late = underWay[0];
+            isProbing = true;
+            late = inFlight[0];
         }
 
-        Remember(AskAfterAsync(late));
+        Remember(ProbeAsync(late));
     }
 
     /// <summary>Sends a probe and ends the session if the late response was lost. Never throws.</summary>
-    private async Task AskAfterAsync(Exchange late)
+    private async Task ProbeAsync(Exchange late)
     {
         bool isLost = false;
         try
         {
-            SharedBuffer question = ReplicaFetchCodec.Encode(new ReplicaFetchRequest(NoSession, 0, environment.Registration.Value, 0, MaxBytes: 1, [], []));
-            Result<SharedBuffer> answer = await peers.CallAsync(leader, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, question, Lateness, stopped);
-            isLost = answer.IsOk;
+            SharedBuffer query = ReplicaFetchCodec.Encode(new ReplicaFetchRequest(NoSession, 0, environment.Registration.Value, 0, MaxBytes: 1, [], []));
+            Result<SharedBuffer> response = await peers.CallAsync(leader, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, query, Lateness, stopped);
+            isLost = response.IsOk;
             if (isLost)
             {
-                answer.Value.Release();
+                response.Value.Release();
             }
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
@@ -58,8 +58,8 @@ internal sealed partial class LeaderFetcher
 
         lock (gate)
         {
-            isAskingAfter = false;
-            isLost &= underWay.Contains(late);
+            isProbing = false;
+            isLost &= inFlight.Contains(late);
         }
 
         if (isLost)

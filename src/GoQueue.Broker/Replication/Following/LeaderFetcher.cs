@@ -23,7 +23,7 @@ namespace GoQueue.Broker.Replication.Following;
 /// </remarks>
 internal sealed partial class LeaderFetcher
 {
-    private const int MaxUnderWay = 2;
+    private const int MaxInFlight = 2;
 
     private readonly NodeId leader;
     private readonly ReplicationOptions options;
@@ -33,7 +33,7 @@ internal sealed partial class LeaderFetcher
     private readonly Lock gate = new();
     private readonly SortedDictionary<TopicPartition, FollowedPartition> partitions = [];
     private readonly List<TopicPartition> forgotten = [];
-    private readonly List<Exchange> underWay = []; // of this session, in the order sent
+    private readonly List<Exchange> inFlight = []; // of this session, in the order sent
     private readonly List<Task> exchanges = [];
     private readonly ITimer retryTimer;
     private readonly ITimer pauseTimer;
@@ -45,7 +45,7 @@ internal sealed partial class LeaderFetcher
     private int sequence;
     private bool isPaused;
     private bool isStopped;
-    private bool isRetryAsked;
+    private bool isRetryScheduled;
     private bool isPumping;
     private bool mustPumpAgain;
 
@@ -116,7 +116,7 @@ internal sealed partial class LeaderFetcher
             if (partitions.TryGetValue(loop.Partition, out FollowedPartition? followed) && followed.Loop == loop)
             {
                 retrying.Add(followed);
-                RetryWithin(options.RetryPause);
+                RetryWithin(options.RetryBackoff);
             }
         }
     }
@@ -126,7 +126,7 @@ internal sealed partial class LeaderFetcher
     /// </summary>
     public void RetryNow()
     {
-        AskAfterLate();
+        ProbeIfLate();
         lock (gate)
         {
             isPaused = false;
@@ -168,9 +168,9 @@ internal sealed partial class LeaderFetcher
     /// <summary>Arms the retry timer unless it is already armed. The caller holds <c>gate</c>.</summary>
     private void RetryWithin(TimeSpan pause)
     {
-        if (!isRetryAsked)
+        if (!isRetryScheduled)
         {
-            isRetryAsked = true;
+            isRetryScheduled = true;
             retryTimer.Change(pause, Timeout.InfiniteTimeSpan);
         }
     }
@@ -179,7 +179,7 @@ internal sealed partial class LeaderFetcher
     {
         lock (gate)
         {
-            isRetryAsked = false;
+            isRetryScheduled = false;
             List<FollowedPartition> due = retrying;
             retrying = [];
             foreach (FollowedPartition followed in due)
@@ -242,7 +242,7 @@ internal sealed partial class LeaderFetcher
         lock (gate)
         {
             bool isNew = session == 0;
-            bool isDue = partitions.Count > 0 && (underWay.Count == 0 || (!isNew && underWay.Count < MaxUnderWay && (dirty.Count > 0 || forgotten.Count > 0)));
+            bool isDue = partitions.Count > 0 && (inFlight.Count == 0 || (!isNew && inFlight.Count < MaxInFlight && (dirty.Count > 0 || forgotten.Count > 0)));
             if (!isDue || isPaused || isStopped || brokerEpoch.IsNone)
             {
                 return null;
@@ -265,7 +265,7 @@ internal sealed partial class LeaderFetcher
             named.ForEach(followed => followed.IsDirty = false);
             Postpone(named);
             of = (session, sequence++);
-            underWay.Add(exchange);
+            inFlight.Add(exchange);
         }
 
         List<PartitionPosition> positions = new(named.Count);
@@ -295,7 +295,7 @@ internal sealed partial class LeaderFetcher
         if (retrying.Count > before)
         {
             named.RemoveAll(followed => followed.Loop.IsBeingAdded);
-            RetryWithin(wait < options.RetryPause ? wait : options.RetryPause);
+            RetryWithin(wait < options.RetryBackoff ? wait : options.RetryBackoff);
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
     private readonly Queue<PartitionLoop> waiting = new();
     private readonly Dictionary<TopicPartition, PartitionLoop?> known = []; // queued or running; non-null if requested again while running
     private readonly HashSet<TopicPartition> working = [];
-    private readonly QueueWorkers underWay = new(maxUnderWay);
+    private readonly QueueWorkers workers = new(maxUnderWay);
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
             }
 
             Enqueue(loop);
-            underWay.StartIfBelowLimit(WorkAsync);
+            workers.StartIfBelowLimit(WorkAsync);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class PartitionJobs(int maxUnderWay, Func<PartitionLoop, Cancell
         {
             stopping.Cancel();
             waiting.Clear();
-            all = underWay.ListTasks();
+            all = workers.ListTasks();
         }
 
         await Core.Scheduling.TaskWaiting.AllAsync(all);

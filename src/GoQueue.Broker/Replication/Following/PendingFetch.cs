@@ -22,14 +22,14 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
     /// <summary>Copies the files. Returns None on success or if none is needed.</summary>
     public async ValueTask<Error> RunAsync(PartitionLoop loop, NodeId leader, LeaderEpoch epoch, PartitionState snapshot, Func<ILogDirectory> openAside, CancellationToken cancellationToken)
     {
-        SegmentAsker asker = new(loop.Partition, epoch, environment.Registration.Value);
+        SegmentRequester requester = new(loop.Partition, epoch, environment.Registration.Value);
         LogIdentity identity = LogIdentity.Of(loop.Partition);
         try
         {
             foreach ((short part, PendingSeals entries) in snapshot.Pending.Where(static part => !part.Entries.IsInMemory))
             {
-                Result<SharedBuffer> answer = await CallAsync(leader, PendingFetchCodec.EncodeListRequest(asker, part, entries.SealCount), cancellationToken);
-                if (!answer.TryGet(out SharedBuffer? bytes, out Error error))
+                Result<SharedBuffer> response = await CallAsync(leader, PendingFetchCodec.EncodeListRequest(requester, part, entries.SealCount), cancellationToken);
+                if (!response.TryGet(out SharedBuffer? bytes, out Error error))
                 {
                     return error;
                 }
@@ -46,7 +46,7 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
                 ILogDirectory aside = await environment.Readers.RunAsync(openAside);
                 foreach (PendingManifest file in files)
                 {
-                    if (await TakeAsync(loop, leader, asker, identity, aside, file, cancellationToken) is { Code: not ErrorCode.None } failed)
+                    if (await TakeAsync(loop, leader, requester, identity, aside, file, cancellationToken) is { Code: not ErrorCode.None } failed)
                     {
                         return failed;
                     }
@@ -61,10 +61,10 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
         }
     }
 
-    private async ValueTask<Error> TakeAsync(PartitionLoop loop, NodeId leader, SegmentAsker asker, LogIdentity identity, ILogDirectory aside, PendingManifest file, CancellationToken cancellationToken)
+    private async ValueTask<Error> TakeAsync(PartitionLoop loop, NodeId leader, SegmentRequester requester, LogIdentity identity, ILogDirectory aside, PendingManifest file, CancellationToken cancellationToken)
     {
         PendingFileDescription described = new(file.Part, file.First, file.Last, file.SizeBytes, file.Checksum);
-        if (await environment.Readers.RunAsync(() => IncomingPendingFile.IsThere(aside, identity, described)))
+        if (await environment.Readers.RunAsync(() => IncomingPendingFile.Exists(aside, identity, described)))
         {
             return default;
         }
@@ -78,8 +78,8 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
                 await throttle.AdmitInAsync(length, cancellationToken);
             }
 
-            Result<SharedBuffer> answer = await CallAsync(leader, PendingFetchCodec.EncodePartRequest(asker, file, incoming.Position, length), cancellationToken);
-            if (!answer.TryGet(out SharedBuffer? bytes, out Error error))
+            Result<SharedBuffer> response = await CallAsync(leader, PendingFetchCodec.EncodePartRequest(requester, file, incoming.Position, length), cancellationToken);
+            if (!response.TryGet(out SharedBuffer? bytes, out Error error))
             {
                 return error;
             }

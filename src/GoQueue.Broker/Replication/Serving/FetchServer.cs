@@ -23,7 +23,7 @@ internal sealed class FetchServer : IDisposable
         this.options = options;
         this.environment = environment;
         this.table = table;
-        peers.OnCall(PeerMessageKind.ReplicaFetch, AnswerAsync);
+        peers.OnCall(PeerMessageKind.ReplicaFetch, HandleAsync);
     }
 
     public int SessionCount
@@ -50,7 +50,7 @@ internal sealed class FetchServer : IDisposable
         all.ForEach(session => session.Dispose());
     }
 
-    private ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken)
+    private ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken)
     {
         if (!ReplicaFetchCodec.DecodeRequest(message.Payload.Span).TryGet(out ReplicaFetchRequest? request, out Error error))
         {
@@ -69,7 +69,7 @@ internal sealed class FetchServer : IDisposable
     }
 
     /// <summary>Completes the request within its long-poll time, even if the follower has disconnected.</summary>
-    private static async ValueTask<Result<PeerReply>> FinishAsync(FollowerSession session, ReplicaFetchRequest request) => await session.AnswerAsync(request);
+    private static async ValueTask<Result<PeerReply>> FinishAsync(FollowerSession session, ReplicaFetchRequest request) => await session.RespondAsync(request);
 
     private FollowerSession? FindOrOpen(in PeerMessage message, ReplicaFetchRequest request)
     {

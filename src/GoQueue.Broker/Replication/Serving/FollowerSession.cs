@@ -27,11 +27,11 @@ internal sealed partial class FollowerSession : IDisposable
     private readonly Lock gate = new();
     private readonly Dictionary<TopicPartition, SessionPartition> partitions = [];
     private readonly Queue<SessionPartition> ready = new();
-    private readonly List<SessionPartition> news = [];
-    private readonly List<PartitionFetched> owed = []; // divergences and errors
+    private readonly List<SessionPartition> markUpdates = [];
+    private readonly List<PartitionFetched> pendingEntries = []; // divergences and errors
     private readonly List<SessionPartition> held = [];
     private readonly ITimer heldTimer;
-    private readonly ITimer newsTimer;
+    private readonly ITimer markUpdateTimer;
     private readonly ITimer waitTimer;
     // The parked request, which a newer one replaces. Complete it only outside the lock, because its continuation runs inline.
     private TaskCompletionSource? waiting;
@@ -48,8 +48,8 @@ internal sealed partial class FollowerSession : IDisposable
         this.environment = environment;
         this.table = table;
         this.throttle = throttle;
-        heldTimer = environment.Time.CreateTimer(_ => LetGo(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        newsTimer = environment.Time.CreateTimer(_ => EndWait(ofNews: true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        heldTimer = environment.Time.CreateTimer(_ => ReleaseHeld(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        markUpdateTimer = environment.Time.CreateTimer(_ => EndWait(ofNews: true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         waitTimer = environment.Time.CreateTimer(_ => EndWait(ofNews: false), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -82,7 +82,7 @@ internal sealed partial class FollowerSession : IDisposable
     /// <summary>
     /// Responds to the request last passed to <see cref="Take"/>, as soon as there is something to send or its wait expires.
     /// </summary>
-    public async ValueTask<PeerReply> AnswerAsync(ReplicaFetchRequest request)
+    public async ValueTask<PeerReply> RespondAsync(ReplicaFetchRequest request)
     {
         await Park(request.MaxWaitMillis);
         return await BuildAsync(request);
@@ -113,16 +113,16 @@ internal sealed partial class FollowerSession : IDisposable
                 return;
             }
 
-            if (!partition.HasNews)
+            if (!partition.HasMarkUpdate)
             {
-                partition.HasNews = true;
-                news.Add(partition);
+                partition.HasMarkUpdate = true;
+                markUpdates.Add(partition);
             }
 
             if (waiting is not null && !isTimed)
             {
                 isTimed = true;
-                newsTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);
+                markUpdateTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -134,7 +134,7 @@ internal sealed partial class FollowerSession : IDisposable
         {
             if (partition.IsArmed && !isClosed)
             {
-                woken = Owe(partition, new FetchAnswer(partition.Position.LeaderEpoch, partition.Position.Round, ErrorCode.NotLeader, EpochEnd.Undefined, Offset.Zero, Offset.Zero));
+                woken = QueueEntry(partition, new PartitionFetchResponse(partition.Position.LeaderEpoch, partition.Position.Round, ErrorCode.NotLeader, EpochEnd.Undefined, Offset.Zero, Offset.Zero));
             }
         }
 
@@ -152,12 +152,12 @@ internal sealed partial class FollowerSession : IDisposable
             all = [.. partitions.Values];
             partitions.Clear();
             ready.Clear();
-            news.Clear();
+            markUpdates.Clear();
             held.Clear();
             woken = TakeWaiting();
         }
 
-        newsTimer.Dispose();
+        markUpdateTimer.Dispose();
         heldTimer.Dispose();
         waitTimer.Dispose();
         woken?.SetResult();
@@ -186,7 +186,7 @@ internal sealed partial class FollowerSession : IDisposable
             lock (gate)
             {
                 ErrorCode code = error.Code == ErrorCode.NotLeader ? ErrorCode.UnknownLeaderEpoch : error.Code;
-                owed.Add(new PartitionFetched(asked.Partition, new FetchAnswer(position.LeaderEpoch, position.Round, code, EpochEnd.Undefined, Offset.Zero, Offset.Zero), 0));
+                pendingEntries.Add(new PartitionFetched(asked.Partition, new PartitionFetchResponse(position.LeaderEpoch, position.Round, code, EpochEnd.Undefined, Offset.Zero, Offset.Zero), 0));
             }
 
             return;
@@ -209,16 +209,16 @@ internal sealed partial class FollowerSession : IDisposable
             Interlocked.MemoryBarrier();
             if (!verdict.IsServed)
             {
-                woken = Owe(partition, Answer(position, marks) with { Error = verdict.Error, Diverging = verdict.Diverging });
+                woken = QueueEntry(partition, ResponseFor(position, marks) with { Error = verdict.Error, Diverging = verdict.Diverging });
             }
             else if (position.FetchOffset < loop.Status.LogEnd)
             {
                 woken = MarkReady(partition);
             }
-            else if (marks.IsNewsAfter(partition.Sent) && !partition.HasNews)
+            else if (marks.IsAheadOf(partition.Sent) && !partition.HasMarkUpdate)
             {
-                partition.HasNews = true;
-                news.Add(partition);
+                partition.HasMarkUpdate = true;
+                markUpdates.Add(partition);
             }
         }
 
@@ -244,14 +244,14 @@ internal sealed partial class FollowerSession : IDisposable
         return added;
     }
 
-    private static FetchAnswer Answer(in FetchPosition position, in LeaderMarks marks) =>
+    private static PartitionFetchResponse ResponseFor(in FetchPosition position, in LeaderMarks marks) =>
         new(position.LeaderEpoch, position.Round, ErrorCode.None, EpochEnd.Undefined, marks.HighWatermark, marks.FirstKept) { PromisedStart = marks.PromisedStart, LogStart = marks.LogStart };
 
     /// <summary>Queues a response entry. Call with <c>gate</c> held, and complete the returned source after releasing it.</summary>
-    private TaskCompletionSource? Owe(SessionPartition partition, in FetchAnswer answer)
+    private TaskCompletionSource? QueueEntry(SessionPartition partition, in PartitionFetchResponse response)
     {
         partition.IsArmed = false;
-        owed.Add(new PartitionFetched(partition.Loop.Partition, answer, 0));
+        pendingEntries.Add(new PartitionFetched(partition.Loop.Partition, response, 0));
         return TakeWaiting();
     }
 
@@ -292,7 +292,7 @@ internal sealed partial class FollowerSession : IDisposable
         return true;
     }
 
-    private void LetGo()
+    private void ReleaseHeld()
     {
         TaskCompletionSource? woken = null;
         lock (gate)
@@ -323,7 +323,7 @@ internal sealed partial class FollowerSession : IDisposable
         lock (gate)
         {
             isTimed &= !ofNews;
-            woken = !ofNews || news.Count > 0 ? TakeWaiting() : null;
+            woken = !ofNews || markUpdates.Count > 0 ? TakeWaiting() : null;
         }
 
         woken?.SetResult();
@@ -337,14 +337,14 @@ internal sealed partial class FollowerSession : IDisposable
         lock (gate)
         {
             before = TakeWaiting();
-            if (maxWaitMillis > 0 && !isClosed && ready.Count == 0 && owed.Count == 0)
+            if (maxWaitMillis > 0 && !isClosed && ready.Count == 0 && pendingEntries.Count == 0)
             {
                 waiting = parked = new TaskCompletionSource(); // continues inline; see the class remarks
                 waitTimer.Change(TimeSpan.FromMilliseconds(maxWaitMillis), Timeout.InfiniteTimeSpan);
-                if (news.Count > 0 && !isTimed)
+                if (markUpdates.Count > 0 && !isTimed)
                 {
                     isTimed = true;
-                    newsTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);
+                    markUpdateTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);
                 }
             }
         }

@@ -12,12 +12,12 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
 {
     private const int MaxPartBytes = 4 << 20;
 
-    public ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        SegmentFetchCodec.KindOf(message.Payload.Span) == PendingFetchCodec.ListKind ? new(AnswerList(message)) : AnswerPartAsync(message, cancellationToken);
+    public ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
+        SegmentFetchCodec.KindOf(message.Payload.Span) == PendingFetchCodec.ListKind ? new(HandleList(message)) : HandlePartAsync(message, cancellationToken);
 
-    private Result<PeerReply> AnswerList(PeerMessage message)
+    private Result<PeerReply> HandleList(PeerMessage message)
     {
-        if (!PendingFetchCodec.DecodeListRequest(message.Payload.Span).TryGet(out (SegmentAsker Asker, short Part, long Seals) request, out Error error)
+        if (!PendingFetchCodec.DecodeListRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, short Part, long Seals) request, out Error error)
             || !FindAsync(request.Asker, request.Part).TryGet(out (PartitionLoop Loop, PendingFiles Files) found, out error))
         {
             return error;
@@ -28,9 +28,9 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
             : new Error(ErrorCode.OffsetNotAvailable, $"files of {request.Asker.Partition} were merged with newer files; restart from a newer snapshot");
     }
 
-    private async ValueTask<Result<PeerReply>> AnswerPartAsync(PeerMessage message, CancellationToken cancellationToken)
+    private async ValueTask<Result<PeerReply>> HandlePartAsync(PeerMessage message, CancellationToken cancellationToken)
     {
-        if (!PendingFetchCodec.DecodePartRequest(message.Payload.Span).TryGet(out (SegmentAsker Asker, PendingManifest File, long Position, int Length) request, out Error error)
+        if (!PendingFetchCodec.DecodePartRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, PendingManifest File, long Position, int Length) request, out Error error)
             || !FindAsync(request.Asker, request.File.Part).TryGet(out (PartitionLoop Loop, PendingFiles Files) found, out error))
         {
             return error;
@@ -57,15 +57,15 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
         return new Error(ErrorCode.OffsetNotAvailable, $"a file of {request.Asker.Partition} was merged with other files; request the list again");
     }
 
-    private Result<(PartitionLoop Loop, PendingFiles Files)> FindAsync(in SegmentAsker asker, short part)
+    private Result<(PartitionLoop Loop, PendingFiles Files)> FindAsync(in SegmentRequester requester, short part)
     {
-        if (!table.TryGet(asker.Partition, out PartitionLoop? loop, out Error error))
+        if (!table.TryGet(requester.Partition, out PartitionLoop? loop, out Error error))
         {
             return error;
         }
 
-        return loop.Status.LeadingEpoch != asker.LeaderEpoch ? new Error(ErrorCode.NotLeader,
-            $"this node is not the leader of partition {asker.Partition} in epoch {asker.LeaderEpoch}")
+        return loop.Status.LeadingEpoch != requester.LeaderEpoch ? new Error(ErrorCode.NotLeader,
+            $"this node is not the leader of partition {requester.Partition} in epoch {requester.LeaderEpoch}")
             : loop.PendingFilesOf(part) is { } files ? (loop, files)
             : new Error(ErrorCode.MalformedRequest, $"part {part} of the partition state has no files");
     }

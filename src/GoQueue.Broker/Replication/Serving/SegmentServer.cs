@@ -11,9 +11,9 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
 {
     private const int MaxPartBytes = 4 << 20;
 
-    public async ValueTask<Result<PeerReply>> AnswerManifestAsync(PeerMessage message)
+    public async ValueTask<Result<PeerReply>> HandleManifestAsync(PeerMessage message)
     {
-        if (!SegmentFetchCodec.DecodeManifestRequest(message.Payload.Span).TryGet(out (SegmentAsker Asker, Offset BaseOffset) request, out Error error)
+        if (!SegmentFetchCodec.DecodeManifestRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, Offset BaseOffset) request, out Error error)
             || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error))
         {
             return error;
@@ -25,9 +25,9 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
             : error;
     }
 
-    public async ValueTask<Result<PeerReply>> AnswerPartAsync(PeerMessage message, CancellationToken cancellationToken)
+    public async ValueTask<Result<PeerReply>> HandlePartAsync(PeerMessage message, CancellationToken cancellationToken)
     {
-        if (!SegmentFetchCodec.DecodePartRequest(message.Payload.Span).TryGet(out (SegmentAsker Asker, SegmentManifest Segment, long Position, int MaxBytes) request, out Error error)
+        if (!SegmentFetchCodec.DecodePartRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) request, out Error error)
             || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error))
         {
             return error;
@@ -50,14 +50,14 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
     }
 
     /// <summary>Requires the leader epoch in which the segment was offered, because within an epoch the log is never truncated.</summary>
-    private Result<PartitionLoop> Find(in SegmentAsker asker)
+    private Result<PartitionLoop> Find(in SegmentRequester requester)
     {
-        if (!table.TryGet(asker.Partition, out PartitionLoop? loop, out Error error))
+        if (!table.TryGet(requester.Partition, out PartitionLoop? loop, out Error error))
         {
             return error;
         }
 
-        return loop.Status.LeadingEpoch == asker.LeaderEpoch ? loop : new Error(ErrorCode.NotLeader,
-            $"this node is not the leader of partition {asker.Partition} in epoch {asker.LeaderEpoch}");
+        return loop.Status.LeadingEpoch == requester.LeaderEpoch ? loop : new Error(ErrorCode.NotLeader,
+            $"this node is not the leader of partition {requester.Partition} in epoch {requester.LeaderEpoch}");
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SessionPartition(FollowerSession session, PartitionLoop lo
     public bool IsReady { get; set; }
 
     /// <summary>Whether the partition is queued for a high watermark or log start update.</summary>
-    public bool HasNews { get; set; }
+    public bool HasMarkUpdate { get; set; }
 
     /// <summary>Whether the reassignment throttle holds back the partition's data until the session's timer fires.</summary>
     public bool IsHeld { get; set; }

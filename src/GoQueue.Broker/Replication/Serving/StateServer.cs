@@ -19,19 +19,19 @@ internal sealed class StateServer
         this.table = table;
         this.segments = segments;
         this.pending = pending;
-        peers.OnCall(PeerMessageKind.SegmentFetch, AnswerAsync);
+        peers.OnCall(PeerMessageKind.SegmentFetch, HandleAsync);
     }
 
-    private ValueTask<Result<PeerReply>> AnswerAsync(PeerMessage message, CancellationToken cancellationToken)
+    private ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken)
     {
         byte kind = SegmentFetchCodec.KindOf(message.Payload.Span);
-        return SegmentFetchCodec.IsManifest(kind) ? segments.AnswerManifestAsync(message)
-            : SegmentFetchCodec.IsPart(kind) ? segments.AnswerPartAsync(message, cancellationToken)
-            : kind is PendingFetchCodec.ListKind or PendingFetchCodec.PartKind ? pending.AnswerAsync(message, cancellationToken)
-            : AnswerStateAsync(message);
+        return SegmentFetchCodec.IsManifest(kind) ? segments.HandleManifestAsync(message)
+            : SegmentFetchCodec.IsPart(kind) ? segments.HandlePartAsync(message, cancellationToken)
+            : kind is PendingFetchCodec.ListKind or PendingFetchCodec.PartKind ? pending.HandleAsync(message, cancellationToken)
+            : HandleStateAsync(message);
     }
 
-    private async ValueTask<Result<PeerReply>> AnswerStateAsync(PeerMessage message)
+    private async ValueTask<Result<PeerReply>> HandleStateAsync(PeerMessage message)
     {
         if (!StateFetchCodec.DecodeRequest(message.Payload.Span).TryGet(out StateFetchRequest request, out Error error) || !table.TryGet(request.Partition, out PartitionLoop? loop, out error))
         {

@@ -7,14 +7,14 @@ public interface ITraceRequests
 {
     /// <summary>Returns the messages of one trace, oldest first. Empty if the trace was not recorded or has expired.</summary>
     /// <param name="traceId">32 lower-case hexadecimal digits.</param>
-    ValueTask<TraceAnswer> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken);
+    ValueTask<TraceQueryResult> GetAsync(string traceId, Func<string, bool>? maySee, CancellationToken cancellationToken);
 
     /// <summary>Searches for traced messages, newest first.</summary>
-    ValueTask<TraceAnswer> SearchAsync(TraceSearch search, CancellationToken cancellationToken);
+    ValueTask<TraceQueryResult> SearchAsync(TraceSearch search, CancellationToken cancellationToken);
 
     /// <summary>Returns, for each group, the latest recorded reset across the offset, if that reset skipped it.</summary>
     ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);
 
     /// <summary>Returns each node's tracing statistics, sorted by node name.</summary>
-    ValueTask<IReadOnlyList<TraceFigures>> DescribeAsync(CancellationToken cancellationToken);
+    ValueTask<IReadOnlyList<TraceStats>> DescribeAsync(CancellationToken cancellationToken);
 }

@@ -6,7 +6,7 @@ namespace GoQueue.Broker.Tracing;
 /// <param name="TraceId">32 hexadecimal digits: the producer's trace id, or an id derived from the message's first location.</param>
 /// <param name="Place">The message's first location.</param>
 /// <param name="Events">In order of time; never empty.</param>
-public sealed record MessageTrace(string TraceId, TracePlace Place, MessageStatus Status, IReadOnlyList<TraceEvent> Events)
+public sealed record MessageTrace(string TraceId, TraceLocation Place, MessageStatus Status, IReadOnlyList<TraceEvent> Events)
 {
     /// <summary>The producer's <c>traceparent</c> header; null if absent or invalid.</summary>
     public string? TraceParent { get; init; }

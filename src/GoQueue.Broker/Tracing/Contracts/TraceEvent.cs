@@ -5,7 +5,7 @@ namespace GoQueue.Broker.Tracing;
 /// <summary>One event in a message's trace.</summary>
 /// <param name="Node">The node that recorded the event.</param>
 /// <param name="Place">The message's location. Delayed delivery, dead-lettering and redrive each create a new one.</param>
-public sealed record TraceEvent(UnixMillis Time, TraceStep Step, string Node, TracePlace Place)
+public sealed record TraceEvent(UnixMillis Time, TraceStep Step, string Node, TraceLocation Place)
 {
     public string? Group { get; init; }
 

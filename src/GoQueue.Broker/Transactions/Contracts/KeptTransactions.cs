@@ -21,9 +21,9 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     public async ValueTask<Result<ProducerIdentity>> BeginAsync(BeginRequest request, CancellationToken cancellationToken)
     {
         clients.Remove(request.TransactionalId);
-        if (!(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(out TransactionImage? begun, out Error refused))
+        if (!(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(out TransactionImage? begun, out Error error))
         {
-            return refused;
+            return error;
         }
 
         ProducerIdentity identity = IdentityOf(begun.Current);
@@ -54,7 +54,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             Remember(transactionalId, client with { IsOpen = true });
         }
 
-        return Told(transactionalId, error);
+        return ToClientError(transactionalId, error);
     }
 
     /// <summary>Commits or aborts. Errors: those of <c>RegisterAsync</c>, and OutcomeUnknown.</summary>
@@ -62,7 +62,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     {
         if (!clients.TryGetValue(transactionalId, out Client client) || client.Identity != identity || !client.IsOpen)
         {
-            return await RepeatEndAsync(transactionalId, identity, isCommit, cancellationToken);
+            return await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken);
         }
 
         Result<ProducerIdentity> ended = await transactions.EndAsync(new TransactionReference(transactionalId, client.Transaction) { KeepsIdentity = true }, isCommit, cancellationToken);
@@ -71,7 +71,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             Remember(transactionalId, new Client(identity, ended.Value, IsOpen: false));
         }
 
-        return Told(transactionalId, ended.Error);
+        return ToClientError(transactionalId, ended.Error);
     }
 
     /// <summary>
@@ -98,7 +98,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         here.TryGet(client.Producer.Id, out TransactionImage? known)
             && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
             && known.State == TransactionState.Ongoing
-            && known.MeantBy(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
+            && known.Resolve(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
             && (partition is not { } one || known.IsRegistered(one))
             ? IdentityOf(known.Current)
             : null;
@@ -107,17 +107,17 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// Handles a retried or delayed end request when no transaction is open on this connection. Aborts one that is open on another
     /// connection before telling the client to abort, so that an in-flight copy of the request cannot still commit it.
     /// </summary>
-    private async ValueTask<Error> RepeatEndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
+    private async ValueTask<Error> HandleRetriedEndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
     {
-        if (!(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error refused))
+        if (!(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error))
         {
-            return refused;
+            return error;
         }
 
         if (known.State == TransactionState.Ongoing)
         {
             Error failed = (await transactions.CancelAsync(transactionalId, cancellationToken)).Error;
-            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded ? await RepeatEndAsync(transactionalId, identity, isCommit, cancellationToken) : failed;
+            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded ? await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken) : failed;
         }
 
         if (!isCommit)
@@ -137,7 +137,7 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             return client;
         }
 
-        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error refused) ? refused
+        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error) ? error
             : known.State == TransactionState.Ongoing ? MustExchange(transactionalId)
             : new Client(identity, IdentityOf(known.Current), IsOpen: false);
     }
@@ -155,11 +155,11 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             : !known.MayExchange(client) ? new Error(ErrorCode.InvalidProducerEpoch,
                 $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
                 + "own id")
-            : known.MeantBy(client) != known.Current ? MustExchange(transactionalId)
+            : known.Resolve(client) != known.Current ? MustExchange(transactionalId)
             : known;
     }
 
-    private Error Told(string transactionalId, Error error)
+    private Error ToClientError(string transactionalId, Error error)
     {
         if (error.Code is not (ErrorCode.PreconditionFailed or ErrorCode.TransactionEnded or ErrorCode.UnknownTransaction))
         {

@@ -15,49 +15,49 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
     /// <summary>
     /// The size limit of queued control frames. Only a server that keeps requesting replies without reading them reaches it.
     /// </summary>
-    private const int MaxNotedBytes = 256 << 10;
+    private const int MaxQueuedBytes = 256 << 10;
 
     /// <summary>The size of the staging buffer for TLS writes.</summary>
     private const int StagingBytes = 128 << 10;
 
-    private readonly SemaphoreSlim turn = new(1, 1);
+    private readonly SemaphoreSlim writeLock = new(1, 1);
     private readonly Lock gate = new();
     private readonly List<ArraySegment<byte>> pieces = []; // guarded by the write semaphore, like the arrays below
     private readonly Dictionary<int, int> windows = []; // by stream: position of its queued WINDOW_UPDATE increment
-    private byte[] noted = new byte[256];
+    private byte[] queued = new byte[256];
     private byte[] leaving = new byte[256];
     private byte[] heads = [];
     private byte[] staging = [];
-    private int notedBytes;
+    private int queuedBytes;
     private volatile Exception? broken; // a frame may be partly written, so no more can follow
 
-    private bool HasNoted => Volatile.Read(ref notedBytes) > 0;
+    private bool HasQueued => Volatile.Read(ref queuedBytes) > 0;
 
     /// <summary>Queues complete frames; <see cref="Flush"/> sends them.</summary>
-    public void Note(ReadOnlySpan<byte> frames)
+    public void Enqueue(ReadOnlySpan<byte> frames)
     {
         lock (gate)
         {
-            int needed = notedBytes + frames.Length;
-            if (needed > MaxNotedBytes)
+            int needed = queuedBytes + frames.Length;
+            if (needed > MaxQueuedBytes)
             {
-                throw new Http2Violation(Http2Error.EnhanceYourCalm, $"{notedBytes} bytes of replies are unread, and the server requests more");
+                throw new Http2Violation(Http2Error.EnhanceYourCalm, $"{queuedBytes} bytes of replies are unread, and the server requests more");
             }
 
-            if (needed > noted.Length)
+            if (needed > queued.Length)
             {
-                Array.Resize(ref noted, Math.Max(needed, noted.Length * 2));
+                Array.Resize(ref queued, Math.Max(needed, queued.Length * 2));
             }
 
-            frames.CopyTo(noted.AsSpan(notedBytes));
-            Volatile.Write(ref notedBytes, needed);
+            frames.CopyTo(queued.AsSpan(queuedBytes));
+            Volatile.Write(ref queuedBytes, needed);
         }
     }
 
     /// <summary>Queues a WINDOW_UPDATE, or adds to one that is already queued, which bounds their number.</summary>
     /// <param name="call">The stream ID; 0 for the connection.</param>
     /// <param name="bytes">The window increment.</param>
-    public void NoteWindow(int call, int bytes)
+    public void EnqueueWindowUpdate(int call, int bytes)
     {
         lock (gate)
         {
@@ -65,20 +65,20 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             {
                 Span<byte> frame = stackalloc byte[FrameHeader.Size + sizeof(int)];
                 new FrameHeader(sizeof(int), FrameType.WindowUpdate, FrameFlags.None, call).Write(frame);
-                Note(frame);
-                windows[call] = at = notedBytes - sizeof(int);
+                Enqueue(frame);
+                windows[call] = at = queuedBytes - sizeof(int);
             }
 
-            BinaryPrimitives.WriteInt32BigEndian(noted.AsSpan(at), BinaryPrimitives.ReadInt32BigEndian(noted.AsSpan(at)) + bytes);
+            BinaryPrimitives.WriteInt32BigEndian(queued.AsSpan(at), BinaryPrimitives.ReadInt32BigEndian(queued.AsSpan(at)) + bytes);
         }
     }
 
     /// <summary>Sends the queued frames, or leaves them to the active writer.</summary>
     public void Flush()
     {
-        if (HasNoted && turn.Wait(0))
+        if (HasQueued && writeLock.Wait(0))
         {
-            _ = SendNotedAsync();
+            _ = SendQueuedAsync();
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
     /// <param name="isLast">Whether to set END_STREAM.</param>
     public async ValueTask SendAsync(int call, ReadOnlyMemory<byte> data, int maxFrameBytes, bool isLast)
     {
-        await turn.WaitAsync().ConfigureAwait(false);
+        await writeLock.WaitAsync().ConfigureAwait(false);
         try
         {
             if (broken is { } before)
@@ -113,21 +113,21 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
         }
         finally
         {
-            turn.Release();
+            writeLock.Release();
         }
 
         Flush(); // frames queued during this write
     }
 
     /// <summary>Sends the queued frames. Never throws; the receive loop detects a broken connection.</summary>
-    private async Task SendNotedAsync()
+    private async Task SendQueuedAsync()
     {
         bool goesOn = true;
         while (goesOn)
         {
             try
             {
-                await stream.WriteAsync(TakeNoted()).ConfigureAwait(false);
+                await stream.WriteAsync(TakeQueued()).ConfigureAwait(false);
                 await stream.FlushAsync().ConfigureAwait(false);
             }
             catch (Exception problem)
@@ -135,16 +135,16 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
                 broken ??= problem;
             }
 
-            turn.Release();
+            writeLock.Release();
             // Recheck after releasing: a thread that queued frames earlier found the semaphore taken.
-            goesOn = broken is null && HasNoted && turn.Wait(0);
+            goesOn = broken is null && HasQueued && writeLock.Wait(0);
         }
     }
 
     private async ValueTask SendPiecesAsync(Socket to, int call, ArraySegment<byte> data, int maxFrameBytes, bool isLast)
     {
         pieces.Clear();
-        ReadOnlyMemory<byte> first = TakeNoted();
+        ReadOnlyMemory<byte> first = TakeQueued();
         int bytes = first.Length;
         if (bytes > 0)
         {
@@ -180,9 +180,9 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
 
     private async ValueTask SendCopiesAsync(int call, ReadOnlyMemory<byte> data, int maxFrameBytes, bool isLast)
     {
-        if (HasNoted)
+        if (HasQueued)
         {
-            await stream.WriteAsync(TakeNoted()).ConfigureAwait(false);
+            await stream.WriteAsync(TakeQueued()).ConfigureAwait(false);
         }
 
         staging = staging.Length == 0 ? new byte[StagingBytes] : staging;
@@ -207,14 +207,14 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
     private static FrameHeader HeadOf(int call, int bytes, bool isLast) => new(bytes, FrameType.Data, isLast ? FrameFlags.EndOfCall : FrameFlags.None, call);
 
     /// <summary>Dequeues the queued frames. The caller holds the write semaphore and must send them before releasing it.</summary>
-    private ReadOnlyMemory<byte> TakeNoted()
+    private ReadOnlyMemory<byte> TakeQueued()
     {
         lock (gate)
         {
-            int count = notedBytes;
-            (noted, leaving) = (leaving, noted);
+            int count = queuedBytes;
+            (queued, leaving) = (leaving, queued);
             windows.Clear();
-            Volatile.Write(ref notedBytes, 0);
+            Volatile.Write(ref queuedBytes, 0);
             return leaving.AsMemory(0, count);
         }
     }

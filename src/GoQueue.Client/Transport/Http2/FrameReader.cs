@@ -38,11 +38,11 @@ internal sealed class FrameReader(IFrameHandler handler)
     private bool isBulk;
 
     /// <summary>Where to put the next bytes; never empty.</summary>
-    public Memory<byte> GetRoom()
+    public Memory<byte> GetMemory()
     {
         if (dataLeft >= DirectBytes && !needsPadLength && body is not null)
         {
-            Memory<byte> room = body.GetRoom();
+            Memory<byte> room = body.GetMemory();
             if (room.Length >= DirectBytes)
             {
                 isDirect = true;
@@ -50,7 +50,7 @@ internal sealed class FrameReader(IFrameHandler handler)
             }
         }
 
-        MakeRoom();
+        EnsureBufferSpace();
         return isBulk && !isInFrame ? buffer.AsMemory(end, Math.Min(HeadBytes, buffer.Length - end)) : buffer.AsMemory(end);
     }
 
@@ -142,7 +142,7 @@ internal sealed class FrameReader(IFrameHandler handler)
         while (dataLeft > 0 && end > start)
         {
             int count = Math.Min(dataLeft, end - start);
-            Memory<byte> room = body is null ? default : body.GetRoom();
+            Memory<byte> room = body is null ? default : body.GetMemory();
             if (!room.IsEmpty)
             {
                 count = Math.Min(count, room.Length);
@@ -193,7 +193,7 @@ internal sealed class FrameReader(IFrameHandler handler)
     }
 
     /// <summary>Ensures buffer space for at least one more byte and for the current control frame or frame header.</summary>
-    private void MakeRoom()
+    private void EnsureBufferSpace()
     {
         if (start == end)
         {

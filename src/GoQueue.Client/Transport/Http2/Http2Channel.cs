@@ -13,11 +13,11 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
     private bool isDisposed;
 
     /// <summary>False after a protocol error with the node or a proxy. The client then falls back to <see cref="HttpClient"/>.</summary>
-    public bool IsUsable => !connector.WasMisunderstood;
+    public bool IsUsable => !connector.HadProtocolError;
 
     /// <exception cref="IOException">The call did not get through.</exception>
     /// <exception cref="HttpRequestException">There is no connection.</exception>
-    public async Task<Http2AnswerStream> OpenAsync(string path, ReadOnlyMemory<byte> request, int maxMessageBytes, CancellationToken cancellationToken)
+    public async Task<Http2ResponseStream> OpenAsync(string path, ReadOnlyMemory<byte> request, int maxMessageBytes, CancellationToken cancellationToken)
     {
         byte[] head = RequestHead.Write(address, path, options.ClientId, options.Credential?.ToHeader());
         for (bool isRetry = false; ; isRetry = true)
@@ -28,7 +28,7 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
             try
             {
                 call ??= await BeginAsync(messages, head, isRetry, cancellationToken).ConfigureAwait(false);
-                return await Http2AnswerStream.OpenAsync(call, messages, request, cancellationToken).ConfigureAwait(false);
+                return await Http2ResponseStream.OpenAsync(call, messages, request, cancellationToken).ConfigureAwait(false);
             }
             catch (IOException) when (!isFresh && !cancellationToken.IsCancellationRequested)
             {

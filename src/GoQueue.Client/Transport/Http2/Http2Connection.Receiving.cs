@@ -19,7 +19,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         {
             while (true)
             {
-                int count = await stream.ReadAsync(reader.GetRoom()).ConfigureAwait(false);
+                int count = await stream.ReadAsync(reader.GetMemory()).ConfigureAwait(false);
                 if (count == 0)
                 {
                     break;
@@ -44,7 +44,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         received += frame.Length;
         if (received >= ConnectionWindowBytes / 4)
         {
-            output.NoteWindow(0, received);
+            output.EnqueueWindowUpdate(0, received);
             received = 0;
         }
 
@@ -85,7 +85,7 @@ internal sealed partial class Http2Connection : IFrameHandler
                 Require(payload.Length == 8 && frame.Call == 0, Http2Error.FrameSize, frame);
                 if (!frame.Has(FrameHeader.Ack))
                 {
-                    output.Note(Frame(FrameType.Ping, 0, payload, FrameHeader.Ack));
+                    output.Enqueue(Frame(FrameType.Ping, 0, payload, FrameHeader.Ack));
                 }
 
                 break;
@@ -170,7 +170,7 @@ internal sealed partial class Http2Connection : IFrameHandler
             Apply(BinaryPrimitives.ReadUInt16BigEndian(payload), BinaryPrimitives.ReadUInt32BigEndian(payload[2..]));
         }
 
-        output.Note(Frame(FrameType.Settings, 0, [], FrameHeader.Ack));
+        output.Enqueue(Frame(FrameType.Settings, 0, [], FrameHeader.Ack));
         greeted.TrySetResult();
     }
 
@@ -280,7 +280,7 @@ internal sealed partial class Http2Connection : IFrameHandler
         if (because is Http2Violation violation)
         {
             misunderstood();
-            SayGoodbye(violation.Code);
+            SendGoAway(violation.Code);
         }
 
         Close(because);
@@ -301,11 +301,11 @@ internal sealed partial class Http2Connection : IFrameHandler
     }
 
     /// <summary>Sends a best-effort GOAWAY to help server-side diagnosis.</summary>
-    private void SayGoodbye(Http2Error code)
+    private void SendGoAway(Http2Error code)
     {
         try
         {
-            output.Note(Frame(FrameType.GoAway, 0, [0, 0, 0, 0, .. Number((int)code)]));
+            output.Enqueue(Frame(FrameType.GoAway, 0, [0, 0, 0, 0, .. Number((int)code)]));
             output.Flush();
         }
         catch (Http2Violation)

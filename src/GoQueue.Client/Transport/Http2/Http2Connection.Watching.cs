@@ -43,7 +43,7 @@ internal sealed partial class Http2Connection
         else if (time.GetElapsedTime(received, now) >= PingAfter)
         {
             pingedAt = now;
-            output.Note(Frame(FrameType.Ping, 0, new byte[8]));
+            output.Enqueue(Frame(FrameType.Ping, 0, new byte[8]));
             output.Flush();
         }
     }

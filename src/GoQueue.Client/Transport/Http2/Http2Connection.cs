@@ -24,7 +24,7 @@ internal sealed partial class Http2Connection : IDisposable
     /// <summary>The maximum size of one send, which bounds the number of buffers per system call.</summary>
     private const int MaxSendBytes = 1 << 20;
 
-    private static readonly byte[] Greeting =
+    private static readonly byte[] Preface =
     [
         .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
         .. Frame(FrameType.Settings, 0, [.. Setting(1, 0), .. Setting(2, 0), .. Setting(4, CallWindowBytes), .. Setting(5, FrameReader.MaxFrameBytes), .. Setting(6, FrameReader.MaxControlBytes)]),
@@ -66,7 +66,7 @@ internal sealed partial class Http2Connection : IDisposable
     /// <summary>Sends the connection preface and waits for the server's SETTINGS.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        await stream.WriteAsync(Greeting, cancellationToken).ConfigureAwait(false);
+        await stream.WriteAsync(Preface, cancellationToken).ConfigureAwait(false);
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
         _ = ReceiveAsync(); // never throws, and ends with the connection
         await greeted.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -91,7 +91,7 @@ internal sealed partial class Http2Connection : IDisposable
                 ReadOnlySpan<byte> part = head[at..Math.Min(head.Length, at + maxFrameBytes)];
                 FrameFlags flags = at + part.Length == head.Length ? FrameFlags.EndOfHeaders : FrameFlags.None;
                 // queued under the lock, so that streams open in ID order
-                output.Note(Frame(at == 0 ? FrameType.Headers : FrameType.Continuation, lastCall, part, flags));
+                output.Enqueue(Frame(at == 0 ? FrameType.Headers : FrameType.Continuation, lastCall, part, flags));
             }
         }
 
@@ -128,7 +128,7 @@ internal sealed partial class Http2Connection : IDisposable
                 return; // a server may close the connection for a frame that follows RST_STREAM
             }
 
-            output.NoteWindow(call.Id, bytes);
+            output.EnqueueWindowUpdate(call.Id, bytes);
         }
 
         output.Flush();
@@ -149,7 +149,7 @@ internal sealed partial class Http2Connection : IDisposable
 
         try
         {
-            output.Note(Frame(FrameType.Reset, call.Id, Number((int)Http2Error.Cancel)));
+            output.Enqueue(Frame(FrameType.Reset, call.Id, Number((int)Http2Error.Cancel)));
             output.Flush();
         }
         catch (Http2Violation flooded)

@@ -8,12 +8,12 @@ namespace GoQueue.Client.Transport.Http2;
 /// <summary>Opens connections to one node, as <see cref="HttpClient"/> would with the same options.</summary>
 internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
 {
-    private volatile bool wasMisunderstood;
+    private volatile bool hadProtocolError;
 
     public Uri Address => address;
 
     /// <summary>Whether a connection has ended with an HTTP/2 protocol error.</summary>
-    public bool WasMisunderstood => wasMisunderstood;
+    public bool HadProtocolError => hadProtocolError;
 
     /// <exception cref="HttpRequestException">The connection could not be opened.</exception>
     public async Task<Http2Connection> OpenAsync(CancellationToken cancellationToken)
@@ -51,7 +51,7 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
                 stream = await EncryptAsync(stream, cancellationToken).ConfigureAwait(false);
             }
 
-            connection = new Http2Connection(stream, isEncrypted ? null : socket, TimeProvider.System, () => wasMisunderstood = true);
+            connection = new Http2Connection(stream, isEncrypted ? null : socket, TimeProvider.System, () => hadProtocolError = true);
             await connection.StartAsync(cancellationToken).ConfigureAwait(false);
             return connection;
         }

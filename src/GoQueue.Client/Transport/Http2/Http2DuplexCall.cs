@@ -20,13 +20,13 @@ internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int
         CancellationTokenRegistration ending = cancellationToken.UnsafeRegister(static connection => ((Http2Connection)connection!).Dispose(), connection);
         await using (ending.ConfigureAwait(false))
         {
-            AnswerBody answers = new(maxAnswerBytes, take, wake);
-            Http2Call begun = answers.BeginOn(connection, head) ?? throw new IOException("the server is not accepting calls");
+            CallbackResponseBody responses = new(maxAnswerBytes, take, wake);
+            Http2Call begun = responses.BeginOn(connection, head) ?? throw new IOException("the server is not accepting calls");
             connection.Flush();
             call = begun;
             wake();
             HttpResponseMessage response = GrpcChannel.Check(connector.Address, await begun.Opened.ConfigureAwait(false));
-            await answers.Ended.ConfigureAwait(false);
+            await responses.Ended.ConfigureAwait(false);
             return response;
         }
     }

@@ -6,7 +6,7 @@ internal interface IResponseBody
     /// <summary>
     /// Returns a buffer that is writable until <see cref="Advance"/> or <see cref="End"/>; empty if the response was abandoned.
     /// </summary>
-    Memory<byte> GetRoom();
+    Memory<byte> GetMemory();
 
     /// <summary>Commits the bytes that were written to the buffer.</summary>
     void Advance(int count);

@@ -81,7 +81,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
         changed.Set();
     }
 
-    Memory<byte> IResponseBody.GetRoom()
+    Memory<byte> IResponseBody.GetMemory()
     {
         lock (gate)
         {
@@ -139,7 +139,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
             }
         }
 
-        Tell();
+        SendWindowUpdate();
         if (isNews)
         {
             changed.Set();
@@ -190,7 +190,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
             Return(GrpcFrame.PrefixBytes + message.Filled);
         }
 
-        Tell();
+        SendWindowUpdate();
     }
 
     /// <summary>Takes the first message if it is whole.</summary>
@@ -237,7 +237,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
     }
 
     /// <summary>Sends a window update once a quarter of the window has been freed.</summary>
-    private void Tell()
+    private void SendWindowUpdate()
     {
         int bytes;
         lock (gate)

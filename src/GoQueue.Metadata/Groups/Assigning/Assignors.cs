@@ -14,7 +14,7 @@ internal static class Assignors
     {
         Assignor.Sticky => new StickyAssignment(subscriptions, holdings).Run(),
         Assignor.Range => AssignRanges(subscriptions, holdings),
-        Assignor.RoundRobin => AssignInTurn(subscriptions, holdings),
+        Assignor.RoundRobin => AssignRoundRobin(subscriptions, holdings),
         Assignor.Single => AssignToOne(subscriptions, holdings),
         _ => throw new InvariantViolationException($"assignor {assignor} has no rule"),
     };
@@ -30,7 +30,7 @@ internal static class Assignors
             for (int i = 0; i < owners.Length; i++)
             {
                 // The member whose share [k * P / n, (k + 1) * P / n) holds i, with the larger shares first.
-                owners[i] = readers.Length == 0 ? Subscriptions.Nobody : readers[ShareOf(i, owners.Length, readers.Length)];
+                owners[i] = readers.Length == 0 ? Subscriptions.Unassigned : readers[ShareOf(i, owners.Length, readers.Length)];
             }
 
             target[topic] = owners;
@@ -58,17 +58,17 @@ internal static class Assignors
         int[][] target = new int[holdings.Count][];
         for (int topic = 0; topic < target.Length; topic++)
         {
-            int reader = ReadersOf(holdings[topic]).Concat(active).Where(member => subscriptions.Reads(member, topic)).DefaultIfEmpty(Subscriptions.Nobody).First();
+            int reader = ReadersOf(holdings[topic]).Concat(active).Where(member => subscriptions.Reads(member, topic)).DefaultIfEmpty(Subscriptions.Unassigned).First();
             target[topic] = [.. Enumerable.Repeat(reader, holdings[topic].Length)];
         }
 
         return target;
 
-        static IEnumerable<int> ReadersOf(Holding[] topic) => topic.Where(holding => holding.Member != Subscriptions.Nobody).OrderBy(holding => holding.IsLeaving).Select(holding => holding.Member);
+        static IEnumerable<int> ReadersOf(Holding[] topic) => topic.Where(holding => holding.Member != Subscriptions.Unassigned).OrderBy(holding => holding.IsLeaving).Select(holding => holding.Member);
     }
 
     /// <summary>Assigns round-robin across all topics, skipping members that do not subscribe to the topic.</summary>
-    private static int[][] AssignInTurn(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
+    private static int[][] AssignRoundRobin(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
     {
         int count = subscriptions.Members.Count;
         int next = 0;
@@ -85,7 +85,7 @@ internal static class Assignors
                     tried++;
                 }
 
-                target[topic][i] = tried < count ? next : Subscriptions.Nobody;
+                target[topic][i] = tried < count ? next : Subscriptions.Unassigned;
                 next = (next + 1) % count;
             }
         }

@@ -35,7 +35,7 @@ public sealed class RebalancePlan
     {
         if (group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is { IsAssignedByMembers: true })
         {
-            return ChosenOwners.Next(image, group, change, at);
+            return ClientAssignmentPlan.Next(image, group, change, at);
         }
 
         RebalancePlan plan = new(image, group, change);
@@ -93,7 +93,7 @@ public sealed class RebalancePlan
         PartitionOwner owner = group.OwnerOf(partition);
         int member = change.Successors.GetValueOrDefault(owner.Member, owner.Member);
         bool isFree = change.Released.Contains(partition) || !places.ContainsKey(member);
-        return isFree ? new Holding(Subscriptions.Nobody, IsLeaving: false) : new Holding(places[member], owner.IsRevoked);
+        return isFree ? new Holding(Subscriptions.Unassigned, IsLeaving: false) : new Holding(places[member], owner.IsRevoked);
     }
 
     private IEnumerable<OwnerChange> Changes(TopicImage topic, int[] target)
@@ -102,8 +102,8 @@ public sealed class RebalancePlan
         {
             TopicPartition partition = new(topic.Id, new PartitionIndex(i));
             PartitionOwner owner = group.OwnerOf(partition);
-            int wanted = target[i] == Subscriptions.Nobody ? 0 : subscriptions!.Members[target[i]].Id.Number;
-            bool isFree = owner.IsNobody || change.Left.ContainsKey(owner.Member) || change.Released.Contains(partition);
+            int wanted = target[i] == Subscriptions.Unassigned ? 0 : subscriptions!.Members[target[i]].Id.Number;
+            bool isFree = owner.IsUnassigned || change.Left.ContainsKey(owner.Member) || change.Released.Contains(partition);
             if (isFree)
             {
                 wanted = group.IsPaused ? 0 : wanted; // A paused group's offsets may be in the middle of a reset.

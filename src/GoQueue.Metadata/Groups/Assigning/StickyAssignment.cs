@@ -34,7 +34,7 @@ internal sealed class StickyAssignment
         {
             for (int i = 0; i < target[topic].Length; i++)
             {
-                if (target[topic][i] == Subscriptions.Nobody && LeastLoaded(topic) is { } taker)
+                if (target[topic][i] == Subscriptions.Unassigned && LeastLoaded(topic) is { } taker)
                 {
                     Give((topic, i), taker);
                 }
@@ -56,7 +56,7 @@ internal sealed class StickyAssignment
             for (int i = 0; i < holdings[topic].Length; i++)
             {
                 Holding holding = holdings[topic][i];
-                if (holding.Member == Subscriptions.Nobody || holding.IsLeaving != isLeaving)
+                if (holding.Member == Subscriptions.Unassigned || holding.IsLeaving != isLeaving)
                 {
                     continue;
                 }
@@ -67,7 +67,7 @@ internal sealed class StickyAssignment
                 }
                 else
                 {
-                    target[topic][i] = Subscriptions.Nobody;
+                    target[topic][i] = Subscriptions.Unassigned;
                 }
             }
         }

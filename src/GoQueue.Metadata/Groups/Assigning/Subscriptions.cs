@@ -6,7 +6,7 @@ namespace GoQueue.Metadata.Groups.Assigning;
 /// <summary>The input of an assignor: which members subscribe to which topics. Members and topics are identified by list index.</summary>
 internal sealed class Subscriptions
 {
-    public const int Nobody = -1;
+    public const int Unassigned = -1;
 
     private readonly int[] classOf;
     private readonly bool[][] readsByClass;
@@ -46,7 +46,7 @@ internal sealed class Subscriptions
 }
 
 /// <summary>The current ownership of a partition.</summary>
-/// <param name="Member">The owner's member index; <see cref="Subscriptions.Nobody"/> if unassigned.</param>
+/// <param name="Member">The owner's member index; <see cref="Subscriptions.Unassigned"/> if unassigned.</param>
 /// <param name="IsLeaving">
 /// True if the partition is being revoked from that member. If the member must lose a partition, this one moves first.
 /// </param>

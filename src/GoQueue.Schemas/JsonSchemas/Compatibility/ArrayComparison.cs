@@ -3,18 +3,18 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 
 /// <summary>Compares the keywords that describe the items of an array.</summary>
-internal sealed class ArrayComparison(JsonComparison comparison, JsonPlace reader, Conjunction writer)
+internal sealed class ArrayComparison(JsonComparison comparison, JsonSubschema reader, Conjunction writer)
 {
     private const string Unevaluated = "unevaluatedItems";
 
     public IEnumerable<string> Compare() => CompareContents().Concat(CompareItems());
 
-    private static long MinContains(JsonPlace place) => JsonBounds.Count(place, "minContains") ?? 1;
+    private static long MinContains(JsonSubschema subschema) => JsonBounds.Count(subschema, "minContains") ?? 1;
 
     private IEnumerable<string> CompareContents()
     {
         if (reader["uniqueItems"] is { ValueKind: JsonValueKind.True }
-            && !writer.Having("uniqueItems").Any(static place => place["uniqueItems"] is { ValueKind: JsonValueKind.True }))
+            && !writer.Having("uniqueItems").Any(static subschema => subschema["uniqueItems"] is { ValueKind: JsonValueKind.True }))
         {
             yield return "/uniqueItems: the writer allows duplicate items";
         }
@@ -25,8 +25,8 @@ internal sealed class ArrayComparison(JsonComparison comparison, JsonPlace reade
         }
 
         long minimum = MinContains(reader);
-        if (minimum > 0 && !writer.Having("contains").Any(place =>
-            MinContains(place) >= minimum && place.Child("contains") is { } other && comparison.Accepts(wanted, other)))
+        if (minimum > 0 && !writer.Having("contains").Any(jsonSubschema =>
+            MinContains(jsonSubschema) >= minimum && jsonSubschema.Child("contains") is { } other && comparison.Accepts(wanted, other)))
         {
             yield return minimum == 1
                 ? "/contains: the writer allows arrays without a matching item"
@@ -50,7 +50,7 @@ internal sealed class ArrayComparison(JsonComparison comparison, JsonPlace reade
 
         // The index after the longest tuple represents all further items.
         int longest = writer.Declarations(Unevaluated).Concat(comparison.Context.AllOf(reader).Declarations(Unevaluated))
-            .Max(static place => place.CountOf(place.TupleKeyword));
+            .Max(static subschema => subschema.CountOf(subschema.TupleKeyword));
         JsonMember[] items = [.. comparison.Context.Findings.Metered(Enumerable.Range(0, longest + 1))
             .TakeWhile(index => !BoundsComparison.HasAtMost(writer, "maxItems", index))
             .Select(static index => new JsonMember(Index: index))];

@@ -11,7 +11,7 @@ internal static class BoundsComparison
         (JsonTypes.Object, "minProperties", "maxProperties"),
     ];
 
-    public static IEnumerable<string> Compare(JsonPlace reader, Conjunction writer, Findings findings)
+    public static IEnumerable<string> Compare(JsonSubschema reader, Conjunction writer, CompatibilityFindings findings)
     {
         if (reader["const"] is not null || reader["enum"] is { ValueKind: JsonValueKind.Array })
         {
@@ -20,7 +20,7 @@ internal static class BoundsComparison
 
         foreach ((_, string min, string max) in Sizes.Where(size => writer.Types.HasFlag(size.Type)))
         {
-            if (JsonBounds.Count(reader, min) is { } minimum and > 0 && !writer.Having(min).Any(place => JsonBounds.Count(place, min) >= minimum))
+            if (JsonBounds.Count(reader, min) is { } minimum and > 0 && !writer.Having(min).Any(subschema => JsonBounds.Count(subschema, min) >= minimum))
             {
                 yield return $"/{min}: the writer allows fewer than {minimum}";
             }
@@ -32,7 +32,7 @@ internal static class BoundsComparison
         }
 
         if (writer.Types.HasFlag(JsonTypes.String) && JsonBounds.Pattern(reader) is { } pattern
-            && writer.Having("pattern").All(place => JsonBounds.Pattern(place) != pattern))
+            && writer.Having("pattern").All(jsonSubschema => JsonBounds.Pattern(jsonSubschema) != pattern))
         {
             yield return $"/pattern: the writer allows values beyond {pattern}";
         }
@@ -44,9 +44,9 @@ internal static class BoundsComparison
     }
 
     public static bool HasAtMost(Conjunction writer, string keyword, long maximum) =>
-        writer.Having(keyword).Any(place => JsonBounds.Count(place, keyword) <= maximum);
+        writer.Having(keyword).Any(subschema => JsonBounds.Count(subschema, keyword) <= maximum);
 
-    private static List<string> CompareNumbers(JsonPlace reader, Conjunction writer, Findings findings)
+    private static List<string> CompareNumbers(JsonSubschema reader, Conjunction writer, CompatibilityFindings findings)
     {
         List<string> reasons = [];
         if ((writer.Types & JsonTypes.Number) == JsonTypes.None || JsonBounds.Numbers(reader) is not { } bounds)

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 
 /// <summary>The work limit and the caches of one compatibility check. The caches keep the check linear in the size of the schemas.</summary>
-internal sealed class ComparisonContext(Findings findings)
+internal sealed class ComparisonContext(CompatibilityFindings findings)
 {
     private static readonly HashSet<string> Constraints =
     [
@@ -15,24 +15,24 @@ internal sealed class ComparisonContext(Findings findings)
     ];
 
     private readonly JsonRuleCompiler compiler = new();
-    private readonly Dictionary<JsonPlace, int> ids = [];
+    private readonly Dictionary<JsonSubschema, int> ids = [];
     private readonly Dictionary<string, Conjunction> conjunctions = [];
-    private readonly Dictionary<(JsonPlace, string), Coverage> coverages = [];
-    private readonly Dictionary<(JsonPlace, string), SimilarityIndex> branches = [];
+    private readonly Dictionary<(JsonSubschema, string), Coverage> coverages = [];
+    private readonly Dictionary<(JsonSubschema, string), SimilarityIndex> branches = [];
 
-    public Findings Findings { get; } = findings;
+    public CompatibilityFindings Findings { get; } = findings;
 
-    /// <summary>False for a schema that has only annotations and <see cref="JsonPlace.Parts"/>.</summary>
-    public static bool HasOwnConstraints(JsonPlace place) => place.IsFalse || (!place.IsOnlyReference
-        && (place.Node.Members.Count > Constraints.Count || place.Node.Members.Any(static keyword => Constraints.Contains(keyword.Name))));
+    /// <summary>False for a schema that has only annotations and <see cref="JsonSubschema.Parts"/>.</summary>
+    public static bool HasOwnConstraints(JsonSubschema subschema) => subschema.IsFalse || (!subschema.IsOnlyReference
+        && (subschema.Node.Members.Count > Constraints.Count || subschema.Node.Members.Any(static keyword => Constraints.Contains(keyword.Name))));
 
-    public Conjunction AllOf(params IEnumerable<JsonPlace> schemas) => AllOf(schemas, [], JsonTypes.All);
+    public Conjunction AllOf(params IEnumerable<JsonSubschema> schemas) => AllOf(schemas, [], JsonTypes.All);
 
     /// <summary>Expands references and <c>allOf</c>. Equal conjunctions are the same instance.</summary>
-    public Conjunction AllOf(IEnumerable<JsonPlace> schemas, IReadOnlyList<JsonPlace> chosenBranches, JsonTypes types)
+    public Conjunction AllOf(IEnumerable<JsonSubschema> schemas, IReadOnlyList<JsonSubschema> chosenBranches, JsonTypes types)
     {
-        List<JsonPlace> places = [.. schemas.Distinct()];
-        HashSet<JsonPlace> seen = [.. places];
+        List<JsonSubschema> places = [.. schemas.Distinct()];
+        HashSet<JsonSubschema> seen = [.. places];
         for (int i = 0; i < places.Count; i++)
         {
             Findings.Spend(32 + places[i].CountOf("allOf"));
@@ -40,18 +40,18 @@ internal sealed class ComparisonContext(Findings findings)
             places.AddRange(places[i].Parts.Where(seen.Add));
         }
 
-        places.RemoveAll(static place => !HasOwnConstraints(place));
+        places.RemoveAll(static subschema => !HasOwnConstraints(subschema));
         string key = $"{(int)types} {KeyOf(places)} {KeyOf(chosenBranches)}";
         return conjunctions.GetValueOrDefault(key) ?? (conjunctions[key] = new Conjunction(this, places, chosenBranches, types));
     }
 
-    public Coverage CoverageOf(JsonPlace owner, string keyword) =>
+    public Coverage CoverageOf(JsonSubschema owner, string keyword) =>
         coverages.GetValueOrDefault((owner, keyword)) ?? (coverages[(owner, keyword)] = new Coverage(owner, keyword, Findings));
 
-    public SimilarityIndex BranchesOf(JsonPlace owner, string keyword) =>
+    public SimilarityIndex BranchesOf(JsonSubschema owner, string keyword) =>
         branches.GetValueOrDefault((owner, keyword)) ?? (branches[(owner, keyword)] = new SimilarityIndex(owner.List(keyword), Findings));
 
-    public bool IsValid(JsonPlace schema, JsonElement value)
+    public bool IsValid(JsonSubschema schema, JsonElement value)
     {
         Findings.Spend(2);
         Utf8JsonReader reader = new(JsonMarshal.GetRawUtf8Value(value));
@@ -59,6 +59,6 @@ internal sealed class ComparisonContext(Findings findings)
         return JsonRule.Fits(compiler.Make(schema), reader, Findings.Budget);
     }
 
-    private string KeyOf(IEnumerable<JsonPlace> places) =>
-        string.Join(',', places.Select(place => ids.TryAdd(place, ids.Count) ? ids.Count - 1 : ids[place]).Order());
+    private string KeyOf(IEnumerable<JsonSubschema> places) =>
+        string.Join(',', places.Select(subschema => ids.TryAdd(subschema, ids.Count) ? ids.Count - 1 : ids[subschema]).Order());
 }

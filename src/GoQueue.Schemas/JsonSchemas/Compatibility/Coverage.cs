@@ -5,15 +5,15 @@ namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 /// <summary>The subschemas that can exempt a property or item from one <c>unevaluatedProperties</c> or <c>unevaluatedItems</c>.</summary>
 internal sealed class Coverage
 {
-    private readonly JsonPlace owner;
+    private readonly JsonSubschema owner;
     private readonly string keyword;
-    private readonly Findings findings;
+    private readonly CompatibilityFindings findings;
     private readonly List<Entry> all = [];
     private readonly HashSet<Entry> seen = [];
     private readonly ILookup<string, Entry> byPropertyName;
     private readonly Entry[] withoutNames;
 
-    public Coverage(JsonPlace owner, string keyword, Findings findings)
+    public Coverage(JsonSubschema owner, string keyword, CompatibilityFindings findings)
     {
         this.owner = owner;
         this.keyword = keyword;
@@ -35,7 +35,7 @@ internal sealed class Coverage
     public IEnumerable<Entry> Covering(JsonMember member) => findings.Metered(member.Name is { } name ? byPropertyName[name] : []).Concat(
         withoutNames.Where(entry => member.SchemasIn(entry.Schema, findings).Count > 0 || (entry.Schema != owner && entry.Schema[keyword] is not null)));
 
-    private void Add(JsonPlace? schema, ImmutableStack<Condition> conditions)
+    private void Add(JsonSubschema? schema, ImmutableStack<Condition> conditions)
     {
         if (schema is not { IsObject: true } || !seen.Add(new Entry(schema, conditions)))
         {
@@ -44,17 +44,17 @@ internal sealed class Coverage
 
         findings.Step();
         all.Add(new Entry(schema, conditions));
-        foreach (JsonPlace part in findings.Metered(schema.Parts))
+        foreach (JsonSubschema part in findings.Metered(schema.Parts))
         {
             Add(part, conditions);
         }
 
-        foreach (JsonPlace branch in findings.Metered(schema.List("anyOf").Concat(schema.List("oneOf"))))
+        foreach (JsonSubschema branch in findings.Metered(schema.List("anyOf").Concat(schema.List("oneOf"))))
         {
             Add(branch, conditions.Push(new Condition.Matches(branch)));
         }
 
-        foreach ((string name, JsonPlace dependent) in findings.Metered(schema.Dependencies))
+        foreach ((string name, JsonSubschema dependent) in findings.Metered(schema.Dependencies))
         {
             Add(dependent, conditions.Push(new Condition.HasProperty(name)));
         }
@@ -68,5 +68,5 @@ internal sealed class Coverage
     }
 
     /// <summary>A subschema that applies to the owner's value if all conditions are met.</summary>
-    public sealed record Entry(JsonPlace Schema, ImmutableStack<Condition> Conditions);
+    public sealed record Entry(JsonSubschema Schema, ImmutableStack<Condition> Conditions);
 }

@@ -38,7 +38,7 @@ internal sealed class JsonComparison
     /// <summary>The comparison in which a default does not satisfy <c>required</c>. Conditions and negations need it.</summary>
     public JsonComparison Strict { get; }
 
-    public static IReadOnlyList<string> Compare(JsonScope reader, JsonScope writer, Findings findings)
+    public static IReadOnlyList<string> Compare(JsonScope reader, JsonScope writer, CompatibilityFindings findings)
     {
         ComparisonContext context = new(findings);
         JsonComparison shallow = new(context, Mode.DirectMembersOnly, new JsonComparison(context, Mode.BoundsOnly, null));
@@ -46,28 +46,28 @@ internal sealed class JsonComparison
     }
 
     /// <summary>Returns the reasons why the reader rejects some of the writer's values.</summary>
-    public IReadOnlyList<string> Conflicts(JsonPlace reader, Conjunction writer, string path)
+    public IReadOnlyList<string> Conflicts(JsonSubschema reader, Conjunction writer, string path)
     {
         IReadOnlyList<string> relative = RelativeConflicts(reader, writer);
-        return relative.Count == 0 ? [] : [.. relative.Select(reason => Findings.Shorten(path + reason))];
+        return relative.Count == 0 ? [] : [.. relative.Select(reason => CompatibilityFindings.Shorten(path + reason))];
     }
 
-    public bool Accepts(JsonPlace reader, Conjunction writer) => RelativeConflicts(reader, writer).Count == 0;
+    public bool Accepts(JsonSubschema reader, Conjunction writer) => RelativeConflicts(reader, writer).Count == 0;
 
-    public bool Accepts(JsonPlace reader, JsonPlace writer) => Accepts(reader, Context.AllOf(writer));
+    public bool Accepts(JsonSubschema reader, JsonSubschema writer) => Accepts(reader, Context.AllOf(writer));
 
     /// <summary>True if none of the writer's values matches the schema.</summary>
-    public bool Excludes(Conjunction writer, JsonPlace schema) =>
+    public bool Excludes(Conjunction writer, JsonSubschema schema) =>
         writer.Children("not").Any(excluded => Strict.Accepts(excluded, schema)) || IsUnsatisfiable(writer.And(schema));
 
     /// <summary>Rejects an unrelated candidate by its direct members, before its references lead through the whole schema.</summary>
-    private bool AcceptsCandidate(JsonPlace reader, Conjunction writer) => shallower.Accepts(reader, writer) && Accepts(reader, writer);
+    private bool AcceptsCandidate(JsonSubschema reader, Conjunction writer) => shallower.Accepts(reader, writer) && Accepts(reader, writer);
 
     private static bool IsUnsatisfiable(Conjunction values) => values.IsEmpty
         || (values.Types == JsonTypes.Object && values.Required.Any(name => values.ValuesOf(new JsonMember(name)).IsEmpty));
 
     /// <summary>Each reason starts with a path relative to the reader, so a cached result is valid wherever the pair occurs.</summary>
-    private IReadOnlyList<string> RelativeConflicts(JsonPlace reader, Conjunction writer) =>
+    private IReadOnlyList<string> RelativeConflicts(JsonSubschema reader, Conjunction writer) =>
         writer.IsEmpty ? [] : Context.Findings.Pair((this, reader, writer), () =>
         {
             bool hasConstraints = ComparisonContext.HasOwnConstraints(reader);
@@ -77,16 +77,16 @@ internal sealed class JsonComparison
                     .Select(static value => $": the writer allows {value.GetRawText()}, but the reader does not")];
             }
 
-            string[] own = hasConstraints ? [.. CompareKeywords(reader, writer).Take(Findings.MaxCount)] : [];
+            string[] own = hasConstraints ? [.. CompareKeywords(reader, writer).Take(CompatibilityFindings.MaxCount)] : [];
             bool isAcceptedByBranch = own.Length > 0 && writer.SplitByBranch()?.All(subset => Accepts(reader, subset)) == true;
-            return isAcceptedByBranch ? [] : [.. reader.Parts.SelectMany(part => ComparePart(part, writer)).Concat(own).Take(Findings.MaxCount)];
+            return isAcceptedByBranch ? [] : [.. reader.Parts.SelectMany(part => ComparePart(part, writer)).Concat(own).Take(CompatibilityFindings.MaxCount)];
         });
 
     /// <summary>One similar part of the writer usually implies a part of the reader on its own.</summary>
-    private IReadOnlyList<string> ComparePart(JsonPlace part, Conjunction writer) =>
+    private IReadOnlyList<string> ComparePart(JsonSubschema part, Conjunction writer) =>
         writer.Places.Count > 1 && writer.Similar.Find(part).Take(2).Any(similar => AcceptsCandidate(part, Context.AllOf(similar))) ? [] : RelativeConflicts(part, writer);
 
-    private IEnumerable<string> CompareKeywords(JsonPlace reader, Conjunction writer)
+    private IEnumerable<string> CompareKeywords(JsonSubschema reader, Conjunction writer)
     {
         JsonTypes expected = JsonTypeNames.Parse(reader["type"]);
         JsonComparison members = mode == Mode.DirectMembersOnly ? shallower : this;
@@ -100,7 +100,7 @@ internal sealed class JsonComparison
                 .Concat(writer.Types.HasFlag(JsonTypes.Object) ? new ObjectComparison(members, reader, writer).Compare() : []);
     }
 
-    private IEnumerable<string> CompareCombinations(JsonPlace reader, Conjunction writer)
+    private IEnumerable<string> CompareCombinations(JsonSubschema reader, Conjunction writer)
     {
         foreach (string keyword in (string[])["anyOf", "oneOf"])
         {
@@ -121,7 +121,7 @@ internal sealed class JsonComparison
         }
     }
 
-    private string? CompareBranches(JsonPlace reader, string keyword, Conjunction writer)
+    private string? CompareBranches(JsonSubschema reader, string keyword, Conjunction writer)
     {
         Context.Findings.Step();
         if (writer.IsEmpty)
@@ -147,25 +147,25 @@ internal sealed class JsonComparison
     /// If <c>anyOf</c> becomes <c>oneOf</c>, the branches must be disjoint. Otherwise only a branch that matches all values of another is
     /// a conflict, because Confluent's registry lets users add open object types to a union.
     /// </summary>
-    private bool Overlaps(JsonPlace reader, Conjunction writer) => !writer.IsEmpty
+    private bool Overlaps(JsonSubschema reader, Conjunction writer) => !writer.IsEmpty
         && (writer.ChosenBranches.Count > 0 && !writer.Having("oneOf").Any()
             ? reader.List("oneOf").Where(branch => !Excludes(writer, branch)).Skip(1).Any()
             : MatchesTwice(reader, writer) && !writer.Having("oneOf").Any(owner => MatchesTwice(owner, writer)));
 
-    private bool MatchesTwice(JsonPlace owner, Conjunction values) =>
+    private bool MatchesTwice(JsonSubschema owner, Conjunction values) =>
         owner.List("oneOf").Where(branch => shallower.Accepts(branch, values)).Skip(1).Any()
         && owner.List("oneOf").Where(branch => Strict.AcceptsCandidate(branch, values)).Skip(1).Any();
 
-    private IReadOnlyList<string> CompareThen(JsonPlace reader, JsonPlace test, Conjunction writer) =>
+    private IReadOnlyList<string> CompareThen(JsonSubschema reader, JsonSubschema test, Conjunction writer) =>
         reader.Child("then") is not { } then || Excludes(writer, test) ? []
             : Conflicts(then, writer.And(Consequences(writer, "then", other => Strict.Accepts(other, test)).Append(test)), "/then");
 
-    private IReadOnlyList<string> CompareElse(JsonPlace reader, JsonPlace test, Conjunction writer) =>
+    private IReadOnlyList<string> CompareElse(JsonSubschema reader, JsonSubschema test, Conjunction writer) =>
         reader.Child("else") is not { } otherwise || Strict.Accepts(test, writer) ? []
             : Conflicts(otherwise, writer.And(Consequences(writer, "else", other => Strict.Accepts(test, other))), "/else");
 
-    private static IEnumerable<JsonPlace> Consequences(Conjunction writer, string keyword, Func<JsonPlace, bool> applies) => writer.Having(keyword)
+    private static IEnumerable<JsonSubschema> Consequences(Conjunction writer, string keyword, Func<JsonSubschema, bool> applies) => writer.Having(keyword)
         .Where(owner => owner.Child("if") is { } test && applies(test))
         .Select(owner => owner.Child(keyword))
-        .OfType<JsonPlace>();
+        .OfType<JsonSubschema>();
 }

@@ -19,7 +19,7 @@ internal sealed record JsonMember(string? Name = null, string? Pattern = null, i
     }
 
     /// <summary>Returns the subschemas that the owner's own keywords apply to this member.</summary>
-    public IReadOnlyList<JsonPlace> SchemasIn(JsonPlace owner, Findings findings)
+    public IReadOnlyList<JsonSubschema> SchemasIn(JsonSubschema owner, CompatibilityFindings findings)
     {
         findings.Spend(4);
         if (Index is { } index)
@@ -27,8 +27,8 @@ internal sealed record JsonMember(string? Name = null, string? Pattern = null, i
             return Optional(owner.Child(owner.TupleKeyword, index.ToString()) ?? owner.RemainingItems);
         }
 
-        IEnumerable<(string Name, JsonPlace Place)> patterns = findings.Metered(owner.Map("patternProperties"));
-        JsonPlace? additional = owner.Child("additionalProperties");
+        IEnumerable<(string Name, JsonSubschema Place)> patterns = findings.Metered(owner.Map("patternProperties"));
+        JsonSubschema? additional = owner.Child("additionalProperties");
         if (Pattern is not null)
         {
             return Optional(owner.Child("patternProperties", Pattern) ?? (patterns.Any(entry => MayOverlap(entry.Name, Pattern)) ? null : additional));
@@ -42,7 +42,7 @@ internal sealed record JsonMember(string? Name = null, string? Pattern = null, i
         : Index is not null ? $"item {Index}"
         : "additional properties";
 
-    private static JsonPlace[] Optional(JsonPlace? place) => place is null ? [] : [place];
+    private static JsonSubschema[] Optional(JsonSubschema? subschema) => subschema is null ? [] : [subschema];
 
     private static ReadOnlySpan<char> LiteralPrefix(string pattern)
     {

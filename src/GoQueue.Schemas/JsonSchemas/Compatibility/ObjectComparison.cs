@@ -3,13 +3,13 @@ using System.Text.Json;
 namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 
 /// <summary>Compares the keywords that describe the properties of an object: the content models of S3.</summary>
-internal sealed class ObjectComparison(JsonComparison comparison, JsonPlace reader, Conjunction writer)
+internal sealed class ObjectComparison(JsonComparison comparison, JsonSubschema reader, Conjunction writer)
 {
     private const string Unevaluated = "unevaluatedProperties";
     private const string Additional = "additionalProperties";
     private const string Patterns = "patternProperties";
 
-    private Findings Findings => comparison.Context.Findings;
+    private CompatibilityFindings Findings => comparison.Context.Findings;
 
     public IEnumerable<string> Compare()
     {
@@ -29,7 +29,7 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonPlace read
     }
 
     private IEnumerable<string> WriterKeys(string keyword) =>
-        Findings.Metered(writer.Declarations(Unevaluated).SelectMany(place => place.Map(keyword))).Select(static entry => entry.Name).Distinct();
+        Findings.Metered(writer.Declarations(Unevaluated).SelectMany(subschema => subschema.Map(keyword))).Select(static entry => entry.Name).Distinct();
 
     /// <summary>A consumer fills in the default of a missing property (S4).</summary>
     private bool HasDefault(string name) => comparison.AppliesDefaults
@@ -41,14 +41,14 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonPlace read
         Conjunction values = writer.ValuesOf(property);
         return property.SchemasIn(reader, Findings).Where(schema => !comparison.Accepts(schema, values)).SelectMany(schema =>
             schema.IsFalse ? [$"/properties/{name}: the writer allows the property, but the reader does not"]
-            : values.Places.Count == 0 && writer.Having("properties").All(place => place.Child("properties", name) is null)
+            : values.Places.Count == 0 && writer.Having("properties").All(subschema => subschema.Child("properties", name) is null)
                 ? [$"/properties/{name}: the writer allows any value, because it allows additional properties"]
             : comparison.Conflicts(schema, values, $"/properties/{name}"));
     }
 
-    private IEnumerable<string> ComparePattern(string pattern, JsonPlace schema)
+    private IEnumerable<string> ComparePattern(string pattern, JsonSubschema schema)
     {
-        IEnumerable<JsonMember> matching = writer.Having(Patterns).Any(place => place.Child(Patterns, pattern) is not null)
+        IEnumerable<JsonMember> matching = writer.Having(Patterns).Any(subschema => subschema.Child(Patterns, pattern) is not null)
             ? [new JsonMember(Pattern: pattern)]
             : WriterKeys(Patterns).Where(other => JsonMember.MayOverlap(pattern, other))
                 .Select(static other => new JsonMember(Pattern: other))
@@ -56,19 +56,19 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonPlace read
         return matching.SelectMany(member => comparison.Conflicts(schema, writer.ValuesOf(member), $"/{Patterns}/{pattern}"));
     }
 
-    private IEnumerable<string> CompareAdditional(JsonPlace schema)
+    private IEnumerable<string> CompareAdditional(JsonSubschema schema)
     {
-        bool isImplied = writer.Having(Additional).Any(place => place.Child(Additional) is { } other && comparison.Accepts(schema, other)
-            && Findings.Metered(place.Map(Patterns)).All(entry => reader.Child(Patterns, entry.Name) is not null));
+        bool isImplied = writer.Having(Additional).Any(subschema => subschema.Child(Additional) is { } other && comparison.Accepts(schema, other)
+            && Findings.Metered(subschema.Map(Patterns)).All(entry => reader.Child(Patterns, entry.Name) is not null));
         return isImplied ? [] : comparison.Conflicts(schema, writer.ValuesOf(JsonMember.OtherProperties), $"/{Additional}").Concat(
             WriterKeys(Patterns).Where(pattern => reader.Child(Patterns, pattern) is null).SelectMany(pattern =>
                 comparison.Conflicts(schema, writer.ValuesOf(new JsonMember(Pattern: pattern)), $"/{Patterns}/{pattern}")));
     }
 
-    private IReadOnlyList<string> ComparePropertyNames(JsonPlace schema) =>
+    private IReadOnlyList<string> ComparePropertyNames(JsonSubschema schema) =>
         comparison.Conflicts(schema, comparison.Context.AllOf(writer.Children("propertyNames"), [], JsonTypes.String), "/propertyNames");
 
-    private IReadOnlyList<string> CompareDependency(string name, JsonPlace dependency)
+    private IReadOnlyList<string> CompareDependency(string name, JsonSubschema dependency)
     {
         if (writer.ValuesOf(new JsonMember(name)).IsEmpty)
         {
@@ -76,15 +76,15 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonPlace read
         }
 
         string path = $"/{dependency.Node.Parent!.Name}/{name}";
-        JsonPlace[] known = [.. Findings.Metered(writer.Dependencies[name])];
-        Conjunction implied = comparison.Context.AllOf(known.Where(static place => place.Node.IsSchema));
+        JsonSubschema[] known = [.. Findings.Metered(writer.Dependencies[name])];
+        Conjunction implied = comparison.Context.AllOf(known.Where(static subschema => subschema.Node.IsSchema));
         implied = implied.Types.HasFlag(JsonTypes.Object) ? implied.OfType(JsonTypes.Object) : implied;
         if (dependency.Schema.ValueKind != JsonValueKind.Array)
         {
             return comparison.Accepts(dependency, implied) ? [] : comparison.Conflicts(dependency, implied.And(writer.Places), path);
         }
 
-        HashSet<string> present = [name, .. Findings.Metered(known.SelectMany(static place => JsonBounds.Names(place.Schema)))];
+        HashSet<string> present = [name, .. Findings.Metered(known.SelectMany(static jsonSubschema => JsonBounds.Names(jsonSubschema.Schema)))];
         return Findings.Metered(JsonBounds.Names(dependency.Schema))
             .All(other => present.Contains(other) || writer.Required.Contains(other) || implied.Required.Contains(other))
             ? []

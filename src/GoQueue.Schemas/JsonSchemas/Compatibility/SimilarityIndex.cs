@@ -13,25 +13,25 @@ internal sealed class SimilarityIndex
     private const int MaxFeatureBytes = 512;
 
     /// <summary>Null for a feature that several different schemas have.</summary>
-    private readonly Dictionary<string, JsonPlace?> byFeature = [];
-    private readonly Findings findings;
+    private readonly Dictionary<string, JsonSubschema?> byFeature = [];
+    private readonly CompatibilityFindings findings;
 
-    public SimilarityIndex(IEnumerable<JsonPlace> schemas, Findings findings)
+    public SimilarityIndex(IEnumerable<JsonSubschema> schemas, CompatibilityFindings findings)
     {
         this.findings = findings;
-        foreach (JsonPlace schema in schemas)
+        foreach (JsonSubschema schema in schemas)
         {
             foreach (string feature in FeaturesOf(schema))
             {
-                byFeature[feature] = byFeature.TryGetValue(feature, out JsonPlace? other) && other != schema ? null : schema;
+                byFeature[feature] = byFeature.TryGetValue(feature, out JsonSubschema? other) && other != schema ? null : schema;
             }
         }
     }
 
-    public IEnumerable<JsonPlace> Find(JsonPlace schema) =>
-        FeaturesOf(schema).Select(feature => byFeature.GetValueOrDefault(feature)).OfType<JsonPlace>().Distinct();
+    public IEnumerable<JsonSubschema> Find(JsonSubschema schema) =>
+        FeaturesOf(schema).Select(feature => byFeature.GetValueOrDefault(feature)).OfType<JsonSubschema>().Distinct();
 
-    private static IEnumerable<string> ListFeatures(JsonPlace schema)
+    private static IEnumerable<string> ListFeatures(JsonSubschema schema)
     {
         yield return TextOf(schema.Node);
         foreach (string keyword in (string[])["const", "enum", "title", "if", "required"])
@@ -42,7 +42,7 @@ internal sealed class SimilarityIndex
             }
         }
 
-        foreach ((string name, JsonPlace property) in schema.Map("properties").Take(MaxProperties))
+        foreach ((string name, JsonSubschema property) in schema.Map("properties").Take(MaxProperties))
         {
             yield return name + ((property.Node["const"] ?? property.Node["enum"]) is { } discriminator ? TextOf(discriminator) : "");
         }
@@ -56,6 +56,6 @@ internal sealed class SimilarityIndex
         return Encoding.UTF8.GetString(text[..Math.Min(text.Length, MaxFeatureBytes)]);
     }
 
-    private IEnumerable<string> FeaturesOf(JsonPlace schema) =>
+    private IEnumerable<string> FeaturesOf(JsonSubschema schema) =>
         findings.Metered(schema.Target is { } target ? ListFeatures(target).Concat(ListFeatures(schema)) : ListFeatures(schema));
 }

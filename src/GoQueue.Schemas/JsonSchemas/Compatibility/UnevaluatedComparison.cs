@@ -4,7 +4,7 @@ namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 /// Compares <c>unevaluatedProperties</c> or <c>unevaluatedItems</c>. Each member that the writer allows must either be evaluated by
 /// another keyword of the reader or match the schema of this keyword.
 /// </summary>
-internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonPlace reader, Conjunction writer, string keyword)
+internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonSubschema reader, Conjunction writer, string keyword)
 {
     private ComparisonContext Context => comparison.Context;
 
@@ -12,7 +12,7 @@ internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonPlace
         .Where(member => !IsAccepted(member, schema))
         .Select(member => $"/{keyword}: the writer allows {member}{(schema.IsFalse ? "" : " with other values")}, but the reader does not");
 
-    private bool IsAccepted(JsonMember member, JsonPlace schema)
+    private bool IsAccepted(JsonMember member, JsonSubschema schema)
     {
         Coverage.Entry[] covering = [.. Context.CoverageOf(reader, keyword).Covering(member)];
         return Array.Exists(covering, static entry => entry.Conditions.IsEmpty)
@@ -23,19 +23,19 @@ internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonPlace
     }
 
     /// <summary>True if, whenever a subschema of the writer evaluates the member, the reader evaluates it too or accepts its value.</summary>
-    private bool KeepsExemptions(Coverage ofWriter, Coverage.Entry[] covering, JsonMember member, JsonPlace schema)
+    private bool KeepsExemptions(Coverage ofWriter, Coverage.Entry[] covering, JsonMember member, JsonSubschema schema)
     {
         SimilarityIndex similar = new(covering.Length > 1 ? covering.Select(static entry => entry.Schema) : [], Context.Findings);
-        ILookup<JsonPlace, Coverage.Entry> bySchema = covering.ToLookup(static entry => entry.Schema);
+        ILookup<JsonSubschema, Coverage.Entry> bySchema = covering.ToLookup(static entry => entry.Schema);
         return ofWriter.WithContains.All(exemption => KeepsContains(exemption, schema)) && ofWriter.Covering(member).All(exemption =>
-            (covering.Length > 1 ? similar.Find(exemption.Schema) : []).SelectMany(place => bySchema[place]).Concat(covering)
+            (covering.Length > 1 ? similar.Find(exemption.Schema) : []).SelectMany(subschema => bySchema[subschema]).Concat(covering)
                 .Any(entry => Applies(entry, [.. exemption.Conditions]))
             || comparison.Accepts(schema, Context.AllOf(exemption.Schema).ValuesOf(member)));
     }
 
-    private bool KeepsContains(Coverage.Entry exemption, JsonPlace schema)
+    private bool KeepsContains(Coverage.Entry exemption, JsonSubschema schema)
     {
-        JsonPlace items = exemption.Schema.Child("contains")!;
+        JsonSubschema items = exemption.Schema.Child("contains")!;
         return comparison.Accepts(schema, items) || Context.CoverageOf(reader, keyword).WithContains.Any(entry =>
             comparison.Strict.Accepts(entry.Schema.Child("contains")!, items) && Applies(entry, [.. exemption.Conditions]));
     }
@@ -44,12 +44,12 @@ internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonPlace
     private bool Applies(Coverage.Entry entry, Condition[] given)
     {
         Context.Findings.Spend(1 + given.Length);
-        JsonPlace[] matched = [.. given.OfType<Condition.Matches>().Select(static condition => condition.Schema)];
+        JsonSubschema[] matched = [.. given.OfType<Condition.Matches>().Select(static condition => condition.Schema)];
         return entry.Conditions.All(condition => condition switch
         {
-            Condition.Matches(JsonPlace schema) =>
+            Condition.Matches(JsonSubschema schema) =>
                 Array.Exists(matched, other => comparison.Strict.Accepts(schema, other)) || comparison.Strict.Accepts(schema, writer.And(matched)),
-            Condition.Fails(JsonPlace schema) =>
+            Condition.Fails(JsonSubschema schema) =>
                 given.OfType<Condition.Fails>().Any(other => comparison.Strict.Accepts(other.Schema, schema)) || comparison.Excludes(writer, schema),
             _ => given.Contains(condition) || writer.Required.Contains(((Condition.HasProperty)condition).Name),
         });

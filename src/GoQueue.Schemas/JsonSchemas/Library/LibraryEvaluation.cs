@@ -44,7 +44,7 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         }
         catch (OperationCanceledException)
         {
-            return check.GiveUp($"validation exceeds {MaxEvaluations} subschemas or {MaxDepth} levels; use fewer dynamic references");
+            return check.Abort($"validation exceeds {MaxEvaluations} subschemas or {MaxDepth} levels; use fewer dynamic references");
         }
         finally
         {
@@ -86,7 +86,7 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
             return root!;
         }
 
-        (JsonPlace target, string? anchor) = path[^1].Links[link];
+        (JsonSubschema target, string? anchor) = path[^1].Links[link];
         return anchor is null ? target.Node
             : path.Select(outer => outer.Place.Node.Resource.DynamicAnchors.GetValueOrDefault(anchor)).OfType<SchemaNode>().FirstOrDefault(target.Node);
     }
@@ -119,9 +119,9 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         List<string> evaluated = [];
         foreach (JsonProperty property in context.Instance.EnumerateObject())
         {
-            foreach (JsonPlace schema in path[^1].Place.SchemasOfProperty(property.Name, check))
+            foreach (JsonSubschema schema in path[^1].Place.SchemasOfProperty(property.Name, check))
             {
-                JsonPointer location = context.InstanceLocation.Combine(Findings.Shorten(property.Name));
+                JsonPointer location = context.InstanceLocation.Combine(CompatibilityFindings.Shorten(property.Name));
                 EvaluationResults results = Evaluate(schema.Node, context with { Instance = property.Value, InstanceLocation = location });
                 if (!results.IsValid)
                 {

@@ -15,7 +15,7 @@ internal sealed class LibraryValidator
         root = scope.Root.Node;
 
         // Subschemas are translated on first use, so compile with static targets now to report invalid keywords.
-        JsonRuleCompiler.Compile(new JsonPlace(root, null));
+        JsonRuleCompiler.Compile(new JsonSubschema(root, null));
     }
 
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
@@ -24,5 +24,5 @@ internal sealed class LibraryValidator
         return new LibraryEvaluation(this, check).Run(root, payload.RootElement);
     }
 
-    public LibrarySchema SchemaOf(SchemaNode node) => schemas.GetOrAdd(node, static key => new LibrarySchema(new JsonPlace(key, null)));
+    public LibrarySchema SchemaOf(SchemaNode node) => schemas.GetOrAdd(node, static key => new LibrarySchema(new JsonSubschema(key, null)));
 }

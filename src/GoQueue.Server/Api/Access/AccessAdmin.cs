@@ -15,7 +15,7 @@ namespace GoQueue.Server.Api.Access;
 /// Manages API keys and ACLs for both REST and gRPC, using protobuf messages. Codes: InvalidArgument, PreconditionFailed, and those of the
 /// metadata log.
 /// </summary>
-internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate gate, TimeProvider time)
+internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authorizer authorizer, TimeProvider time)
 {
     private const long DefaultOverlapMillis = 24 * 3600 * 1000L;
     private const long LongestMillis = 100L * 365 * 24 * 3600 * 1000;
@@ -33,7 +33,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
         }
 
         UnixMillis now = UnixMillis.From(time);
-        ApiKey key = ApiKey.Draw();
+        ApiKey key = ApiKey.Generate();
         AccessKey stored = key.ToStored(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, now, request.HasLifetimeMs ? new UnixMillis(now.Value + request.LifetimeMs) : UnixMillis.None) with { Certificate = request.Certificate };
         return (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored))).TryGet(out _, out Error error)
             ? new V1.CreateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = request.HasCertificate ? string.Empty : key.Reveal() }
@@ -63,11 +63,11 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
         // The new key gets the same total lifetime as the old key.
         UnixMillis now = UnixMillis.From(time);
         UnixMillis expires = old.Expires.IsNone ? UnixMillis.None : new UnixMillis(now.Value + (old.Expires.Value - old.Created.Value));
-        ApiKey key = ApiKey.Draw();
+        ApiKey key = ApiKey.Generate();
         AccessKey stored = key.ToStored(old.User, old.Roles, old.Tenant, now, expires);
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(
+        Result<V1.Plan?> ran = await PlanRunner.RunAsync(
             request,
-            () => new(LookAtRotation(old, overlap)),
+            () => new(PlanRotation(old, overlap)),
             async () => (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored), new AccessChange.ExpireKey(old.Id, new UnixMillis(now.Value + overlap)))).Error);
         return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
             : plan is not null ? new V1.RotateKeyResponse { Plan = plan }
@@ -91,7 +91,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
         }
 
         return (await ChangeAsync(request, false, cancellationToken, [.. rules.Select(static rule => new AccessChange.AddRule(rule))])).TryGet(out Planned<AccessRegistry> ran, out Error error)
-            ? new V1.AddRulesResponse { Plan = ran.Plan, Rules = { (ran.Answer?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) } }
+            ? new V1.AddRulesResponse { Plan = ran.Plan, Rules = { (ran.Applied?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) } }
             : error;
     }
 
@@ -113,7 +113,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
             return new Error(ErrorCode.InvalidArgument, "an ACL test needs exactly one action and one resource type");
         }
 
-        AccessDecision decision = gate.Policy.Decide(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, action, kind, request.Name);
+        AccessDecision decision = authorizer.Policy.Decide(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, action, kind, request.Name);
         V1.TestRulesResponse response = new() { Allowed = decision.IsAllowed, Reason = decision.ToString() };
         if (decision.Rule is { } rule)
         {
@@ -124,7 +124,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, ActPlans plans, AccessGate
     }
 
     /// <summary>Plans a key rotation. Omits the current time and the new key ID, which would differ on every dry run.</summary>
-    private static Result<IReadOnlyList<PlannedChange>> LookAtRotation(AccessKey old, long overlap) => (PlannedChange[])
+    private static Result<IReadOnlyList<PlannedChange>> PlanRotation(AccessKey old, long overlap) => (PlannedChange[])
     [
         new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"),
         new PlannedChange($"new key of {old.User}", null, old.Roles.Count == 0 ? "no role" : string.Join(", ", old.Roles)),

@@ -11,25 +11,25 @@ using GoQueue.Server.Security;
 namespace GoQueue.Server.Api.Access;
 
 /// <summary><c>GET /v1/session</c>: the caller's identity and permissions, so that the console offers only allowed actions.</summary>
-internal sealed class SessionEndpoint(AccessGate gate, ServerOptions options)
+internal sealed class SessionEndpoint(Authorizer authorizer, ServerOptions options)
 {
     public Task HandleAsync(HttpContext context)
     {
         Caller caller = context.Caller();
-        SessionAnswer answer = new()
+        SessionAnswer response = new()
         {
             Node = options.NodeId.Value,
             Version = Product.Version,
-            Authentication = gate.IsOn,
+            Authentication = authorizer.IsOn,
             User = caller.User.Length == 0 ? null : caller.User,
             Tenant = caller.Tenant == TenantName.Default ? null : caller.Tenant,
             Roles = caller.Roles,
-            Admin = !gate.IsOn || gate.Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant),
-            Cluster = [.. new[] { AccessActions.Describe, AccessActions.Alter }.Where(action => gate.Decide(caller, action, ResourceKind.Cluster, string.Empty).IsAllowed).Select(AccessRule.NameOf)],
+            Admin = !authorizer.IsOn || authorizer.Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant),
+            Cluster = [.. new[] { AccessActions.Describe, AccessActions.Alter }.Where(action => authorizer.Decide(caller, action, ResourceKind.Cluster, string.Empty).IsAllowed).Select(AccessRule.NameOf)],
             Console = EnumText.Of(options.Console.Mode),
         };
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, AccessJson.Strict.SessionAnswer));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, AccessJson.Strict.SessionAnswer));
     }
 }
 

@@ -24,7 +24,7 @@ internal sealed class BrowseCalls(
 
     public void Declare(CallTable calls)
     {
-        calls.Unary<V1.SearchMessagesRequest, V1.SearchMessagesResponse>(search.AnswerAsync)
+        calls.Unary<V1.SearchMessagesRequest, V1.SearchMessagesResponse>(search.HandleAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic)
             .Rest("GET /v1/topics/{topic}/messages", BrowseDocs.Browse, browse.HandleAsync);
 

@@ -21,36 +21,36 @@ internal sealed class BrowseEndpoint(RestContext rest, TopicBrowser browser)
         }
 
         using JsonMessages messages = new(query.ValueLimit);
-        if (!(await browser.BrowseAsync(topic, query, messages.Write, context.RequestAborted)).TryGet(out Browsed? found, out error))
+        if (!(await browser.BrowseAsync(topic, query, messages.Write, context.RequestAborted)).TryGet(out BrowseResult? found, out error))
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        await rest.Quotas.HaveReadAsync(context, found.Page.Sum(static message => (long)message.Content.Length));
+        await rest.Quotas.ChargeReadAsync(context, found.Page.Sum(static message => (long)message.Content.Length));
         context.Response.Headers.CacheControl = "no-store";
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Context: context, Found: found), Write);
     }
 
-    private static void Write(Utf8JsonWriter json, in (HttpContext Context, Browsed Found) answer)
+    private static void Write(Utf8JsonWriter json, in (HttpContext Context, BrowseResult Found) response)
     {
         json.WriteStartObject();
         json.WriteStartArray("messages"u8);
-        foreach (FoundMessage message in answer.Found.Page)
+        foreach (FoundMessage message in response.Found.Page)
         {
             json.WriteRawValue(message.Content, skipInputValidation: true);
         }
 
         json.WriteEndArray();
-        json.WriteNumber("searched"u8, answer.Found.Searched);
-        json.WriteNumber("left"u8, answer.Found.Left);
-        json.WriteString("cursor"u8, answer.Found.Cursor);
+        json.WriteNumber("searched"u8, response.Found.Searched);
+        json.WriteNumber("left"u8, response.Found.Left);
+        json.WriteString("cursor"u8, response.Found.Cursor);
         json.WriteStartArray("unread"u8);
-        foreach ((PartitionIndex partition, Error why) in answer.Found.Unread)
+        foreach ((PartitionIndex partition, Error reason) in response.Found.Unread)
         {
             json.WriteStartObject();
             json.WriteNumber("partition"u8, partition.Value);
-            json.WriteString("detail"u8, answer.Context.Shown(why).Detail);
+            json.WriteString("detail"u8, response.Context.ToExternal(reason).Detail);
             json.WriteEndObject();
         }
 

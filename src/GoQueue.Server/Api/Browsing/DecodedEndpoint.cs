@@ -37,9 +37,9 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
 
         QueryReader query = new(context.Request.Query, Known);
         int limit = query.Number("valueLimit", int.MaxValue, 1, int.MaxValue);
-        if (query.Error is { } mistake)
+        if (query.Error is { } problem)
         {
-            await Problem.WriteAsync(context, mistake);
+            await Problem.WriteAsync(context, problem);
             return;
         }
 
@@ -50,7 +50,7 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!StoredRecord.TryLook(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded) || coded.Payload is null)
+        if (!StoredRecord.TrySelect(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded) || coded.Payload is null)
         {
             await Problem.WriteAsync(context, new Error(ErrorCode.UnknownSchema,
                 "there is no message with a schema id at this offset"), StatusCodes.Status404NotFound);
@@ -66,8 +66,8 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
 
         context.Response.Headers.CacheControl = "no-store";
         int end = json.Length <= limit ? json.Length : char.IsHighSurrogate(json[limit - 1]) ? limit - 1 : limit;
-        DecodedAnswer answer = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (writer, in given) => JsonSerializer.Serialize(writer, given, BrowseJson.Strict.DecodedAnswer));
+        DecodedAnswer response = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (writer, in given) => JsonSerializer.Serialize(writer, given, BrowseJson.Strict.DecodedAnswer));
     }
 
     /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>

@@ -29,7 +29,7 @@ internal sealed record MessageFilter
         };
     }
 
-    public bool Fits(in Record record) =>
+    public bool Matches(in Record record) =>
         (Key is null || (!record.KeyIsNull && record.Key.SequenceEqual(Key))) && (HeaderName is null || HasHeader(record.Headers)) && (Part is null || record.Value.IndexOf(Part) >= 0);
 
     private bool HasHeader(RecordHeaders headers)

@@ -4,7 +4,7 @@ using GoQueue.Core.Records;
 namespace GoQueue.Server.Api.Browsing;
 
 /// <summary>Extracts matching messages from stored batches and serializes them for the response.</summary>
-internal sealed class MessageScan(MessageFilter filter, MessageForm form, UnixMillis now, bool isCompacted)
+internal sealed class MessageScan(MessageFilter filter, FoundMessageSerializer serializer, UnixMillis now, bool isCompacted)
 {
     /// <summary>
     /// Adds the matches in <c>[from, upTo)</c> in offset order. Skips corrupt batches, which ordinary reads report. Thread-safe.
@@ -22,9 +22,9 @@ internal sealed class MessageScan(MessageFilter filter, MessageForm form, UnixMi
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
             foreach (Record record in reader)
             {
-                if (record.Offset >= from && record.Offset < upTo && RecordTtl.TryShow(record, now, isCompacted, out Record shown) && filter.Fits(shown))
+                if (record.Offset >= from && record.Offset < upTo && RecordTtl.TryShow(record, now, isCompacted, out Record shown) && filter.Matches(shown))
                 {
-                    found.Add(new FoundMessage(record.Offset, record.Timestamp, form(partition, shown, header.Lane)));
+                    found.Add(new FoundMessage(record.Offset, record.Timestamp, serializer(partition, shown, header.Lane)));
                 }
             }
         }
@@ -32,7 +32,7 @@ internal sealed class MessageScan(MessageFilter filter, MessageForm form, UnixMi
 }
 
 /// <summary>Serializes a message for the response.</summary>
-internal delegate byte[] MessageForm(int partition, in Record record, PriorityLane lane);
+internal delegate byte[] FoundMessageSerializer(int partition, in Record record, PriorityLane lane);
 
-/// <param name="Content">The output of the <see cref="MessageForm"/>.</param>
+/// <param name="Content">The output of the <see cref="FoundMessageSerializer"/>.</param>
 internal sealed record FoundMessage(Offset Offset, UnixMillis Timestamp, byte[] Content);

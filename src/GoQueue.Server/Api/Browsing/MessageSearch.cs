@@ -13,20 +13,20 @@ namespace GoQueue.Server.Api.Browsing;
 /// <summary>Implements <c>SearchMessages</c>, the gRPC form of the REST message search.</summary>
 internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser, QuotaGate quotas)
 {
-    public async ValueTask<Result<V1.SearchMessagesResponse>> AnswerAsync(V1.SearchMessagesRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.SearchMessagesResponse>> HandleAsync(V1.SearchMessagesRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        TopicImage topic = topics.Describe(request.Topic).OrRefuse();
-        BrowseQuery query = BrowseQuery.Of(request).OrRefuse();
-        Browsed found = (await browser.BrowseAsync(topic, query, (int partition, in Record record, PriorityLane lane) => Write(partition, record, lane, query.ValueLimit), cancellationToken)).OrRefuse();
-        await quotas.HaveReadAsync(http, found.Page.Sum(static message => (long)message.Content.Length));
-        V1.SearchMessagesResponse answer = new() { Searched = found.Searched, Left = found.Left, Cursor = found.Cursor ?? string.Empty };
+        TopicImage topic = topics.Describe(request.Topic).OrThrowRpc();
+        BrowseQuery query = BrowseQuery.Of(request).OrThrowRpc();
+        BrowseResult found = (await browser.BrowseAsync(topic, query, (int partition, in Record record, PriorityLane lane) => Write(partition, record, lane, query.ValueLimit), cancellationToken)).OrThrowRpc();
+        await quotas.ChargeReadAsync(http, found.Page.Sum(static message => (long)message.Content.Length));
+        V1.SearchMessagesResponse response = new() { Searched = found.Searched, Left = found.Left, Cursor = found.Cursor ?? string.Empty };
         foreach (FoundMessage message in found.Page)
         {
-            answer.MergeFrom(new Google.Protobuf.CodedInputStream(message.Content));
+            response.MergeFrom(new Google.Protobuf.CodedInputStream(message.Content));
         }
 
-        answer.Unread.AddRange(found.Unread.Select(unread => new V1.UnreadPartition { Partition = unread.Partition.Value, Detail = http.Shown(unread.Why).Detail }));
-        return answer;
+        response.Unread.AddRange(found.Unread.Select(unread => new V1.UnreadPartition { Partition = unread.Partition.Value, Detail = http.ToExternal(unread.Why).Detail }));
+        return response;
     }
 
     /// <summary>Encodes a record as field 1 of the response.</summary>

@@ -34,17 +34,17 @@ internal sealed class RawValueEndpoint(RestContext rest)
         }
 
         bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
-        if (!StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.TryShow(record, rest.Now, isCompacted, out Record shown) ? shown.Value.ToArray() : null, out byte[]? value) || value is null)
+        if (!StoredRecord.TrySelect(read, offset, (record, _) => RecordTtl.TryShow(record, rest.Now, isCompacted, out Record shown) ? shown.Value.ToArray() : null, out byte[]? value) || value is null)
         {
             await Problem.WriteAsync(context, new Error(ErrorCode.OffsetOutOfRange,
                 $"there is no readable message at offset {offset}: it was removed, has expired, or never existed"), StatusCodes.Status404NotFound);
             return;
         }
 
-        await rest.Quotas.HaveReadAsync(context, value.Length);
+        await rest.Quotas.ChargeReadAsync(context, value.Length);
         HttpResponse response = context.Response;
         response.ContentType = "application/octet-stream"; // prevents browsers from rendering producer data as a page
-        response.Headers.ContentDisposition = $"attachment; filename=\"{context.Shown(target.Topic.Name)}-{target.Partition.Partition.Value}-{offset}.bin\"";
+        response.Headers.ContentDisposition = $"attachment; filename=\"{context.ToExternal(target.Topic.Name)}-{target.Partition.Partition.Value}-{offset}.bin\"";
         response.Headers.CacheControl = "no-store";
         response.ContentLength = value.Length;
         await response.Body.WriteAsync(value, context.RequestAborted);

@@ -20,8 +20,8 @@ namespace GoQueue.Server.Api.Browsing;
 /// </summary>
 internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 {
-    private const int MostGroups = 200;
-    private const int AtOnce = 16;
+    private const int MaxGroups = 200;
+    private const int MaxConcurrency = 16;
     private const string Done = "done";
 
     public async Task HandleAsync(HttpContext context)
@@ -38,18 +38,18 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!(await LookAsync(target.Partition, new Offset(number), context.RequestAborted)).TryGet(out MessageStateAnswer? state, out error))
+        if (!(await LogStateAsync(target.Partition, new Offset(number), context.RequestAborted)).TryGet(out MessageStateAnswer? state, out error))
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        MessageStateAnswer answer = state with { Groups = await GroupsAsync(context, target.Partition, new Offset(number)) };
+        MessageStateAnswer response = state with { Groups = await GroupsAsync(context, target.Partition, new Offset(number)) };
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, BrowseJson.Strict.MessageStateAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, BrowseJson.Strict.MessageStateAnswer));
     }
 
-    private async ValueTask<Result<MessageStateAnswer>> LookAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    private async ValueTask<Result<MessageStateAnswer>> LogStateAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
     {
         if (!(await rest.Partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
         {
@@ -78,14 +78,14 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return read.Error;
         }
 
-        if (StoredRecord.TryLook(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired))
+        if (StoredRecord.TrySelect(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired))
         {
             return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
         }
 
         // Below the last stable offset, only aborted messages are hidden from read-committed consumers.
         using FetchResult all = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
-        return !all.IsOk ? all.Error : StoredRecord.TryLook(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
+        return !all.IsOk ? all.Error : StoredRecord.TrySelect(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
     }
 
     /// <summary>Returns the message's state in each group that has read this partition.</summary>
@@ -96,14 +96,14 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return [];
         }
 
-        GroupSummary[] shown = [.. all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)).Take(MostGroups)];
+        GroupSummary[] shown = [.. all.Where(group => rest.Access.IsVisible(context, ResourceKind.Group, group.Group)).Take(MaxGroups)];
         MessageInGroup?[] found = new MessageInGroup?[shown.Length];
-        await Parallel.ForAsync(0, shown.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = context.RequestAborted }, async (i, token) =>
-            found[i] = (await broker.Api.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error why)
+        await Parallel.ForAsync(0, shown.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = context.RequestAborted }, async (i, token) =>
+            found[i] = (await broker.Api.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error reason)
                 ? messages.Start.IsNone ? null : StateOf(shown[i], messages, offset)
-                : why.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.Shown(why).Detail });
+                : reason.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.ToExternal(reason).Detail });
         IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Api.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
-        return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.Shown(state.Group) })];
+        return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.ToExternal(state.Group) })];
     }
 
     private static MessageInGroup WithSkip(MessageInGroup state, IReadOnlyList<SkippingReset> skips) =>

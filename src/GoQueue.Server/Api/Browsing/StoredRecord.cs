@@ -7,10 +7,10 @@ namespace GoQueue.Server.Api.Browsing;
 /// <summary>Finds one record among stored batches.</summary>
 internal static class StoredRecord
 {
-    public delegate T Look<out T>(Record record, PriorityLane lane);
+    public delegate T RecordSelector<out T>(Record record, PriorityLane lane);
 
-    /// <summary>Applies <paramref name="look"/> to the message at an offset. Returns false for a gap or an internal record.</summary>
-    public static bool TryLook<T>(FetchResult read, Offset offset, Look<T> look, out T? found)
+    /// <summary>Applies <paramref name="selector"/> to the message at an offset. Returns false for a gap or an internal record.</summary>
+    public static bool TrySelect<T>(FetchResult read, Offset offset, RecordSelector<T> selector, out T? found)
     {
         foreach (BufferSlice slice in read.Slices)
         {
@@ -27,7 +27,7 @@ internal static class StoredRecord
                 {
                     if (record.Offset == offset)
                     {
-                        found = look(record, header.Lane);
+                        found = selector(record, header.Lane);
                         return true;
                     }
                 }

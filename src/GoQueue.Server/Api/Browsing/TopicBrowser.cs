@@ -13,44 +13,44 @@ namespace GoQueue.Server.Api.Browsing;
 internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider time)
 {
     /// <summary>The maximum partitions per search. Their offsets must fit into the next page's URL.</summary>
-    private const int MostPartitions = 256;
+    private const int MaxPartitions = 256;
 
-    private const int AtOnce = 16;
+    private const int MaxConcurrency = 16;
 
     /// <summary>Extra time for fetches that are in flight when the budget runs out.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <summary>Codes: InvalidArgument, UnknownPartition.</summary>
-    /// <param name="form">Serializes the matches. Must be thread-safe.</param>
-    public async ValueTask<Result<Browsed>> BrowseAsync(TopicImage topic, BrowseQuery query, MessageForm form, CancellationToken cancellationToken)
+    /// <param name="serializer">Serializes the matches. Must be thread-safe.</param>
+    public async ValueTask<Result<BrowseResult>> BrowseAsync(TopicImage topic, BrowseQuery query, FoundMessageSerializer serializer, CancellationToken cancellationToken)
     {
         if (!PartitionsOf(topic, query).TryGet(out IReadOnlyList<PartitionImage>? asked, out Error error))
         {
             return error;
         }
 
-        using CancellationTokenSource patience = new(query.Budget + Grace, time);
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using CancellationTokenSource timeout = new(query.Budget + Grace, time);
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         if (!(await BeginAsync(topic, asked, query, end.Token)).TryGet(out PartitionWalk[]? walks, out error))
         {
             return error;
         }
 
         long before = walks.Sum(static walk => walk.Left);
-        MessageScan scan = new(query.Filter, form, UnixMillis.From(time), topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
+        MessageScan scan = new(query.Filter, serializer, UnixMillis.From(time), topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
         List<FoundMessage> page = await CollectAsync(scan, walks, query, end.Token);
         cancellationToken.ThrowIfCancellationRequested();
         bool isOver = walks.All(static walk => walk is { Left: 0, Failure: null });
         long left = walks.Sum(static walk => walk.Left);
-        return new Browsed(page, before - left, left, isOver ? null : BrowseCursor.Of(topic.Id, query.IsNewestFirst, walks), [.. walks.Where(static walk => walk.Failure is not null).Select(static walk => (walk.Index, walk.Failure!.Value))]);
+        return new BrowseResult(page, before - left, left, isOver ? null : BrowseCursor.Of(topic.Id, query.IsNewestFirst, walks), [.. walks.Where(static walk => walk.Failure is not null).Select(static walk => (walk.Index, walk.Failure!.Value))]);
     }
 
     private static Result<IReadOnlyList<PartitionImage>> PartitionsOf(TopicImage topic, BrowseQuery query) => query.Partition switch
     {
         { } index when index >= topic.Partitions.Count => RestContext.UnknownPartition(topic, index),
         { } index => new[] { topic.Partitions[index] },
-        null when topic.Partitions.Count > MostPartitions => new Error(ErrorCode.InvalidArgument,
-            $"topic {topic.Name} has {topic.Partitions.Count} partitions, and at most {MostPartitions} can be browsed together: "
+        null when topic.Partitions.Count > MaxPartitions => new Error(ErrorCode.InvalidArgument,
+            $"topic {topic.Name} has {topic.Partitions.Count} partitions, and at most {MaxPartitions} can be browsed together: "
             + "specify a partition"),
         null => topic.Partitions.ToArray(),
     };
@@ -64,7 +64,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         }
 
         PartitionWalk[] walks = new PartitionWalk[asked.Count];
-        await Parallel.ForAsync(0, walks.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (i, _) =>
+        await Parallel.ForAsync(0, walks.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, async (i, _) =>
             walks[i] = await BeginAsync(new TopicPartition(topic.Id, asked[i].Index), asked[i].Leader is null, positions?[i], query, end));
         return walks;
     }
@@ -107,7 +107,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
             // The merge needs the next match of every partition.
             while (walks.Any(static walk => walk.NeedsMore) && time.GetElapsedTime(started) < query.Budget && !end.IsCancellationRequested)
             {
-                await Parallel.ForEachAsync(walks.Where(static walk => walk.NeedsMore), new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, (walk, _) => AdvanceAsync(walk, scan, keep, query, end));
+                await Parallel.ForEachAsync(walks.Where(static walk => walk.NeedsMore), new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, (walk, _) => AdvanceAsync(walk, scan, keep, query, end));
             }
 
             IEnumerable<PartitionWalk> ready = walks.Where(static walk => walk.Next is not null);

@@ -41,7 +41,7 @@ internal sealed partial class ClusterAdmin
             }
 
             response.Total++;
-            if (IsBehind(partition, after))
+            if (IsAfter(partition, after))
             {
                 if (response.Partitions.Count < size)
                 {
@@ -66,7 +66,7 @@ internal sealed partial class ClusterAdmin
         IsReassigning = request.Reassigning,
     };
 
-    private static bool IsBehind(PartitionInfo partition, (string Topic, int Partition) after)
+    private static bool IsAfter(PartitionInfo partition, (string Topic, int Partition) after)
     {
         int byTopic = string.CompareOrdinal(partition.TopicName, after.Topic);
         return byTopic != 0 ? byTopic > 0 : partition.Id.Partition.Value > after.Partition;

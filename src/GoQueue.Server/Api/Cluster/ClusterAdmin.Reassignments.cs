@@ -25,7 +25,7 @@ internal sealed partial class ClusterAdmin
 
     public async ValueTask<Result<V1.StartReassignmentResponse>> StartReassignmentAsync(V1.StartReassignmentRequest request, CancellationToken cancellationToken)
     {
-        if (StaleIn(request) is { Code: not ErrorCode.None } stale)
+        if (CheckPlanIsCurrent(request) is { Code: not ErrorCode.None } stale)
         {
             return stale;
         }
@@ -57,14 +57,14 @@ internal sealed partial class ClusterAdmin
         return ran.TryGet(out Planned<ReassignmentProgress> cancelled, out Error error) ? new V1.CancelReassignmentResponse { Plan = cancelled.Plan, Reassignment = await ToWireAsync(cancelled, cancellationToken) } : error;
     }
 
-    private async ValueTask<V1.Reassignment?> ToWireAsync(Planned<ReassignmentProgress> ran, CancellationToken cancellationToken) => ran.Answer is { } progress ? await ToWireAsync(progress, cancellationToken) : null;
+    private async ValueTask<V1.Reassignment?> ToWireAsync(Planned<ReassignmentProgress> ran, CancellationToken cancellationToken) => ran.Applied is { } progress ? await ToWireAsync(progress, cancellationToken) : null;
 
     /// <summary>Converts the progress, adding the remaining data that the leaders report.</summary>
     private async ValueTask<V1.Reassignment> ToWireAsync(ReassignmentProgress progress, CancellationToken cancellationToken) =>
-        ClusterMapping.ToWire(broker.IfOpen?.CatchUps is { } leaders ? await leaders.AskLeadersAsync(progress, cancellationToken) : progress);
+        ClusterMapping.ToWire(broker.IfOpen?.CatchUps is { } leaders ? await leaders.QueryLeadersAsync(progress, cancellationToken) : progress);
 
     /// <summary>Rejects a stale plan. A partition that already has the requested replicas is accepted, so retries are idempotent.</summary>
-    private Error StaleIn(V1.StartReassignmentRequest request)
+    private Error CheckPlanIsCurrent(V1.StartReassignmentRequest request)
     {
         foreach (V1.ReplicaMove move in request.AsPlanned ? request.Moves : [])
         {

@@ -15,7 +15,7 @@ namespace GoQueue.Server.Api.Cluster;
 /// and the broker's interface.
 /// </summary>
 internal sealed partial class ClusterAdmin(
-    BrokerPorts broker, ActPlans plans, NodeShortages shortages, TroubleTimes times, NodeSurvey survey, PeerPortGuard peerPort)
+    BrokerPorts broker, PlanRunner plans, NodeShortages shortages, ProblemStartTimes times, NodeStatsCollector collector, PeerPortGuard peerPort)
 {
     public Result<V1.GetClusterResponse> GetCluster(V1.GetClusterRequest request)
     {
@@ -74,7 +74,7 @@ internal sealed partial class ClusterAdmin(
 
         V1.ListBrokersResponse response = new();
         response.Brokers.AddRange(cluster.Brokers().Select(ClusterMapping.ToWire));
-        await survey.CompleteAsync(response.Brokers, cancellationToken);
+        await collector.CompleteAsync(response.Brokers, cancellationToken);
         return response;
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class ClusterAdmin(
     {
         NodeId? to = request.HasTo ? new NodeId(request.To) : null;
         Result<Planned<PartitionInfo>> ran = await plans.RunAsync(request, acts => acts.Cluster.TransferLeaderAsync(request.Topic, request.Partition, to, request.Forced, cancellationToken), cancellationToken);
-        return ran.TryGet(out Planned<PartitionInfo> moved, out Error error) ? new V1.TransferLeaderResponse { Plan = moved.Plan, Partition = moved.Answer is { } partition ? ClusterMapping.ToWire(partition) : null } : error;
+        return ran.TryGet(out Planned<PartitionInfo> moved, out Error error) ? new V1.TransferLeaderResponse { Plan = moved.Plan, Partition = moved.Applied is { } partition ? ClusterMapping.ToWire(partition) : null } : error;
     }
 
     public async ValueTask<Result<V1.BalanceLeadersResponse>> BalanceLeadersAsync(V1.BalanceLeadersRequest request, CancellationToken cancellationToken)
@@ -125,11 +125,11 @@ internal sealed partial class ClusterAdmin(
             return NoCluster();
         }
 
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(
-            request, () => new(LookAtController(quorum.Status, request.Node)), async () => await quorum.TransferLeadershipAsync(new NodeId(request.Node), cancellationToken) ?? default);
-        if (!ran.TryGet(out V1.Plan? plan, out Error refused))
+        Result<V1.Plan?> ran = await PlanRunner.RunAsync(
+            request, () => new(PlanControllerTransfer(quorum.Status, request.Node)), async () => await quorum.TransferLeadershipAsync(new NodeId(request.Node), cancellationToken) ?? default);
+        if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
-            return refused;
+            return error;
         }
 
         V1.TransferControllerResponse response = new() { Plan = plan };
@@ -144,7 +144,7 @@ internal sealed partial class ClusterAdmin(
     public async ValueTask<Result<V1.DrainBrokerResponse>> DrainAsync(V1.DrainBrokerRequest request, CancellationToken cancellationToken)
     {
         Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(request, acts => acts.Cluster.DrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken);
-        return ran.TryGet(out Planned<ReassignmentProgress> drained, out Error error) ? new V1.DrainBrokerResponse { Plan = drained.Plan, Reassignment = drained.Answer is { } progress ? ClusterMapping.ToWire(progress) : null } : error;
+        return ran.TryGet(out Planned<ReassignmentProgress> drained, out Error error) ? new V1.DrainBrokerResponse { Plan = drained.Plan, Reassignment = drained.Applied is { } progress ? ClusterMapping.ToWire(progress) : null } : error;
     }
 
     public async ValueTask<Result<V1.UndrainBrokerResponse>> UndrainAsync(V1.UndrainBrokerRequest request, CancellationToken cancellationToken) =>
@@ -159,7 +159,7 @@ internal sealed partial class ClusterAdmin(
         (await plans.RunAsync(request, acts => acts.Cluster.RemoveAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.RemoveBrokerResponse { Plan = plan } : error;
 
-    private static Result<IReadOnlyList<PlannedChange>> LookAtController(QuorumStatus quorum, string to) =>
+    private static Result<IReadOnlyList<PlannedChange>> PlanControllerTransfer(QuorumStatus quorum, string to) =>
         quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next ? new Error(ErrorCode.UnknownNode,
             $"node {to} is not a member of the metadata quorum")
         : next.Role != QuorumRole.Voter ? new Error(ErrorCode.InvalidArgument, $"node {to} is a learner and cannot become the leader")

@@ -13,10 +13,10 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
     public static void AddServices(IServiceCollection services)
     {
         services.AddSingleton<ClusterAdmin>();
-        services.AddSingleton<NodeSurvey>();
-        services.AddSingleton<PartitionFigures>();
-        services.AddSingleton<TroubleTimes>();
-        services.AddHostedService(static all => all.GetRequiredService<TroubleTimes>());
+        services.AddSingleton<NodeStatsCollector>();
+        services.AddSingleton<PartitionStatsReader>();
+        services.AddSingleton<ProblemStartTimes>();
+        services.AddHostedService(static all => all.GetRequiredService<ProblemStartTimes>());
     }
 
     public void Declare(CallTable calls)

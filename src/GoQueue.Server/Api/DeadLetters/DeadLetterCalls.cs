@@ -5,23 +5,23 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.DeadLetters;
 
 /// <summary>The calls that inspect and redrive dead-lettered messages.</summary>
-internal sealed class DeadLetterCalls(LetterEndpoints letters, RedriveAdmin redrives) : IFeature
+internal sealed class DeadLetterCalls(DeadLetterEndpoints deadLetters, RedriveAdmin redrives) : IFeature
 {
     private const string InvalidId = "a redrive id must be an integer of 1 or more";
 
     public static void AddServices(IServiceCollection services)
     {
-        services.AddSingleton<LetterEndpoints>();
+        services.AddSingleton<DeadLetterEndpoints>();
         services.AddSingleton<RedriveAdmin>();
-        services.AddSingleton<RedriveRecord>();
+        services.AddSingleton<RedriveAudit>();
     }
 
     public void Declare(CallTable calls)
     {
-        calls.Rest("GET /v1/dead-letters", LetterDocs.List, letters.ListAsync)
+        calls.Rest("GET /v1/dead-letters", DeadLetterDocs.List, deadLetters.ListAsync)
             .NeedsNoRight();
 
-        calls.Rest("GET /v1/dead-letters/{topic}", LetterDocs.Reasons, letters.ReasonsAsync)
+        calls.Rest("GET /v1/dead-letters/{topic}", DeadLetterDocs.Reasons, deadLetters.ReasonsAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic);
 
         calls.Unary<V1.RedrivesPlanRequest, V1.RedrivesPlanResponse>(redrives.PlanAsync)

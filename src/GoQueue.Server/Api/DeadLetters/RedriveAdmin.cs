@@ -14,12 +14,12 @@ namespace GoQueue.Server.Api.DeadLetters;
 /// the caller needs both permissions. Redrives that the caller may not see appear not to exist. Codes: those of
 /// <see cref="IRedriveRequests"/>, PermissionDenied.
 /// </summary>
-internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
+internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
 {
     public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(V1.RedrivesPlanRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Group, request.Topic)
-            ?? (request.HasTargetTopic ? access.Refuse(http, AccessActions.Publish, ResourceKind.Topic, request.TargetTopic) : null);
+        Error? refused = access.Authorize(http, AccessActions.Consume, ResourceKind.Group, request.Topic)
+            ?? (request.HasTargetTopic ? access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, request.TargetTopic) : null);
         if (refused is { } error)
         {
             return error;
@@ -29,15 +29,15 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
         {
             Reason = request.HasReason ? request.Reason : null,
             ReasonPart = request.HasReasonPart ? request.ReasonPart : null,
-            Group = request.HasGivenUpBy ? TenantName.Own(request.GivenUpBy) : null,
+            Group = request.HasGivenUpBy ? TenantName.Unqualified(request.GivenUpBy) : null,
             Key = request.HasKey ? request.Key : null,
-            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static letter => new Broker.Redriving.LetterPlace(letter.Partition, letter.Offset))] : null,
+            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static deadLetter => new Broker.Redriving.DeadLetterPosition(deadLetter.Partition, deadLetter.Offset))] : null,
             Ends = request.Ends.Count > 0 ? [.. request.Ends] : null,
             To = request.HasTargetTopic ? request.TargetTopic : null,
             IsDiscard = request.Discard,
             Rate = request.HasRate ? request.Rate : null,
             Max = request.HasMax ? request.Max : null,
-            MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.UsualMaxRedrives,
+            MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.DefaultMaxRedrives,
         };
         Caller caller = http.Caller();
         Result<Redrive> planned = await broker.Api.Redrives.PlanAsync(
@@ -67,11 +67,11 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
             return error;
         }
 
-        http.Features.Get<AuditTrail>()?.Take($"{seen.Letters} messages, {seen.Choice}");
-        Error? refused = access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic) ?? access.Refuse(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
+        http.Features.Get<AuditTrail>()?.SetRequest($"{seen.Letters} messages, {seen.Choice}");
+        Error? refused = access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic) ?? access.Authorize(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
         foreach (RedriveTarget target in seen.Choice.IsDiscard ? [] : seen.Targets)
         {
-            refused ??= access.Refuse(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
+            refused ??= access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
         }
 
         return refused is { } denied ? denied : (await change(id, cancellationToken)).TryGet(out Redrive? changed, out error) ? ToWire(changed) : error;
@@ -80,7 +80,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, AccessGate access)
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {
         Result<Redrive> found = await broker.Api.Redrives.GetAsync(id, cancellationToken);
-        return !found.IsOk || access.Shows(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
+        return !found.IsOk || access.IsVisible(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
             $"redrive {id} does not exist, or it has finished and its record was removed");
     }
 

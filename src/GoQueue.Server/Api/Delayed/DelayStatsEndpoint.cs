@@ -21,29 +21,29 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
     {
         QueryReader query = new(context.Request.Query, Known);
         TopicImage? only = null;
-        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Refuse(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
         {
             await Problem.WriteAsync(context, wrong);
             return;
         }
 
         TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Describe, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.AskAllAsync(broker.Api.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayFigures Figures)[]? all, out Error refused))
+        if (!(await asked.QueryAllAsync(broker.Api.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayStats Figures)[]? all, out Error error))
         {
-            await Problem.WriteAsync(context, refused);
+            await Problem.WriteAsync(context, error);
             return;
         }
 
         List<TopicDelays> topics = [];
-        foreach ((TopicImage topic, DelayFigures figures) in all)
+        foreach ((TopicImage topic, DelayStats stats) in all)
         {
-            if (only is not null || figures.Pending + figures.Delivered > 0)
+            if (only is not null || stats.Pending + stats.Delivered > 0)
             {
-                topics.Add(TopicDelays.Of(context.Shown(topic.Name), figures));
+                topics.Add(TopicDelays.Of(context.ToExternal(topic.Name), stats));
             }
         }
 
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, DelayedJson.Strict.DelayStatsAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in response) => JsonSerializer.Serialize(json, response, DelayedJson.Strict.DelayStatsAnswer));
     }
 }
 
@@ -68,12 +68,12 @@ internal sealed record TopicDelays
     [Description("Delivery lateness, measured since the current partition leaders took over.")]
     public required DelayLateness Lateness { get; init; }
 
-    public static TopicDelays Of(string topic, DelayFigures figures) => new()
+    public static TopicDelays Of(string topic, DelayStats stats) => new()
     {
         Topic = topic,
-        Pending = figures.Pending,
-        Delivered = figures.Delivered,
-        Lateness = new DelayLateness { P50Ms = figures.P50Millis, P99Ms = figures.P99Millis, MaxMs = figures.MaxMillis },
+        Pending = stats.Pending,
+        Delivered = stats.Delivered,
+        Lateness = new DelayLateness { P50Ms = stats.P50Millis, P99Ms = stats.P99Millis, MaxMs = stats.MaxMillis },
     };
 }
 

@@ -17,7 +17,7 @@ internal static class DelayedChanges
     /// <param name="find">Looks up the target message.</param>
     /// <param name="cancel">Cancels the target message.</param>
     public static async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.IPlannedRequest choice, TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> cancel) =>
-        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, null), cancel)).TryGet(out V1.Plan? plan, out Error error) ? new V1.DelayedCancelResponse { Plan = plan } : error;
+        (await PlanRunner.RunAsync(choice, () => PlanAsync(topic, find, null), cancel)).TryGet(out V1.Plan? plan, out Error error) ? new V1.DelayedCancelResponse { Plan = plan } : error;
 
     /// <param name="deliverAt">The new delivery time. All past times mean "immediately", so such a plan stays valid later.</param>
     /// <param name="now">The current time on the delivery clock.</param>
@@ -25,10 +25,10 @@ internal static class DelayedChanges
     /// <param name="move">Reschedules the target message.</param>
     public static async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(
         V1.IPlannedRequest choice, TopicImage topic, UnixMillis deliverAt, UnixMillis now, Func<ValueTask<Result<WaitingMessage>>> find, Func<ValueTask<Error>> move) =>
-        (await ActPlans.RunAsync(choice, () => LookAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
+        (await PlanRunner.RunAsync(choice, () => PlanAsync(topic, find, deliverAt <= now ? "delivered immediately" : DueAt(deliverAt)), move)).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.DelayedMoveResponse { Plan = plan } : error;
 
-    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, string? then) => (await find()).TryGet(out WaitingMessage message, out Error gone)
+    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(TopicImage topic, Func<ValueTask<Result<WaitingMessage>>> find, string? then) => (await find()).TryGet(out WaitingMessage message, out Error gone)
         ? DueAt(message.DeliverAt) == then ? (PlannedChange[])[]
             : (PlannedChange[])[new PlannedChange($"delayed message {topic.Name}/{message.Partition.Value}/{message.Offset.Value}", DueAt(message.DeliverAt), then)]
         : gone;

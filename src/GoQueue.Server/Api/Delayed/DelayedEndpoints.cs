@@ -31,27 +31,27 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
         {
             Topic = (string)context.Request.RouteValues["topic"]!,
             MaxMessages = limit,
-            AfterMs = query.Whole("afterMs", 0),
-            AfterOffset = query.Whole("afterOffset", 0),
+            AfterMs = query.NonNegativeInt64("afterMs", 0),
+            AfterOffset = query.NonNegativeInt64("afterOffset", 0),
         };
         if (partition >= 0)
         {
             request.Partition = partition;
         }
 
-        query.Error?.OrRefuse();
-        WaitingMessages waiting = (await delayed.ListPendingAsync(request, context.RequestAborted)).OrRefuse();
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, waiting, static (json, in answer) =>
+        query.Error?.OrThrowRpc();
+        WaitingMessages waiting = (await delayed.ListPendingAsync(request, context.RequestAborted)).OrThrowRpc();
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, waiting, static (json, in response) =>
         {
             json.WriteStartObject();
             json.WriteStartArray("messages"u8);
-            foreach (WaitingMessage message in answer.Messages)
+            foreach (WaitingMessage message in response.Messages)
             {
                 Write(json, message);
             }
 
             json.WriteEndArray();
-            json.WriteNumber("count"u8, answer.Count);
+            json.WriteNumber("count"u8, response.Count);
             json.WriteEndObject();
         });
     }
@@ -60,12 +60,12 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
     {
         V1.DelayedGetRequest request = new();
         (request.Topic, request.ScheduleKey, request.Partition, request.Offset) = MessageOf(context);
-        WaitingMessage message = (await delayed.FindAsync(request, context.RequestAborted)).OrRefuse();
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, message, static (json, in answer) => Write(json, answer));
+        WaitingMessage message = (await delayed.FindAsync(request, context.RequestAborted)).OrThrowRpc();
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, message, static (json, in response) => Write(json, response));
     }
 
     public static Result<V1.DelayedMoveRequest> ReadMove(MoveDelayedBody body) =>
-        DeliveryTimes.WhyNotInstant(body.DeliverAt, out UnixMillis deliverAt) is { } invalid
+        DeliveryTimes.CheckInstant(body.DeliverAt, out UnixMillis deliverAt) is { } invalid
             ? new Error(ErrorCode.InvalidArgument, $"deliverAt {invalid}")
             : new V1.DelayedMoveRequest { DeliverAtMs = deliverAt.Value };
 
@@ -87,14 +87,14 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
         RouteValueDictionary path = context.Request.RouteValues;
         if (path[KeyParameter] is string key)
         {
-            return (rest.TopicOf(context).OrRefuse().Name, key, 0, 0);
+            return (rest.TopicOf(context).OrThrowRpc().Name, key, 0, 0);
         }
 
-        (TopicImage topic, TopicPartition partition) = rest.PartitionOf(context).OrRefuse();
+        (TopicImage topic, TopicPartition partition) = rest.PartitionOf(context).OrThrowRpc();
         return long.TryParse((string)path["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             && offset < long.MaxValue / 4
             ? (topic.Name, string.Empty, partition.Partition.Value, offset)
-            : throw Refusal.Of(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
+            : throw GrpcErrors.Of(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
     }
 
     /// <summary>Writes a pending message as consumers will see it, except that delivery assigns a new offset and timestamp.</summary>

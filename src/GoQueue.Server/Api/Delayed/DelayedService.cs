@@ -21,7 +21,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Delayed;
 
 /// <summary>The handlers of the calls for delayed messages.</summary>
-internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas)
+internal sealed class DelayedService(BrokerPorts broker, PartitionChooser chooser, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas)
 {
     private const int MaxListed = 10_000;
 
@@ -29,16 +29,16 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
         }
 
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
         if (quotas.IsOn && await quotas.EnterAsync(http, QuotaResource.PublishRate, request.CalculateSize()) is { } exceeded)
         {
-            throw Refusal.Of(exceeded);
+            throw GrpcErrors.Of(exceeded);
         }
 
-        int keyless = spread.Next(topic);
+        int keyless = chooser.Next(topic);
         (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Api.Delayed.Now);
         SortedDictionary<(int Partition, int Alone), List<int>> together = [];
         (UnixMillis DueAt, Range Batch, IdHash Id)[] messages = new (UnixMillis, Range, IdHash)[request.Messages.Count];
@@ -50,7 +50,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             byte[] id = [];
             if (message.MessageId.Length > 0 && RecordId.Check(message.MessageId, out id) is { } bad)
             {
-                throw Refusal.Of(bad);
+                throw GrpcErrors.Of(bad);
             }
 
             string scheduleKey = request.Messages[i].ScheduleKey;
@@ -67,7 +67,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
                 : keyless;
             if (!PartitionLookup.IsPartitionOf(topic, partition))
             {
-                throw Refusal.Of(PartitionLookup.Unknown(topic, partition));
+                throw GrpcErrors.Of(PartitionLookup.Unknown(topic, partition));
             }
 
             (UnixMillis dueAt, int start) = (DueAt(request.Messages[i], delaysFrom), batches.Length);
@@ -91,16 +91,16 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
             DelayedMessage[] some = [.. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch]) { Id = messages[place].Id })];
             PublishReceipt receipt = request.HasPartition || request.Transaction is not null
                 ? await delayed.ScheduleAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), some)
-                : await DelayedPlaces.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
+                : await DelayedPartitioner.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
             if (!receipt.IsOk)
             {
-                throw Refusal.Of(receipt.Error);
+                throw GrpcErrors.Of(receipt.Error);
             }
 
             for (int i = 0; i < places.Count; i++)
             {
                 StoredMessage stored = receipt.Find(i);
-                results[places[i]] = new V1.PublishResult { Partition = stored.MovedTo?.Value ?? partition, Offset = stored.Offset.Value, TimestampMs = stored.Timestamp.Value, Duplicate = stored.IsRepeat };
+                results[places[i]] = new V1.PublishResult { Partition = stored.MovedTo?.Value ?? partition, Offset = stored.Offset.Value, TimestampMs = stored.Timestamp.Value, Duplicate = stored.IsDuplicate };
             }
         }
 
@@ -111,10 +111,10 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (request.MaxMessages is < 0 or > MaxListed)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"max_messages must be 0 to {MaxListed}");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"max_messages must be 0 to {MaxListed}");
         }
 
-        WaitingMessages waiting = (await ListPendingAsync(request, cancellationToken)).OrRefuse();
+        WaitingMessages waiting = (await ListPendingAsync(request, cancellationToken)).OrThrowRpc();
         return new V1.DelayedListResponse { Messages = { waiting.Messages.Select(static message => ToWire(message)) }, Count = waiting.Count };
     }
 
@@ -127,30 +127,30 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
                 new Offset(request.AfterOffset),
                 request.MaxMessages,
                 cancellationToken)
-            : await broker.Api.Delayed.ListAsync(broker.Describe(request.Topic).OrRefuse(), request.MaxMessages, cancellationToken);
+            : await broker.Api.Delayed.ListAsync(broker.Describe(request.Topic).OrThrowRpc(), request.MaxMessages, cancellationToken);
 
     /// <summary>The message as a stored batch.</summary>
     public ValueTask<Result<WaitingMessage>> FindAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
-        FindAsync(broker.Describe(request.Topic).OrRefuse(), request.ScheduleKey, request.Partition, request.Offset, cancellationToken);
+        FindAsync(broker.Describe(request.Topic).OrThrowRpc(), request.ScheduleKey, request.Partition, request.Offset, cancellationToken);
 
     public async ValueTask<Result<V1.DelayedDescribeResponse>> DescribeAsync(V1.DelayedDescribeRequest request, CancellationToken cancellationToken)
     {
-        DelayFigures figures = (await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrRefuse(), cancellationToken)).OrRefuse();
+        DelayStats stats = (await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrThrowRpc(), cancellationToken)).OrThrowRpc();
         return new V1.DelayedDescribeResponse
         {
-            Pending = figures.Pending, Delivered = figures.Delivered, LatenessP50Ms = figures.P50Millis, LatenessP99Ms = figures.P99Millis, LatenessMaxMs = figures.MaxMillis,
+            Pending = stats.Pending, Delivered = stats.Delivered, LatenessP50Ms = stats.P50Millis, LatenessP99Ms = stats.P99Millis, LatenessMaxMs = stats.MaxMillis,
         };
     }
 
     public async ValueTask<Result<V1.DelayedGetResponse>> GetAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) => new V1.DelayedGetResponse
     {
-        Message = ToWire((await FindAsync(request, cancellationToken)).OrRefuse()),
+        Message = ToWire((await FindAsync(request, cancellationToken)).OrThrowRpc()),
     };
 
     public async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.DelayedCancelRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
         return await DelayedChanges.CancelAsync(
             request,
             topic,
@@ -162,7 +162,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         UnixMillis deliverAt = InRange(request.DeliverAtMs);
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
         return await DelayedChanges.MoveAsync(
             request,
             topic,
@@ -185,14 +185,14 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
     {
         if (message is { DelayMs: not 0, DeliverAtMs: not 0 })
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, "a message can have deliver_at_ms or delay_ms, but not both");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, "a message can have deliver_at_ms or delay_ms, but not both");
         }
 
         return message.DelayMs != 0 ? new UnixMillis(now.Value + InRange(message.DelayMs).Value) : InRange(message.DeliverAtMs);
     }
 
     private static UnixMillis InRange(long millis) =>
-        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw Refusal.Of(ErrorCode.InvalidArgument,
+        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw GrpcErrors.Of(ErrorCode.InvalidArgument,
             $"{millis} ms is not a time between the years 1970 and 9999");
 
     private static V1.DelayedMessage ToWire(in WaitingMessage waiting)
@@ -203,7 +203,7 @@ internal sealed class DelayedService(BrokerPorts broker, KeylessSpread spread, G
         return new V1.DelayedMessage { Message = message, DeliverAtMs = waiting.DeliverAt.Value, ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)), Producer = waiting.Producer ?? string.Empty };
     }
 
-    private TopicPartition PartitionOf(string topic, int partition) => PartitionLookup.Find(broker, topic, partition).OrRefuse().Partition;
+    private TopicPartition PartitionOf(string topic, int partition) => PartitionLookup.Find(broker, topic, partition).OrThrowRpc().Partition;
 
-    private static Offset OffsetOf(long offset) => offset is >= 0 and < long.MaxValue / 4 ? new Offset(offset) : throw Refusal.Of(ErrorCode.InvalidArgument, $"offset {offset} does not exist");
+    private static Offset OffsetOf(long offset) => offset is >= 0 and < long.MaxValue / 4 ? new Offset(offset) : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"offset {offset} does not exist");
 }

@@ -14,13 +14,13 @@ namespace GoQueue.Server.Api.Groups;
 /// Deletes groups for REST and gRPC. A dry run lists the committed offsets that would be lost. Codes: InvalidGroupName, UnknownGroup,
 /// GroupNotEmpty, PreconditionFailed, MetadataUnavailable.
 /// </summary>
-internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
+internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
 {
     public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(V1.GroupsDeleteRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ActPlans.RunAsync(request, () => LookAsync(http, request.Group, cancellationToken), () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
+        (await PlanRunner.RunAsync(request, () => PlanAsync(http, request.Group, cancellationToken), () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.GroupsDeleteResponse { Plan = plan } : error;
 
-    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(HttpContext http, string name, CancellationToken cancellationToken)
+    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(HttpContext http, string name, CancellationToken cancellationToken)
     {
         if (!(await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
         {
@@ -32,7 +32,7 @@ internal sealed class GroupDeletion(BrokerPorts broker, AccessGate access)
             : (PlannedChange[])
             [
                 new PlannedChange($"group {name}", "there", null),
-                .. group.Partitions.Where(place => !place.Committed.IsNone && access.Shows(http, ResourceKind.Topic, place.Topic))
+                .. group.Partitions.Where(place => !place.Committed.IsNone && access.IsVisible(http, ResourceKind.Topic, place.Topic))
                     .Select(place => new PlannedChange(
                         $"committed offset in {place.Topic}/{place.Partition.Partition}", place.Committed.Value.ToString(CultureInfo.InvariantCulture), null)),
             ];

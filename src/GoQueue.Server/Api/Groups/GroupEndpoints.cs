@@ -13,13 +13,13 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
         // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, [.. NamePage.Parameters, .. context.Request.Query.Keys]);
         NamePage page = NamePage.Read(query, usualSize: null);
-        if (query.Error is { } mistake)
+        if (query.Error is { } error)
         {
-            await Problem.WriteAsync(context, mistake);
+            await Problem.WriteAsync(context, error);
             return;
         }
 
-        await JsonReply.AnswerAsync(context, await groups.ListAsync(page, context, context.RequestAborted), static response => response);
+        await JsonReply.RespondAsync(context, await groups.ListAsync(page, context, context.RequestAborted), static response => response);
     }
 
     public async Task ResetOffsetsAsync(HttpContext context)
@@ -41,6 +41,6 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
             Partition = body.Partition is { } partition ? new PartitionIndex(partition) : null,
             Planned = body.Planned?.Select(static one => new PositionChange(new PartitionIndex(one.Partition), one.From is { } from ? new Offset(from) : Offset.None, new Offset(one.To))).ToArray(),
         };
-        await JsonReply.AnswerAsync(context, await GroupReset.RunAsync(broker, context, request, context.RequestAborted), GroupMapping.ToWire);
+        await JsonReply.RespondAsync(context, await GroupReset.RunAsync(broker, context, request, context.RequestAborted), GroupMapping.ToWire);
     }
 }

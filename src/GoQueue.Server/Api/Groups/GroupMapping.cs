@@ -127,9 +127,9 @@ internal sealed class GroupMapping(IMetadataView metadata)
     }
 
     /// <summary>Returns a page of the groups that the caller may see.</summary>
-    public static V1.GroupsListResponse ToWire(HttpContext http, AccessGate access, NamePage page, IReadOnlyList<GroupSummary> groups)
+    public static V1.GroupsListResponse ToWire(HttpContext http, Authorizer access, NamePage page, IReadOnlyList<GroupSummary> groups)
     {
-        NamePageContent<GroupSummary> content = page.Of(http, groups.Where(group => access.Shows(http, ResourceKind.Group, group.Group)), static group => group.Group);
+        NamePageContent<GroupSummary> content = page.Of(http, groups.Where(group => access.IsVisible(http, ResourceKind.Group, group.Group)), static group => group.Group);
         V1.GroupsListResponse wire = new() { Groups = { content.Page.Select(ToWire) }, Total = content.Total };
         if (content.Next is { } next)
         {

@@ -14,10 +14,10 @@ namespace GoQueue.Server.Api.Groups;
 internal static class GroupPause
 {
     public static async ValueTask<Result<V1.GroupsPauseResponse>> ChangeAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken) =>
-        (await ActPlans.RunAsync(request, () => LookAsync(broker, request, cancellationToken), () => broker.Api.Groups.PauseAsync(request.Group, !request.Resume, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
+        (await PlanRunner.RunAsync(request, () => PlanAsync(broker, request, cancellationToken), () => broker.Api.Groups.PauseAsync(request.Group, !request.Resume, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.GroupsPauseResponse { Plan = plan } : error;
 
-    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken)
+    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken)
     {
         if (!(await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
         {

@@ -17,7 +17,7 @@ internal static class GroupReset
         Result<IReadOnlyList<PositionChange>> moved = await broker.Api.Groups.ResetOffsetsAsync(request with { By = http.Caller().Author }, cancellationToken);
         if (moved.IsOk && !request.IsDryRun)
         {
-            AuditTrail.Attend(http);
+            AuditTrail.MakeCurrent(http);
             AuditTrail.Changed(moved.Value.Where(static change => change.From != change.To)
                 .Select(change => new PlannedChange(
                     $"committed offset in {request.Topic}/{change.Partition}", change.From.IsNone ? null : change.From.ToString(), change.To.ToString())));

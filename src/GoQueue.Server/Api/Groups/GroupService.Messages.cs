@@ -18,7 +18,7 @@ internal sealed partial class GroupService
         ReceivedDeliveries? received = null;
         if (request.HasReceived && !ReceivedDeliveries.TryParse(request.Received, out received))
         {
-            throw Refusal.Of(MessageLeasing.NotReceived);
+            throw GrpcErrors.Of(MessageLeasing.NotReceived);
         }
 
         PollRequest poll = new(
@@ -36,9 +36,9 @@ internal sealed partial class GroupService
             Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(http),
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };
-        PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrRefuse();
+        PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrThrowRpc();
         http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
-        return request.Format == V1.SubscribeFormat.Batches ? LeasedAnswer.AsBatches(polled) : LeasedAnswer.AsMessages(polled);
+        return request.Format == V1.SubscribeFormat.Batches ? PollResponseBuilder.AsBatches(polled) : PollResponseBuilder.AsMessages(polled);
     }
 
     public async ValueTask<Result<V1.GroupsAckResponse>> AckAsync(V1.GroupsAckRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -49,7 +49,7 @@ internal sealed partial class GroupService
 
     public async ValueTask<Result<V1.GroupsNackResponse>> NackAsync(V1.GroupsNackRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        TimeSpan? delay = leasing.RestOf(request.HasDelayMs ? request.DelayMs : null, request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null).OrRefuse();
+        TimeSpan? delay = leasing.RedeliveryDelayOf(request.HasDelayMs ? request.DelayMs : null, request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null).OrThrowRpc();
         SettleRequest settle = new(request.Group, Settlement.Return, Receipts(request.Receipts, request.Leases), delay, request.HasReason ? request.Reason : null);
         return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
@@ -71,11 +71,11 @@ internal sealed partial class GroupService
     {
         request = request with { Transaction = await transactions.EnterAsync(transaction, cancellationToken) };
         IReadOnlyList<SettleOutcome> outcomes =
-            (await leasing.SettleAsync(http, request, cancellationToken)).OrRefuse();
+            (await leasing.SettleAsync(http, request, cancellationToken)).OrThrowRpc();
         Error first = outcomes[0].Error;
         if (first.Code != ErrorCode.None && outcomes.All(outcome => outcome.Error.Code == first.Code))
         {
-            throw Refusal.Of(first);
+            throw GrpcErrors.Of(first);
         }
 
         return outcomes.Select(static outcome => outcome.Error.Code == ErrorCode.None

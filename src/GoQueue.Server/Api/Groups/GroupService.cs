@@ -13,7 +13,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>The handlers of the group calls: membership, offsets and administration.</summary>
-internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, TransactionLookup transactions, AccessGate access)
+internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, TransactionLookup transactions, Authorizer access)
 {
     public async ValueTask<Result<V1.GroupsJoinResponse>> JoinAsync(V1.GroupsJoinRequest request, HttpContext http, CancellationToken cancellationToken)
     {
@@ -37,7 +37,7 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
         };
-        return mapping.ToWire((await broker.Api.Groups.JoinAsync(join, cancellationToken)).OrRefuse());
+        return mapping.ToWire((await broker.Api.Groups.JoinAsync(join, cancellationToken)).OrThrowRpc());
     }
 
     public async ValueTask<Result<V1.GroupsHeartbeatResponse>> HeartbeatAsync(V1.GroupsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -45,45 +45,45 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         IReadOnlyList<TopicPartition>? owned = request.Owned is null ? null : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
         HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(request.WaitMs) };
         Result<HeartbeatResult> assignment = await broker.Api.Groups.HeartbeatAsync(heartbeat, cancellationToken);
-        return access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
-            ? throw Refusal.Of(denied)
-            : mapping.ToWire(assignment.OrRefuse());
+        return access.Reauthorize(http, AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
+            ? throw GrpcErrors.Of(denied)
+            : mapping.ToWire(assignment.OrThrowRpc());
     }
 
     public async ValueTask<Result<V1.GroupsLeaveResponse>> LeaveAsync(V1.GroupsLeaveRequest request, CancellationToken cancellationToken)
     {
-        (await broker.Api.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrRefuse();
+        (await broker.Api.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrThrowRpc();
         return new V1.GroupsLeaveResponse();
     }
 
     public async ValueTask<Result<V1.GroupsCommitResponse>> CommitAsync(V1.GroupsCommitRequest request, CancellationToken cancellationToken)
     {
         MemberIdentity? member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null;
-        IReadOnlyList<CommittedPosition> positions = mapping.Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset))).OrRefuse();
+        IReadOnlyList<CommittedPosition> positions = mapping.Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset))).OrThrowRpc();
         ProducerIdentity? transaction = await transactions.EnterAsync(request.Transaction, cancellationToken);
-        (await broker.Api.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrRefuse();
+        (await broker.Api.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrThrowRpc();
         return new V1.GroupsCommitResponse();
     }
 
     public async ValueTask<Result<V1.GroupsDescribeResponse>> DescribeAsync(V1.GroupsDescribeRequest request, CancellationToken cancellationToken) =>
-        mapping.ToWire((await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).OrRefuse());
+        mapping.ToWire((await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).OrThrowRpc());
 
     public async ValueTask<Result<V1.GroupsDescribeMessageResponse>> DescribeMessageAsync(V1.GroupsDescribeMessageRequest request, CancellationToken cancellationToken)
     {
         if (request.Offset is < 0 or >= long.MaxValue / 4)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"offset {request.Offset} is not a valid offset");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"offset {request.Offset} is not a valid offset");
         }
 
         Offset offset = new(request.Offset);
-        TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrRefuse();
-        V1.GroupsDescribeMessageResponse answer = GroupMapping.ToWire((await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrRefuse(), offset);
-        if (answer.State == V1.GroupMessageState.Done && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
+        TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrThrowRpc();
+        V1.GroupsDescribeMessageResponse response = GroupMapping.ToWire((await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrThrowRpc(), offset);
+        if (response.State == V1.GroupMessageState.Done && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
         {
-            (answer.SkippedAtMs, answer.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
+            (response.SkippedAtMs, response.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
         }
 
-        return answer;
+        return response;
     }
 
     public async ValueTask<Result<V1.GroupsResetOffsetsResponse>> ResetOffsetsAsync(V1.GroupsResetOffsetsRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -94,23 +94,23 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             V1.GroupsResetOffsetsRequest.ToOneofCase.Offset when request.Offset >= 0 => new ResetTarget.ToOffset(new Offset(request.Offset)),
             V1.GroupsResetOffsetsRequest.ToOneofCase.TimeMs when request.TimeMs >= 0 => new ResetTarget.ToTime(new UnixMillis(request.TimeMs)),
             _ when request.Planned.Count > 0 => new ResetTarget.Latest(), // ignored
-            _ => throw Refusal.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is required, and it must not be negative"),
+            _ => throw GrpcErrors.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is required, and it must not be negative"),
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)
         {
             Partition = request.HasPartition ? new PartitionIndex(request.Partition) : null,
             Planned = request.Planned.Count == 0 ? null : [.. request.Planned.Select(GroupMapping.FromWire)],
         };
-        return GroupMapping.ToWire((await GroupReset.RunAsync(broker, http, reset, cancellationToken)).OrRefuse());
+        return GroupMapping.ToWire((await GroupReset.RunAsync(broker, http, reset, cancellationToken)).OrThrowRpc());
     }
 
     public ValueTask<Result<V1.GroupsPauseResponse>> PauseAsync(V1.GroupsPauseRequest request, CancellationToken cancellationToken) => GroupPause.ChangeAsync(broker, request, cancellationToken);
 
     public ValueTask<Result<V1.GroupsListResponse>> ListAsync(V1.GroupsListRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        ListAsync(NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrRefuse(), http, cancellationToken);
+        ListAsync(NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrThrowRpc(), http, cancellationToken);
 
     public async ValueTask<Result<V1.GroupsListResponse>> ListAsync(NamePage page, HttpContext http, CancellationToken cancellationToken) =>
-        GroupMapping.ToWire(http, access, page, (await broker.Api.Groups.ListAsync(cancellationToken)).OrRefuse());
+        GroupMapping.ToWire(http, access, page, (await broker.Api.Groups.ListAsync(cancellationToken)).OrThrowRpc());
 
     /// <summary>Authorizes a named topic or group first, so that the error does not reveal whether it exists.</summary>
     public async ValueTask<Result<V1.GroupsPriorityStatsResponse>> PriorityStatsAsync(
@@ -118,11 +118,11 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
     {
         string? topic = request.HasTopic ? request.Topic : null;
         string? group = request.HasGroup ? request.Group : null;
-        Error? denied = (topic is null ? null : access.Refuse(http, AccessActions.Describe, ResourceKind.Topic, topic))
-            ?? (group is null ? null : access.Refuse(http, AccessActions.Describe, ResourceKind.Group, group));
+        Error? denied = (topic is null ? null : access.Authorize(http, AccessActions.Describe, ResourceKind.Topic, topic))
+            ?? (group is null ? null : access.Authorize(http, AccessActions.Describe, ResourceKind.Group, group));
         return denied is { } error
             ? error
-            : GroupMapping.ToWire((await broker.Api.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrRefuse());
+            : GroupMapping.ToWire((await broker.Api.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrThrowRpc());
     }
 
     private static GroupOrder? OrderOf(V1.GroupOrder order) => order switch

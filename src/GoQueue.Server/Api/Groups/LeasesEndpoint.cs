@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Groups;
 /// <summary><c>GET /v1/groups/{group}/leases</c>: the active leases, with their consumers and remaining time.</summary>
 internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 {
-    private const int Most = 1000;
+    private const int MaxLeases = 1000;
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -26,15 +26,15 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 
         bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
         List<LeaseAnswer> leases = [];
-        foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)))
+        foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)))
         {
-            if (leases.Count < Most && (await broker.Api.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
+            if (leases.Count < MaxLeases && (await broker.Api.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
             {
                 bool maySettle = mayConsume
                     && rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Topic, partition.Topic).IsAllowed;
                 leases.AddRange(messages.InWork.Select(lease => new LeaseAnswer
                 {
-                    Topic = context.Shown(partition.Topic),
+                    Topic = context.ToExternal(partition.Topic),
                     Partition = partition.Partition.Partition.Value,
                     Offset = lease.Range.First.Value,
                     Messages = lease.Range.Count,
@@ -47,7 +47,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in answer) => JsonSerializer.Serialize(json, answer, GroupJson.Strict.LeasesAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in response) => JsonSerializer.Serialize(json, response, GroupJson.Strict.LeasesAnswer));
     }
 }
 

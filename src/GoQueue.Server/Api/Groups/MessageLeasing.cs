@@ -14,7 +14,7 @@ namespace GoQueue.Server.Api.Groups;
 /// Leases and settles messages for all protocols. Validates requests, filters out expired messages, and releases the leases of callers that
 /// disconnected.
 /// </summary>
-internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, QuotaGate quotas, TimeProvider time)
+internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, QuotaGate quotas, TimeProvider time)
 {
     public const int MaxMessages = 10_000;
     public const int MaxReceipts = 10_000;
@@ -36,34 +36,34 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         }
 
         Result<PollResult> polled = await PollAsync(request, callerGone);
-        await quotas.HaveReadAsync(http, polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0);
+        await quotas.ChargeReadAsync(http, polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0);
         if (!polled.TryGet(out PollResult? found, out _))
         {
             return polled;
         }
 
         // The credential or an ACL can end during the wait. A member also receives the topics of its group, which it may have no right to.
-        Error? refusal = access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Group, request.Group);
+        Error? rejection = access.Reauthorize(http, AccessActions.Consume, ResourceKind.Group, request.Group);
         foreach (PolledPartition partition in found.Partitions)
         {
-            refusal ??= access.RefuseAfterWait(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
+            rejection ??= access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
         }
 
-        if (refusal is not { } denied)
+        if (rejection is not { } denied)
         {
             return polled;
         }
 
-        await GiveBackAsync(request.Group, found);
+        await ReleaseAsync(request.Group, found);
         found.Dispose();
         return denied;
     }
 
     private async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken callerGone)
     {
-        if (MistakeOf(request) is { } mistake)
+        if (Validate(request) is { } error)
         {
-            return mistake;
+            return error;
         }
 
         long started = time.GetTimestamp();
@@ -79,7 +79,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
             PollResult living = await EndExpiredAsync(request.Group, found);
             if (callerGone.IsCancellationRequested)
             {
-                await GiveBackAsync(request.Group, living);
+                await ReleaseAsync(request.Group, living);
                 living.Dispose();
                 callerGone.ThrowIfCancellationRequested();
             }
@@ -98,7 +98,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     /// <param name="delayMillis">The delay, or null.</param>
     /// <param name="deliverAt">The delivery time on this node's clock, or null.</param>
     /// <returns>Null for the backoff of the topic.</returns>
-    public Result<TimeSpan?> RestOf(long? delayMillis, UnixMillis? deliverAt) =>
+    public Result<TimeSpan?> RedeliveryDelayOf(long? delayMillis, UnixMillis? deliverAt) =>
         delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument,
             "a delay and a delivery time are mutually exclusive: specify only one")
         : deliverAt is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, at.Value - UnixMillis.From(time).Value))
@@ -108,14 +108,14 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
     /// <summary>Settles messages and returns one outcome per receipt, in order. Codes: InvalidArgument and those of the broker.</summary>
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
         HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
-        (MistakeOf(request) ?? Authorize(http, ref request)) is { } error
+        (Validate(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
     /// <summary>
     /// Releases the leases of an undelivered response. The messages become available immediately, without counting as a failure.
     /// </summary>
-    public async ValueTask GiveBackAsync(string group, PollResult polled)
+    public async ValueTask ReleaseAsync(string group, PollResult polled)
     {
         Receipt?[] receipts = [.. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease)))];
         if (receipts.Length > 0)
@@ -154,9 +154,9 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
                 continue;
             }
 
-            if (access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, topic.Name) is { } denied)
+            if (access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, topic.Name) is { } denied)
             {
-                return access.Shows(http, ResourceKind.Topic, topic.Name)
+                return access.IsVisible(http, ResourceKind.Topic, topic.Name)
                     ? denied
                     : denied with { Detail = $"{http.Caller()} may not consume the topic of receipt {i + 1}" };
             }
@@ -183,19 +183,19 @@ internal sealed class MessageLeasing(BrokerPorts broker, AccessGate access, Quot
         return new PollResult(living) { Received = polled.Received }; // takes ownership of the buffers
     }
 
-    private static Error? MistakeOf(PollRequest request) =>
+    private static Error? Validate(PollRequest request) =>
         request.Member is null && request.Topics is null or []
             ? new Error(ErrorCode.InvalidArgument,
                 "the request specifies nothing to read: specify a topic, or the member and epoch from the join response")
-            : Outside("messages", request.MaxMessages, 1, MaxMessages)
-        ?? Outside("bytes", request.MaxBytes, 1, MaxBytes)
-        ?? Outside("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
-        ?? Outside("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
+            : CheckRange("messages", request.MaxMessages, 1, MaxMessages)
+        ?? CheckRange("bytes", request.MaxBytes, 1, MaxBytes)
+        ?? CheckRange("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
+        ?? CheckRange("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
 
-    private static Error? MistakeOf(SettleRequest request) =>
-        Outside("receipts", request.Receipts.Count, 1, MaxReceipts)
-        ?? Outside("milliseconds", request.Delay?.TotalMilliseconds ?? 0, 0, TopicSettings.LongestLeaseMillis);
+    private static Error? Validate(SettleRequest request) =>
+        CheckRange("receipts", request.Receipts.Count, 1, MaxReceipts)
+        ?? CheckRange("milliseconds", request.Delay?.TotalMilliseconds ?? 0, 0, TopicSettings.LongestLeaseMillis);
 
-    private static Error? Outside(string what, double value, int least, int most) =>
+    private static Error? CheckRange(string what, double value, int least, int most) =>
         value >= least && value <= most ? null : new Error(ErrorCode.InvalidArgument, $"{value} {what}: use {least} to {most}");
 }

@@ -42,7 +42,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             }
             catch (Exception)
             {
-                await leasing.GiveBackAsync(request.Group, polled);
+                await leasing.ReleaseAsync(request.Group, polled);
                 throw;
             }
         }
@@ -126,7 +126,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         json.WriteStartArray("messages"u8);
         foreach (PolledPartition partition in polled.Partitions)
         {
-            LeasedMessagesWriter messages = new(json, partition with { Topic = context.Shown(partition.Topic) });
+            LeasedMessagesWriter messages = new(json, partition with { Topic = context.ToExternal(partition.Topic) });
             foreach (BufferSlice slice in partition.Slices)
             {
                 for (int at = 0; at < slice.Length;)
@@ -160,7 +160,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         json.WriteStartArray("ranges"u8);
         foreach (PolledPartition partition in polled.Partitions)
         {
-            string topic = context.Shown(partition.Topic);
+            string topic = context.ToExternal(partition.Topic);
             foreach (LeasedRange lease in partition.Leases)
             {
                 json.WriteStartObject();
@@ -177,5 +177,5 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
     }
 
     private ValueTask FlushAsync(HttpContext context) =>
-        SlowCaller.TakesAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
+        SlowCaller.WaitForWriteAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
 }

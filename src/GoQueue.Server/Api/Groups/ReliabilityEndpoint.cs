@@ -22,16 +22,16 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
-        foreach (GroupSummary summary in all.Where(group => rest.Access.Shows(context, ResourceKind.Group, group.Group)))
+        foreach (GroupSummary summary in all.Where(group => rest.Access.IsVisible(context, ResourceKind.Group, group.Group)))
         {
             // Skip groups that were deleted meanwhile.
             if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _))
             {
-                foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.Shows(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
+                foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
                 {
                     int inFlight = topic.Sum(static partition => partition.InFlight);
                     byTopic.TryAdd(topic.Key, []);
-                    byTopic[topic.Key].Add(new GroupReliability { Group = context.Shown(group.Group), Ready = topic.Sum(static partition => partition.Lag) - inFlight, InFlight = inFlight });
+                    byTopic[topic.Key].Add(new GroupReliability { Group = context.ToExternal(group.Group), Ready = topic.Sum(static partition => partition.Lag) - inFlight, InFlight = inFlight });
                 }
             }
         }
@@ -41,7 +41,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         {
             topics.Add(new TopicReliability
             {
-                Topic = context.Shown(topic),
+                Topic = context.ToExternal(topic),
                 Ready = readers.Sum(static group => group.Ready),
                 InFlight = readers.Sum(static group => group.InFlight),
                 DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
@@ -50,7 +50,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         await JsonReply.SendAsync(
-            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in answer) => JsonSerializer.Serialize(json, answer, GroupJson.Strict.ReliabilityAnswer));
+            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in response) => JsonSerializer.Serialize(json, response, GroupJson.Strict.ReliabilityAnswer));
     }
 
     /// <summary>Counts dead-lettered messages that were not redriven. Unreachable partitions are not counted.</summary>

@@ -24,11 +24,11 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         }
 
         UnixMillis at = default;
-        if (body.DeliverAt is { } text && DeliveryTimes.WhyNotInstant(text, out at) is { } wrong)
+        if (body.DeliverAt is { } text && DeliveryTimes.CheckInstant(text, out at) is { } wrong)
         {
             await Problem.WriteAsync(context, ErrorCode.InvalidArgument, $"deliverAt {wrong}");
         }
-        else if (!leasing.RestOf(body.DelayMs, body.DeliverAt is null ? null : at).TryGet(out TimeSpan? rests, out Error error))
+        else if (!leasing.RedeliveryDelayOf(body.DelayMs, body.DeliverAt is null ? null : at).TryGet(out TimeSpan? rests, out Error error))
         {
             await Problem.WriteAsync(context, error);
         }
@@ -77,7 +77,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
             context,
             failed == 0 ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
             (Receipts: texts, Outcomes: outcomes, Failed: failed),
-            static (json, in answer) => Write(json, answer.Receipts, answer.Outcomes, answer.Failed));
+            static (json, in response) => Write(json, response.Receipts, response.Outcomes, response.Failed));
     }
 
     private static void Write(Utf8JsonWriter json, IReadOnlyList<string> receipts, IReadOnlyList<SettleOutcome> outcomes, int failed)

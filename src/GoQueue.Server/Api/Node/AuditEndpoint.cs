@@ -19,20 +19,20 @@ internal sealed class AuditEndpoint(AccessOptions options)
     {
         QueryReader query = new(context.Request.Query, Known);
         int limit = query.Number("limit", UsualLimit, 1, MaxLimit);
-        if (query.Error is { } mistake)
+        if (query.Error is { } error)
         {
-            await Problem.WriteAsync(context, mistake);
+            await Problem.WriteAsync(context, error);
             return;
         }
 
         List<byte[]> lines = options.Audit.File is { } file ? await ReadAsync(file, limit, context.RequestAborted) : [];
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Lines: lines, IsOn: options.Audit.File is not null), static (json, in answer) =>
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Lines: lines, IsOn: options.Audit.File is not null), static (json, in response) =>
         {
             json.WriteStartObject();
-            json.WriteBoolean("recorded"u8, answer.IsOn);
+            json.WriteBoolean("recorded"u8, response.IsOn);
             json.WriteStartArray("entries"u8);
-            foreach (byte[] line in answer.Lines)
+            foreach (byte[] line in response.Lines)
             {
                 json.WriteRawValue(line, skipInputValidation: true);
             }

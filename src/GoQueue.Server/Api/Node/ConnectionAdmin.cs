@@ -11,29 +11,29 @@ namespace GoQueue.Server.Api.Node;
 /// <summary>Lists client connections for REST and gRPC, as protobuf messages.</summary>
 internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections connections)
 {
-    public const int MostAtOnce = 10_000;
+    public const int MaxLimit = 10_000;
 
-    private const int UsualLimit = 1000;
+    private const int DefaultLimit = 1000;
 
     /// <summary>Codes: InvalidArgument.</summary>
     public Result<V1.ListConnectionsResponse> List(V1.ListConnectionsRequest request, HttpContext http)
     {
-        if (request.Limit is < 0 or > MostAtOnce)
+        if (request.Limit is < 0 or > MaxLimit)
         {
-            return new Error(ErrorCode.InvalidArgument, $"limit must be 0 to {MostAtOnce}, not {request.Limit}");
+            return new Error(ErrorCode.InvalidArgument, $"limit must be 0 to {MaxLimit}, not {request.Limit}");
         }
 
         IReadOnlyList<ClientConnection> open = ForeignNames.For(http) is null
             ? connections.List()
             : [.. connections.List().Where(static connection => connection.Tenant == TenantName.Default)];
         V1.ListConnectionsResponse response = new() { Node = options.NodeId.Value, Total = open.Count };
-        response.Connections.AddRange(open.Take(request.Limit == 0 ? UsualLimit : request.Limit).Select(ToWire));
+        response.Connections.AddRange(open.Take(request.Limit == 0 ? DefaultLimit : request.Limit).Select(ToWire));
         return response;
     }
 
     private static V1.ClientConnection ToWire(ClientConnection connection)
     {
-        V1.ClientConnection answer = new()
+        V1.ClientConnection response = new()
         {
             Listener = connection.Listener switch
             {
@@ -49,20 +49,20 @@ internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections con
         };
         if (connection.Client is { } client)
         {
-            answer.Client = client;
+            response.Client = client;
         }
 
         if (connection.User is { } user)
         {
-            answer.User = user;
+            response.User = user;
         }
 
         if (connection.Traffic is { } traffic)
         {
-            answer.ReceivedBytes = traffic.Received;
-            answer.SentBytes = traffic.Acknowledged;
+            response.ReceivedBytes = traffic.Received;
+            response.SentBytes = traffic.Acknowledged;
         }
 
-        return answer;
+        return response;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class HealthEndpoints(
     ServerOptions options)
 {
     public Task HealthAsync(HttpContext context) =>
-        AnswerAsync(context, StatusCodes.Status200OK, HealthOf(context.RequestServices.GetService<IssuerKeys>()));
+        RespondAsync(context, StatusCodes.Status200OK, HealthOf(context.RequestServices.GetService<IssuerKeys>()));
 
     public Task IndexAsync(HttpContext context) => JsonReply.SendAsync(context, StatusCodes.Status200OK, Index(), static (json, in index) =>
         System.Text.Json.JsonSerializer.Serialize(json, index, NodeJson.Strict.IndexAnswer));
@@ -30,11 +30,11 @@ internal sealed class HealthEndpoints(
         IReadOnlyList<string> reasons = readiness.Reasons();
         if (reasons.Count == 0)
         {
-            return AnswerAsync(context, StatusCodes.Status200OK, new HealthAnswer { Status = "ready" });
+            return RespondAsync(context, StatusCodes.Status200OK, new HealthAnswer { Status = "ready" });
         }
 
         string status = node.Phase == NodePhase.Starting ? "starting" : node.Phase == NodePhase.Draining || node.IsHandingOver ? "draining" : shortages.Has(Shortage.Heap) ? "overloaded" : "joining";
-        return AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
+        return RespondAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
     private HealthAnswer HealthOf(IssuerKeys? issuer)
@@ -74,10 +74,10 @@ internal sealed class HealthEndpoints(
         };
     }
 
-    private static Task AnswerAsync(HttpContext context, int status, HealthAnswer answer)
+    private static Task RespondAsync(HttpContext context, int status, HealthAnswer response)
     {
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, status, answer, static (json, in given) =>
+        return JsonReply.SendAsync(context, status, response, static (json, in given) =>
             System.Text.Json.JsonSerializer.Serialize(json, given, NodeJson.Strict.HealthAnswer));
     }
 

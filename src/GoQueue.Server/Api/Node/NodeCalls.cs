@@ -48,7 +48,7 @@ internal sealed class NodeCalls(
         calls.Unary<V1.ListConnectionsRequest, V1.ListConnectionsResponse>(connections.List)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/connections", NodeDocs.Connections)
-            .FromQuery(["limit"], static (request, query) => request.Limit = query.Number("limit", 0, 1, ConnectionAdmin.MostAtOnce));
+            .FromQuery(["limit"], static (request, query) => request.Limit = query.Number("limit", 0, 1, ConnectionAdmin.MaxLimit));
 
         calls.Unary<V1.GetDiagnosticsRequest, V1.GetDiagnosticsResponse>(diagnostics.GetAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)

@@ -15,35 +15,35 @@ internal sealed class NodeSettings
     private readonly ServerOptions options;
     private readonly ILogger log;
     private readonly Lock gate = new();
-    private readonly List<Action> followers = [];
+    private readonly List<Action> subscribers = [];
     private MetadataImage? seen;
-    private SettingsInForce now;
+    private EffectiveSettings now;
 
     public NodeSettings(ServerOptions options, ILoggerFactory logging)
     {
         this.options = options;
         log = logging.CreateLogger("GoQueue.Server.Settings.NodeSettings");
-        now = new SettingsInForce(options.Given, new Dictionary<string, string>(StringComparer.Ordinal));
+        now = new EffectiveSettings(options.Given, new Dictionary<string, string>(StringComparer.Ordinal));
     }
 
     public NodeId Node => options.NodeId;
 
-    public SettingsInForce InForce => Volatile.Read(ref now);
+    public EffectiveSettings Effective => Volatile.Read(ref now);
 
     /// <summary>Computes the effective settings that the given stored settings would produce on this node.</summary>
-    public SettingsInForce With(IEnumerable<StoredSetting> stored) => SettingsInForce.Of(options.Given, stored, options.NodeId);
+    public EffectiveSettings With(IEnumerable<StoredSetting> stored) => EffectiveSettings.Of(options.Given, stored, options.NodeId);
 
     /// <summary>Calls <paramref name="follower"/> after each change. The callback must be fast and must not throw.</summary>
     public void OnChange(Action follower)
     {
         lock (gate)
         {
-            followers.Add(follower);
+            subscribers.Add(follower);
         }
     }
 
     /// <summary>Applies the settings in a metadata image. Ignores images older than the last one applied.</summary>
-    public void Take(MetadataImage image)
+    public void Apply(MetadataImage image)
     {
         lock (gate)
         {
@@ -54,8 +54,8 @@ internal sealed class NodeSettings
             }
 
             seen = image;
-            SettingsInForce before = now;
-            SettingsInForce after = With(KeptSettings.Of(image));
+            EffectiveSettings before = now;
+            EffectiveSettings after = With(MetadataSettings.Of(image));
             Option[] changed = [.. OptionCatalog.All.Where(option => option.ChangesWhileRunning && before.Values.TextOf(option) != after.Values.TextOf(option))];
             foreach (Option option in changed)
             {
@@ -71,7 +71,7 @@ internal sealed class NodeSettings
             Volatile.Write(ref now, after);
             if (changed.Length > 0)
             {
-                followers.ForEach(static follower => follower());
+                subscribers.ForEach(static follower => follower());
             }
         }
     }
@@ -83,7 +83,7 @@ internal sealed class NodeSettings
         {
             for (MetadataImage image = metadata.Image; ; image = await metadata.WaitForChangeAsync(image.Version, cancellationToken))
             {
-                Take(image);
+                Apply(image);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -7,7 +7,7 @@ namespace GoQueue.Server.Api.Node;
 internal static class SettingMapping
 {
     /// <param name="keys">The keys to include; empty for all.</param>
-    public static IEnumerable<V1.Setting> ToWire(SettingsInForce settings, IReadOnlyCollection<string> keys)
+    public static IEnumerable<V1.Setting> ToWire(EffectiveSettings settings, IReadOnlyCollection<string> keys)
     {
         IEnumerable<V1.Setting> known = OptionCatalog.All.Select(option => ToWire(option, settings));
         IEnumerable<V1.Setting> unknown = settings.Problems.Where(static problem => OptionCatalog.Find(problem.Key) is null)
@@ -15,7 +15,7 @@ internal static class SettingMapping
         return known.Concat(unknown).Where(setting => keys.Count == 0 || keys.Contains(setting.Key));
     }
 
-    private static V1.Setting ToWire(Option option, SettingsInForce settings)
+    private static V1.Setting ToWire(Option option, EffectiveSettings settings)
     {
         V1.Setting setting = new()
         {

@@ -10,17 +10,17 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Node;
 
 /// <summary>Lists this node's effective settings and changes cluster-wide or per-node settings, for REST and gRPC.</summary>
-internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSettings settings)
+internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSettings settings)
 {
     /// <summary>Codes: InvalidArgument for a key that is unknown.</summary>
     public Result<V1.ListSettingsResponse> List(V1.ListSettingsRequest request)
     {
-        SettingsInForce now = settings.InForce;
+        EffectiveSettings now = settings.Effective;
         foreach (string key in request.Keys)
         {
             if (OptionCatalog.Find(key) is null && !now.Problems.ContainsKey(key))
             {
-                return new Error(ErrorCode.InvalidArgument, SettingsInForce.ProblemOf(key, null)!);
+                return new Error(ErrorCode.InvalidArgument, EffectiveSettings.ProblemOf(key, null)!);
             }
         }
 
@@ -34,7 +34,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
     {
         NodeId? node = request.HasNode ? new NodeId(request.Node) : null;
         List<SettingChange> changes = [.. request.Set.Select(static each => ChangeOf(each.Key, each.Value)), .. request.Unset.Select(static key => new SettingChange(key, null))];
-        Result<V1.Plan?> ran = broker.IfOpen is not null && Refuse(node, changes) is { } wrong ? wrong : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
+        Result<V1.Plan?> ran = broker.IfOpen is not null && Validate(node, changes) is { } wrong ? wrong : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
         if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
             return error;
@@ -43,8 +43,8 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
         V1.AlterSettingsResponse response = new() { Node = settings.Node.Value, Plan = plan };
         if (plan is null)
         {
-            settings.Take(broker.Image);
-            response.Settings.AddRange(SettingMapping.ToWire(settings.InForce, [.. changes.Select(static change => change.Key)]));
+            settings.Apply(broker.Image);
+            response.Settings.AddRange(SettingMapping.ToWire(settings.Effective, [.. changes.Select(static change => change.Key)]));
         }
 
         return response;
@@ -60,9 +60,9 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
         if (rate >= 0)
         {
             long bytesPerSecond = changes[rate].Value is { } text ? OptionCatalog.ReassignmentRate.Parse(text) : 0;
-            if (await cluster.SetReassignmentRateAsync(bytesPerSecond, cancellationToken) is { } refused)
+            if (await cluster.SetReassignmentRateAsync(bytesPerSecond, cancellationToken) is { } error)
             {
-                return refused;
+                return error;
             }
         }
 
@@ -70,47 +70,47 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
         return others.Length == 0 ? null : await cluster.AlterSettingsAsync(node, others, cancellationToken);
     }
 
-    private Error? Refuse(NodeId? node, List<SettingChange> changes)
+    private Error? Validate(NodeId? node, List<SettingChange> changes)
     {
-        List<string> mistakes = [];
+        List<string> errors = [];
         foreach (SettingChange change in changes)
         {
             // Allow unsetting an unknown key that a newer version stored.
-            bool isStray = change.Value is null && settings.InForce.Problems.ContainsKey(change.Key);
-            if (!isStray && SettingsInForce.ProblemOf(change.Key, change.Value) is { } problem)
+            bool isStray = change.Value is null && settings.Effective.Problems.ContainsKey(change.Key);
+            if (!isStray && EffectiveSettings.ProblemOf(change.Key, change.Value) is { } problem)
             {
-                mistakes.Add(problem);
+                errors.Add(problem);
             }
             else if (node is not null && OptionCatalog.Find(change.Key) is { IsOfCluster: true })
             {
-                mistakes.Add($"{change.Key} is a cluster-wide setting: set it without specifying a node");
+                errors.Add($"{change.Key} is a cluster-wide setting: set it without specifying a node");
             }
         }
 
         if (changes.CountBy(static change => change.Key, StringComparer.Ordinal).FirstOrDefault(static count => count.Value > 1).Key is { } twice)
         {
-            mistakes.Add($"{twice} is specified twice");
+            errors.Add($"{twice} is specified twice");
         }
 
         if (changes.Count == 0)
         {
-            mistakes.Add("the request contains no setting to set or unset");
+            errors.Add("the request contains no setting to set or unset");
         }
 
-        if (mistakes.Count == 0 && (node is null || node == settings.Node))
+        if (errors.Count == 0 && (node is null || node == settings.Node))
         {
-            mistakes.AddRange(Clashes(node, changes));
+            errors.AddRange(Conflicts(node, changes));
         }
 
-        return mistakes.Count == 0 ? null : new Error(ErrorCode.InvalidArgument, string.Join("; ", mistakes));
+        return errors.Count == 0 ? null : new Error(ErrorCode.InvalidArgument, string.Join("; ", errors));
     }
 
     /// <summary>
     /// Returns the conflicts between the changes and this node's other settings. Other nodes' configurations are not known here.
     /// </summary>
-    private IEnumerable<string> Clashes(NodeId? node, List<SettingChange> changes)
+    private IEnumerable<string> Conflicts(NodeId? node, List<SettingChange> changes)
     {
-        Dictionary<(NodeId?, string), StoredSetting> kept = KeptSettings.Of(broker.Image).ToDictionary(static setting => (setting.Node, setting.Key));
+        Dictionary<(NodeId?, string), StoredSetting> kept = MetadataSettings.Of(broker.Image).ToDictionary(static setting => (setting.Node, setting.Key));
         foreach (SettingChange change in changes)
         {
             kept.Remove((node, change.Key));
@@ -120,6 +120,6 @@ internal sealed class SettingsAdmin(BrokerPorts broker, ActPlans plans, NodeSett
             }
         }
 
-        return settings.With(kept.Values).Problems.Where(problem => settings.InForce.Problems.GetValueOrDefault(problem.Key) != problem.Value).Select(static problem => problem.Value);
+        return settings.With(kept.Values).Problems.Where(problem => settings.Effective.Problems.GetValueOrDefault(problem.Key) != problem.Value).Select(static problem => problem.Value);
     }
 }

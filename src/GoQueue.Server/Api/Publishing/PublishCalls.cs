@@ -18,7 +18,7 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
         services.AddSingleton<PublishEndpoint>();
         services.AddSingleton<BatchEndpoint>();
         services.AddSingleton<ProducerService>();
-        services.AddSingleton<KeylessSpread>();
+        services.AddSingleton<PartitionChooser>();
         services.AddSingleton<TransactionLookup>();
         services.AddSingleton(static _ => PublishScratch.CreatePool());
     }
@@ -42,7 +42,7 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
 
     private async Task SendProducerAsync(HttpContext http)
     {
-        long producer = (await producers.InitAsync(http.RequestAborted)).OrRefuse().ProducerId;
+        long producer = (await producers.InitAsync(http.RequestAborted)).OrThrowRpc().ProducerId;
         await JsonReply.SendAsync(http, StatusCodes.Status200OK, producer, static (json, in id) =>
         {
             json.WriteStartObject();

@@ -21,11 +21,11 @@ internal sealed class TransactionLookup(BrokerPorts broker)
         }
 
         TransactionReference transaction = ToReference(named);
-        (await broker.Api.Transactions.CheckAsync(transaction, cancellationToken)).OrRefuse();
+        (await broker.Api.Transactions.CheckAsync(transaction, cancellationToken)).OrThrowRpc();
         return transaction.Producer;
     }
 
     public static TransactionReference ToReference(V1.Transaction? named) => named is null
-        ? throw Refusal.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
+        ? throw GrpcErrors.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
         : new TransactionReference(named.TransactionalId, new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue)));
 }

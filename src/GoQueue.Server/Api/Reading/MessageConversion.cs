@@ -17,7 +17,7 @@ internal static class MessageConversion
     {
         if ((uint)message.Priority > (uint)PriorityLane.Background || message.TimestampMs < 0)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, $"priority {(int)message.Priority} and timestamp {message.TimestampMs}: use 0 to {(int)PriorityLane.Background}, and a time after 1970 or 0");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"priority {(int)message.Priority} and timestamp {message.TimestampMs}: use 0 to {(int)PriorityLane.Background}, and a time after 1970 or 0");
         }
 
         builder.Reset(lane: (PriorityLane)message.Priority);
@@ -25,7 +25,7 @@ internal static class MessageConversion
         if (!builder.TryAppend(
             message.TimestampMs == 0 ? now : new UnixMillis(message.TimestampMs), message.Key.Span, !message.HasKey, message.Value.Span, !message.HasValue, headers, topic.Settings.MaxMessageBytes, messageId))
         {
-            throw Refusal.Of(ErrorCode.MessageTooLarge,
+            throw GrpcErrors.Of(ErrorCode.MessageTooLarge,
                 $"a message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
         }
 

@@ -19,34 +19,34 @@ internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupReq
     /// <param name="before">The first offset to keep; none deletes all messages.</param>
     public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteAsync(V1.IPlannedRequest choice, TopicImage topic, TopicPartition partition, Offset before, CancellationToken cancellationToken)
     {
-        V1.DeleteMessagesResponse answer = new();
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(choice, LookAsync, DeleteAsync);
-        answer.Plan = ran.IsOk ? ran.Value : null;
-        return ran.IsOk ? answer : ran.Error;
+        V1.DeleteMessagesResponse response = new();
+        Result<V1.Plan?> ran = await PlanRunner.RunAsync(choice, LookAsync, DeleteAsync);
+        response.Plan = ran.IsOk ? ran.Value : null;
+        return ran.IsOk ? response : ran.Error;
 
         async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync()
         {
-            if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets offsets, out Error refused))
+            if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets offsets, out Error error))
             {
-                return refused;
+                return error;
             }
 
-            if (MessageDeletion.WhyNot(topic.Settings.CleanupPolicy, partition.Partition, before, offsets.HighWatermark) is { } wrong)
+            if (MessageDeletion.Check(topic.Settings.CleanupPolicy, partition.Partition, before, offsets.HighWatermark) is { } wrong)
             {
                 return wrong;
             }
 
             before = before.IsNone ? offsets.HighWatermark : before; // later messages are not in the plan and are kept
             return before <= offsets.LogStart ? (PlannedChange[])[]
-                : (await groups().CountMessagesAsync(partition, before, cancellationToken)).TryGet(out long messages, out refused)
+                : (await groups().CountMessagesAsync(partition, before, cancellationToken)).TryGet(out long messages, out error)
                     ? (PlannedChange[])[new PlannedChange($"messages of {topic.Name}/{partition.Partition} before offset {before}", messages.ToString(CultureInfo.InvariantCulture), null)]
-                    : refused;
+                    : error;
         }
 
         async ValueTask<Error> DeleteAsync()
         {
             Result<Offset> deleted = await partitions.DeleteMessagesAsync(partition, before, cancellationToken);
-            answer.LogStartOffset = deleted.IsOk ? deleted.Value.Value : 0;
+            response.LogStartOffset = deleted.IsOk ? deleted.Value.Value : 0;
             return deleted.Error;
         }
     }

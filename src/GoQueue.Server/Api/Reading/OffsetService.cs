@@ -15,12 +15,12 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
 {
     public async ValueTask<Result<V1.GetOffsetsResponse>> GetOffsetsAsync(V1.GetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        TopicPartition partition = PartitionLookup.Find(topics, request.Topic, request.Partition).OrRefuse().Partition;
-        PartitionOffsets offsets = (await partitions.OffsetsAsync(partition, cancellationToken)).OrRefuse(partitions, partition);
+        TopicPartition partition = PartitionLookup.Find(topics, request.Topic, request.Partition).OrThrowRpc().Partition;
+        PartitionOffsets offsets = (await partitions.OffsetsAsync(partition, cancellationToken)).OrThrowRpc(partitions, partition);
         V1.GetOffsetsResponse response = new() { LogStartOffset = offsets.LogStart.Value, HighWatermark = offsets.HighWatermark.Value, LastStableOffset = offsets.LastStable.Value };
         if (request.HasTimeMs)
         {
-            Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrRefuse(partitions, partition);
+            Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrThrowRpc(partitions, partition);
             if (!found.IsNone)
             {
                 response.OffsetForTime = found.Value;
@@ -29,7 +29,7 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
 
         if (request.CountMessages)
         {
-            response.Messages = (await groups().CountMessagesAsync(partition, offsets.HighWatermark, cancellationToken)).OrRefuse(partitions, partition);
+            response.Messages = (await groups().CountMessagesAsync(partition, offsets.HighWatermark, cancellationToken)).OrThrowRpc(partitions, partition);
         }
 
         return response;
@@ -39,11 +39,11 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
     {
         if (request is { HasBeforeOffset: true, BeforeOffset: < 0 })
         {
-            throw Refusal.Of(new Error(ErrorCode.InvalidArgument,
+            throw GrpcErrors.Of(new Error(ErrorCode.InvalidArgument,
                 $"before_offset is {request.BeforeOffset}; use 0 or more, or omit it to delete all messages"));
         }
 
-        (TopicImage topic, TopicPartition partition) = PartitionLookup.Find(topics, request.Topic, request.Partition).OrRefuse();
-        return (await removal.DeleteAsync(request, topic, partition, request.HasBeforeOffset ? new Offset(request.BeforeOffset) : Offset.None, cancellationToken)).OrRefuse(partitions, partition);
+        (TopicImage topic, TopicPartition partition) = PartitionLookup.Find(topics, request.Topic, request.Partition).OrThrowRpc();
+        return (await removal.DeleteAsync(request, topic, partition, request.HasBeforeOffset ? new Offset(request.BeforeOffset) : Offset.None, cancellationToken)).OrThrowRpc(partitions, partition);
     }
 }

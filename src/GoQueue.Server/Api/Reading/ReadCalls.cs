@@ -17,7 +17,7 @@ internal sealed class ReadCalls(ReadMethods grpc, MessagesEndpoint messages, Off
         services.AddSingleton<MessagesEndpoint>();
         services.AddSingleton<OffsetService>();
         services.AddSingleton<OffsetsEndpoint>();
-        services.AddSingleton<SubscriptionPlaces>();
+        services.AddSingleton<SubscriptionLimiter>();
         services.AddSingleton<MessageRemoval>();
     }
 

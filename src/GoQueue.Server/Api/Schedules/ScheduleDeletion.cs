@@ -18,7 +18,7 @@ internal static class ScheduleDeletion
             return unknown;
         }
 
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(
+        Result<V1.Plan?> ran = await PlanRunner.RunAsync(
             request,
             async () => (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).TryGet(out ScheduleDescription? schedule, out Error refused) ? (PlannedChange[])[new PlannedChange($"schedule {request.Name}", RuleOf(schedule.Rule), null)] : refused,
             () => broker.Api.Schedules.DeleteAsync(topic, request.Name, cancellationToken));

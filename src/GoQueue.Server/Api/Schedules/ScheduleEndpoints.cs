@@ -36,36 +36,36 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return;
         }
 
-        Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error refused) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out refused)
-            || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out refused)
-            ? refused
+        Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error error) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out error)
+            || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out error)
+            ? error
             : await broker.Api.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule with { IsLegacyCron = body.LegacyCron == true }, message.Partition, message.Batch, context.RequestAborted);
         if (created.IsOk)
         {
-            context.Response.Headers.Location = $"/v1/schedules/{context.Shown(body.Topic)}/{body.Name}";
+            context.Response.Headers.Location = $"/v1/schedules/{context.ToExternal(body.Topic)}/{body.Name}";
         }
 
-        await AnswerAsync(context, body.Topic, created, StatusCodes.Status201Created);
+        await RespondAsync(context, body.Topic, created, StatusCodes.Status201Created);
     }
 
     public async Task ListAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, ListParameters);
         TopicImage? only = null;
-        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Refuse(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
         {
             await Problem.WriteAsync(context, wrong);
             return;
         }
 
         TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.AskAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error refused))
+        if (!(await asked.QueryAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error error))
         {
-            await Problem.WriteAsync(context, refused);
+            await Problem.WriteAsync(context, error);
             return;
         }
 
-        List<(string Topic, ScheduleDescription Schedule)> all = [.. found.SelectMany(one => one.Schedules.Select(schedule => (context.Shown(one.Topic.Name), schedule)))];
+        List<(string Topic, ScheduleDescription Schedule)> all = [.. found.SelectMany(one => one.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule)))];
 
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, all, static (json, in schedules) =>
         {
@@ -81,15 +81,15 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         });
     }
 
-    public async Task GetAsync(HttpContext context) => await AnswerAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
+    public async Task GetAsync(HttpContext context) => await RespondAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
 
     public async Task NextAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, NextParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
-        await AnswerAsync(context, query.Error is { } wrong ? wrong
-            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error refused) ? broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
-            : refused);
+        await RespondAsync(context, query.Error is { } wrong ? wrong
+            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error error) ? broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
+            : error);
     }
 
     /// <summary>Returns the run times of a cron expression or interval without creating a schedule.</summary>
@@ -97,9 +97,9 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     {
         QueryReader query = new(context.Request.Query, PreviewParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
-        return AnswerAsync(context, query.Error is { } wrong ? wrong
-            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error refused) ? broker.Api.Schedules.Preview(rule, null, count)
-            : refused);
+        return RespondAsync(context, query.Error is { } wrong ? wrong
+            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error error) ? broker.Api.Schedules.Preview(rule, null, count)
+            : error);
     }
 
     private static string TopicOf(HttpContext context) => (string)context.Request.RouteValues["topic"]!;
@@ -107,7 +107,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     private static string NameOf(HttpContext context) => (string)context.Request.RouteValues["schedule"]!;
 
     private async Task<Result<ScheduleDescription>> FindAsync(HttpContext context) =>
-        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error refused) ? await broker.Api.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : refused;
+        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error error) ? await broker.Api.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : error;
 
     private static Result<ScheduleRule> RuleOf(string? every, string? cron, string? timeZone, string? startAt)
     {
@@ -118,7 +118,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
 
         UnixMillis start = UnixMillis.None;
-        if (startAt is not null && DeliveryTimes.WhyNotInstant(startAt, out start) is { } wrong)
+        if (startAt is not null && DeliveryTimes.CheckInstant(startAt, out start) is { } wrong)
         {
             return new Error(ErrorCode.InvalidArgument, $"startAt {wrong}");
         }
@@ -156,7 +156,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             using SharedBuffer batch = scratch.Builder.Build();
             return (message.Partition is { } partition ? new PartitionIndex(partition) : null, batch.Span.ToArray());
         }
-        catch (RequestRefusedException refused)
+        catch (RequestRejectedException refused)
         {
             return refused.Error;
         }
@@ -170,16 +170,16 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
     }
 
-    private static Task AnswerAsync(HttpContext context, string topic, Result<ScheduleDescription> result, int status) => result.TryGet(out ScheduleDescription? schedule, out Error refused)
-        ? JsonReply.SendAsync(context, status, (Topic: context.Shown(topic), Schedule: schedule), static (json, in answer) => Write(json, answer.Topic, answer.Schedule))
-        : Problem.WriteAsync(context, refused);
+    private static Task RespondAsync(HttpContext context, string topic, Result<ScheduleDescription> result, int status) => result.TryGet(out ScheduleDescription? schedule, out Error error)
+        ? JsonReply.SendAsync(context, status, (Topic: context.ToExternal(topic), Schedule: schedule), static (json, in response) => Write(json, response.Topic, response.Schedule))
+        : Problem.WriteAsync(context, error);
 
-    private static Task AnswerAsync(HttpContext context, Result<UnixMillis[]> result) => result.TryGet(out UnixMillis[]? runs, out Error refused)
-        ? JsonReply.SendAsync(context, StatusCodes.Status200OK, runs, static (json, in answer) =>
+    private static Task RespondAsync(HttpContext context, Result<UnixMillis[]> result) => result.TryGet(out UnixMillis[]? runs, out Error error)
+        ? JsonReply.SendAsync(context, StatusCodes.Status200OK, runs, static (json, in response) =>
         {
             json.WriteStartObject();
             json.WriteStartArray("runs"u8);
-            foreach (UnixMillis run in answer)
+            foreach (UnixMillis run in response)
             {
                 json.WriteNumberValue(run.Value);
             }
@@ -187,7 +187,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             json.WriteEndArray();
             json.WriteEndObject();
         })
-        : Problem.WriteAsync(context, refused);
+        : Problem.WriteAsync(context, error);
 
     private static void Write(Utf8JsonWriter json, string topic, ScheduleDescription schedule)
     {

@@ -17,28 +17,28 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
 {
     public async ValueTask<Result<V1.SchedulesCreateResponse>> CreateAsync(V1.SchedulesCreateRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrRefuse().Partition.Partition : null;
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrThrowRpc().Partition.Partition : null;
         using RecordBatchBuilder builder = new();
         byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
-        ScheduleDescription schedule = (await broker.Api.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrRefuse();
+        ScheduleDescription schedule = (await broker.Api.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrThrowRpc();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
 
     public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
     {
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        return new V1.SchedulesListResponse { Schedules = { (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrRefuse().Select(schedule => ToWire(topic, schedule)) } };
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        return new V1.SchedulesListResponse { Schedules = { (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrThrowRpc().Select(schedule => ToWire(topic, schedule)) } };
     }
 
     public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(V1.SchedulesGetRequest request, CancellationToken cancellationToken)
     {
-        TopicImage topic = broker.Describe(request.Topic).OrRefuse();
-        ScheduleDescription schedule = (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrRefuse();
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        ScheduleDescription schedule = (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrThrowRpc();
         return new V1.SchedulesGetResponse
         {
             Schedule = ToWire(topic, schedule),
-            RunsMs = { broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0)).OrRefuse().Select(static run => run.Value) },
+            RunsMs = { broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0)).OrThrowRpc().Select(static run => run.Value) },
         };
     }
 
@@ -46,15 +46,15 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
 
     public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) => new V1.SchedulesPreviewResponse
     {
-        RunsMs = { broker.Api.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrRefuse().Select(static run => run.Value) },
+        RunsMs = { broker.Api.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrThrowRpc().Select(static run => run.Value) },
     };
 
     private static int RunsOf(int asked, int least) =>
-        asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw Refusal.Of(ErrorCode.InvalidArgument,
+        asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw GrpcErrors.Of(ErrorCode.InvalidArgument,
             $"max_runs must be {least} to {ScheduleEndpoints.MaxRuns}");
 
     private static ScheduleRule RuleOf(V1.ScheduleRule? rule) => rule is null ? new ScheduleRule()
-        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw Refusal.Of(ErrorCode.InvalidArgument,
+        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw GrpcErrors.Of(ErrorCode.InvalidArgument,
             $"{rule.StartAtMs} ms is not a time between the years 1970 and 9999")
         : new ScheduleRule { EveryMillis = rule.EveryMs, Cron = rule.Cron, IsLegacyCron = rule.LegacyCron, TimeZone = rule.TimeZone, StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs) };
 

@@ -29,7 +29,7 @@ internal static class RegistryReply
     }
 
     /// <summary>Responds with the plan of a dry run.</summary>
-    public static Task SendAsync(HttpContext context, V1.Plan plan) => SendAsync(context, json => MessageJson.Write(json, HiddenNames.Remove(context.RequestServices.GetRequiredService<AccessGate>(), context, plan)));
+    public static Task SendAsync(HttpContext context, V1.Plan plan) => SendAsync(context, json => MessageJson.Write(json, HiddenNames.Remove(context.RequestServices.GetRequiredService<Authorizer>(), context, plan)));
 
     public static Task RefuseAsync(HttpContext context, int status, int code, string message) => SendAsync(
         context,
@@ -67,6 +67,6 @@ internal static class RegistryReply
             ErrorCode.MetadataUnavailable => (500, 50003),
             _ => (500, 50001),
         };
-        return RefuseAsync(context, status, code, context.Shown(error).Detail);
+        return RefuseAsync(context, status, code, context.ToExternal(error).Detail);
     }
 }

@@ -53,9 +53,9 @@ internal static class RegistryRequest
 
     public static async ValueTask<Result<JsonElement>> ReadObjectAsync(RestContext rest, HttpContext context)
     {
-        if (!(await rest.ReadBodyAsync(context)).TryGet(out RequestBody? body, out Error refused))
+        if (!(await rest.ReadBodyAsync(context)).TryGet(out RequestBody? body, out Error error))
         {
-            return refused;
+            return error;
         }
 
         using (body)
@@ -77,9 +77,9 @@ internal static class RegistryRequest
 
     public static async ValueTask<Result<SchemaDraft>> ReadSchemaAsync(RestContext rest, HttpContext context)
     {
-        if (!(await ReadObjectAsync(rest, context)).TryGet(out JsonElement body, out Error refused))
+        if (!(await ReadObjectAsync(rest, context)).TryGet(out JsonElement body, out Error error))
         {
-            return refused;
+            return error;
         }
 
         try
@@ -94,12 +94,12 @@ internal static class RegistryRequest
     }
 
     /// <summary>A reference exposes the referenced schema and blocks its deletion, so the caller must be allowed to describe it.</summary>
-    private static Result<SchemaDraft> AuthorizeReferences(AccessGate access, HttpContext context, SchemaDraft draft)
+    private static Result<SchemaDraft> AuthorizeReferences(Authorizer access, HttpContext context, SchemaDraft draft)
     {
-        SchemaReference[] references = [.. draft.References.Select(one => one with { Subject = access.Enter(context, one.Subject) })];
+        SchemaReference[] references = [.. draft.References.Select(one => one with { Subject = access.ToInternal(context, one.Subject) })];
         foreach (SchemaReference reference in references)
         {
-            if (access.Refuse(context, AccessActions.Describe, ResourceKind.Schema, reference.Subject) is { } denied)
+            if (access.Authorize(context, AccessActions.Describe, ResourceKind.Schema, reference.Subject) is { } denied)
             {
                 return denied;
             }

@@ -66,7 +66,7 @@ internal sealed class SchemaCalls(
             .Needs(AccessActions.Delete, ResourceKind.Schema);
         calls.Rest("GET /schemas/subjects/{subject}/versions/{version}/schema", doc: null, subjects.GetTextAsync)
             .Needs(AccessActions.Describe, ResourceKind.Schema);
-        calls.Rest("GET /schemas/subjects/{subject}/versions/{version}/referencedby", doc: null, subjects.ListUsersAsync)
+        calls.Rest("GET /schemas/subjects/{subject}/versions/{version}/referencedby", doc: null, subjects.ListReferencedByAsync)
             .Needs(AccessActions.Describe, ResourceKind.Schema);
         calls.Rest("POST /schemas/compatibility/subjects/{subject}/versions", doc: null, subjects.CheckAsync)
             .Needs(AccessActions.Describe, ResourceKind.Schema);

@@ -9,7 +9,7 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Api.Schemas;
 
 /// <summary>Looks up schemas by their permanent IDs.</summary>
-internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
+internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
 {
     /// <summary>Returns the schema text, or its serialized form for <c>?format=serialized</c>.</summary>
     public static Result<string> TextOf(BrokerPorts broker, HttpContext context, SchemaImage schema) =>
@@ -24,7 +24,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
         return context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
     }
 
-    public Task GetAsync(HttpContext context) => WithSchemaAsync(context, schema => AnswerAsync(context, schema));
+    public Task GetAsync(HttpContext context) => WithSchemaAsync(context, schema => RespondAsync(context, schema));
 
     public Task GetTextAsync(HttpContext context) => WithSchemaAsync(context, schema => SendTextAsync(context, schema.Text));
 
@@ -32,19 +32,19 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
     {
         Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
         SchemaImage? schema = null;
-        bool isThere = registry.IsOk && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid) && registry.Value.TryGetSchema(guid, out schema) && Shows(context, schema);
-        await (isThere ? AnswerAsync(context, schema!) : RegistryReply.RefuseAsync(context, registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error));
+        bool isThere = registry.IsOk && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid) && registry.Value.TryGetSchema(guid, out schema) && IsVisible(context, schema);
+        await (isThere ? RespondAsync(context, schema!) : RegistryReply.RefuseAsync(context, registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error));
     }
 
-    public Task ListSubjectsAsync(HttpContext context) => WithPlacesAsync(context, places => json => SchemaJson.Write(json, places.Select(place => context.Shown(place.Subject.Name)).Distinct()));
+    public Task ListSubjectsAsync(HttpContext context) => WithVersionsAsync(context, places => json => SchemaJson.Write(json, places.Select(place => context.ToExternal(place.Subject.Name)).Distinct()));
 
-    public Task ListVersionsAsync(HttpContext context) => WithPlacesAsync(context, places => json =>
+    public Task ListVersionsAsync(HttpContext context) => WithVersionsAsync(context, places => json =>
     {
         json.WriteStartArray();
         foreach ((SubjectImage subject, SubjectVersion version) in places)
         {
             json.WriteStartObject();
-            json.WriteString("subject"u8, context.Shown(subject.Name));
+            json.WriteString("subject"u8, context.ToExternal(subject.Name));
             json.WriteNumber("version"u8, version.Version);
             json.WriteEndObject();
         }
@@ -64,7 +64,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
         string prefix = context.Request.Query["subjectPrefix"].ToString();
         bool isLatestOnly = RegistryRequest.Flag(context, "latestOnly");
         bool includesDeleted = RegistryRequest.Flag(context, "deleted");
-        IEnumerable<(SubjectImage Subject, SubjectVersion Version)> all = registry.All.Where(subject => subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.Shows(context, ResourceKind.Schema, subject.Name))
+        IEnumerable<(SubjectImage Subject, SubjectVersion Version)> all = registry.All.Where(subject => subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.IsVisible(context, ResourceKind.Schema, subject.Name))
             .SelectMany(subject => (includesDeleted ? subject.Versions : subject.Live).TakeLast(isLatestOnly ? 1 : int.MaxValue).Select(version => (subject, version)))
             .Skip(RegistryRequest.Number(context, "offset", 0))
             .Take(RegistryRequest.Number(context, "limit", 1000));
@@ -91,7 +91,7 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
     /// <summary>Returns an empty list. Clients query a topic's subject associations before using the default subject names.</summary>
     public Task ListAssociationsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));
 
-    private Task AnswerAsync(HttpContext context, SchemaImage schema) => TextOf(broker, context, schema).TryGet(out string? text, out Error error)
+    private Task RespondAsync(HttpContext context, SchemaImage schema) => TextOf(broker, context, schema).TryGet(out string? text, out Error error)
         ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, schema, text))
         : RegistryReply.RefuseAsync(context, error);
 
@@ -100,20 +100,20 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, AccessGate access)
         Result<SchemaImage> found = int.TryParse((string?)context.Request.RouteValues["id"], out int id)
             ? await broker.Api.Schemas.FindAsync(id, context.RequestAborted)
             : new Error(ErrorCode.UnknownSchema, "the id in the path is not a number");
-        found = found.IsOk && !Shows(context, found.Value) ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}") : found;
+        found = found.IsOk && !IsVisible(context, found.Value) ? new Error(ErrorCode.UnknownSchema, $"no schema has the id {id}") : found;
         await (found.IsOk ? answer(found.Value) : RegistryReply.RefuseAsync(context, found.Error));
     }
 
     /// <summary>Returns whether the caller may see any subject that uses the schema.</summary>
-    private bool Shows(HttpContext context, SchemaImage schema) => !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.Shows(context, ResourceKind.Schema, place.Subject.Name));
+    private bool IsVisible(HttpContext context, SchemaImage schema) => !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.IsVisible(context, ResourceKind.Schema, place.Subject.Name));
 
-    private Task WithPlacesAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>
+    private Task WithVersionsAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>
         WithSchemaAsync(context, async schema =>
         {
             Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
             bool includesDeleted = RegistryRequest.Flag(context, "deleted");
             await (registry.IsOk
-                ? RegistryReply.SendAsync(context, write(registry.Value.VersionsOf(schema.Id).Where(place => (includesDeleted || !place.Version.IsDeleted) && access.Shows(context, ResourceKind.Schema, place.Subject.Name))))
+                ? RegistryReply.SendAsync(context, write(registry.Value.VersionsOf(schema.Id).Where(place => (includesDeleted || !place.Version.IsDeleted) && access.IsVisible(context, ResourceKind.Schema, place.Subject.Name))))
                 : RegistryReply.RefuseAsync(context, registry.Error));
         });
 }

@@ -14,7 +14,7 @@ internal static class SchemaJson
         json.WriteStartObject();
         if (subject is not null)
         {
-            json.WriteString("subject"u8, context.Shown(subject));
+            json.WriteString("subject"u8, context.ToExternal(subject));
             json.WriteNumber("version"u8, version);
         }
 
@@ -32,7 +32,7 @@ internal static class SchemaJson
             {
                 json.WriteStartObject();
                 json.WriteString("name"u8, reference.Name);
-                json.WriteString("subject"u8, context.Shown(reference.Subject));
+                json.WriteString("subject"u8, context.ToExternal(reference.Subject));
                 json.WriteNumber("version"u8, reference.Version);
                 json.WriteEndObject();
             }

@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Schemas;
 /// Endpoints for the compatibility level and mode, globally and per subject. A subject without its own setting returns an error, unless the
 /// request sets <c>defaultToGlobal</c>.
 /// </summary>
-internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broker, ActPlans plans)
+internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broker, PlanRunner plans)
 {
     private static readonly (SchemaMode Mode, string Name)[] Modes =
     [
@@ -112,7 +112,7 @@ internal sealed class SchemaSettingEndpoints(RestContext rest, BrokerPorts broke
     private async Task ChangeAsync(HttpContext context, Func<ISchemaRequests, ValueTask<Error>> change, string name, string value)
     {
         PlanChoice choice = new();
-        Result<V1.Plan?> ran = PlannedCall.Read(context, choice) is { } mistake ? mistake : await plans.RunAsync(choice, acts => ActPlans.RefusalOf(change(acts.Schemas)), context.RequestAborted);
+        Result<V1.Plan?> ran = PlannedCall.Read(context, choice) is { } error ? error : await plans.RunAsync(choice, acts => PlanRunner.ErrorOf(change(acts.Schemas)), context.RequestAborted);
         await (!ran.IsOk ? RegistryReply.RefuseAsync(context, ran.Error) : ran.Value is { } plan ? RegistryReply.SendAsync(context, plan) : SendAsync(context, name, value));
     }
 

@@ -12,7 +12,7 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Api.Schemas;
 
 /// <summary>Subjects and their versions.</summary>
-internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, ActPlans plans, AccessGate access)
+internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, PlanRunner plans, Authorizer access)
 {
     public async Task ListAsync(HttpContext context)
     {
@@ -28,17 +28,17 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
         IEnumerable<string> names = registry.All
             .Where(subject => subject.Versions.Count > 0 && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && (isDeletedOnly ? !subject.IsLive : includesDeleted || subject.IsLive))
             .Select(static subject => subject.Name)
-            .Where(name => access.Shows(context, ResourceKind.Schema, name))
+            .Where(name => access.IsVisible(context, ResourceKind.Schema, name))
             .Skip(RegistryRequest.Number(context, "offset", 0))
             .Take(RegistryRequest.Number(context, "limit", int.MaxValue));
-        await RegistryReply.SendAsync(context, json => SchemaJson.Write(json, names.Select(context.Shown)));
+        await RegistryReply.SendAsync(context, json => SchemaJson.Write(json, names.Select(context.ToExternal)));
     }
 
     public async Task RegisterAsync(HttpContext context)
     {
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
         Result<RegisteredSchema> registered = draft.IsOk ? await broker.Api.Schemas.RegisterAsync(RegistryRequest.SubjectOf(context), draft.Value, context.RequestAborted) : draft.Error;
-        await AnswerAsync(context, registered);
+        await RespondAsync(context, registered);
     }
 
     public async Task LookUpAsync(HttpContext context)
@@ -47,7 +47,7 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
         Result<RegisteredSchema> found = draft.IsOk
             ? await broker.Api.Schemas.LookUpAsync(RegistryRequest.SubjectOf(context), draft.Value, RegistryRequest.Flag(context, "deleted"), context.RequestAborted)
             : draft.Error;
-        await AnswerAsync(context, found);
+        await RespondAsync(context, found);
     }
 
     public async Task ListVersionsAsync(HttpContext context)
@@ -59,12 +59,12 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
             : RegistryReply.RefuseAsync(context, subject.Error));
     }
 
-    public Task GetAsync(HttpContext context) => WithVersionAsync(context, found => AnswerAsync(context, found));
+    public Task GetAsync(HttpContext context) => WithVersionAsync(context, found => RespondAsync(context, found));
 
     public Task GetTextAsync(HttpContext context) => WithVersionAsync(context, found => SchemaEndpoints.SendTextAsync(context, found.Schema.Text));
 
     /// <summary>Lists the IDs of the schemas that reference this version.</summary>
-    public Task ListUsersAsync(HttpContext context) => WithVersionAsync(context, async found =>
+    public Task ListReferencedByAsync(HttpContext context) => WithVersionAsync(context, async found =>
     {
         Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
         await (registry.IsOk
@@ -125,14 +125,14 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Act
     {
         PlanChoice choice = new();
         bool isPermanent = RegistryRequest.Flag(context, "permanent");
-        Result<Planned<IReadOnlyList<int>>> ran = PlannedCall.Read(context, choice) is { } mistake ? mistake
+        Result<Planned<IReadOnlyList<int>>> ran = PlannedCall.Read(context, choice) is { } error ? error
             : await plans.RunAsync(choice, acts => acts.Schemas.DeleteAsync(subject, version, isPermanent, context.RequestAborted), context.RequestAborted);
         await (!ran.IsOk ? RegistryReply.RefuseAsync(context, ran.Error, isVersion: version is not null)
             : ran.Value.Plan is { } plan ? RegistryReply.SendAsync(context, plan)
-            : RegistryReply.SendAsync(context, json => write(json, ran.Value.Answer!)));
+            : RegistryReply.SendAsync(context, json => write(json, ran.Value.Applied!)));
     }
 
-    private Task AnswerAsync(HttpContext context, Result<RegisteredSchema> found) =>
+    private Task RespondAsync(HttpContext context, Result<RegisteredSchema> found) =>
         !found.IsOk ? RegistryReply.RefuseAsync(context, found.Error)
         : SchemaEndpoints.TextOf(broker, context, found.Value.Schema).TryGet(out string? text, out Error error) ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, found.Value.Schema, text, found.Value.Subject, found.Value.Version.Version))
         : RegistryReply.RefuseAsync(context, error);

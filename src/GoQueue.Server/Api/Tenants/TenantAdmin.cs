@@ -14,15 +14,15 @@ namespace GoQueue.Server.Api.Tenants;
 /// <summary>
 /// Tenant administration for REST and gRPC. Codes: InvalidArgument, PreconditionFailed, UnknownTenant, and those of the metadata log.
 /// </summary>
-internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvider time)
+internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProvider time)
 {
     public async ValueTask<Result<V1.TenantsCreateResponse>> CreateAsync(V1.TenantsCreateRequest request, CancellationToken cancellationToken) =>
-        await ChangeAsync(new TenantChange.Create(request.Name, UnixMillis.From(time)), cancellationToken) is { } refused ? refused
+        await ChangeAsync(new TenantChange.Create(request.Name, UnixMillis.From(time)), cancellationToken) is { } error ? error
         : new V1.TenantsCreateResponse { Tenant = Describe()[request.Name] };
 
     public async ValueTask<Result<V1.TenantsDeleteResponse>> DeleteAsync(V1.TenantsDeleteRequest request, CancellationToken cancellationToken) =>
-        (await plans.RunAsync(request, acts => acts.Cluster.AlterTenantAsync(new AlterTenantCommand(new TenantChange.Delete(request.Name)), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error refused)
-            ? new V1.TenantsDeleteResponse { Plan = plan } : refused;
+        (await plans.RunAsync(request, acts => acts.Cluster.AlterTenantAsync(new AlterTenantCommand(new TenantChange.Delete(request.Name)), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.TenantsDeleteResponse { Plan = plan } : error;
 
     public async ValueTask<Result<V1.TenantsSetQuotaResponse>> SetQuotaAsync(V1.TenantsSetQuotaRequest request, CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
             },
             cancellationToken,
             isBasedOnImage: true);
-        return ran.TryGet(out Planned<Quota> set, out Error error) ? new V1.TenantsSetQuotaResponse { Plan = set.Plan, Quota = set.Answer is { } limits ? QuotaMapping.ToWire(subject, limits) : null } : error;
+        return ran.TryGet(out Planned<Quota> set, out Error error) ? new V1.TenantsSetQuotaResponse { Plan = set.Plan, Quota = set.Applied is { } limits ? QuotaMapping.ToWire(subject, limits) : null } : error;
     }
 
     /// <summary>Lists all quotas with their current usage.</summary>
@@ -96,7 +96,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, ActPlans plans, TimeProvid
             tenants[key].KeyCount++;
         }
 
-        foreach (string transaction in image.Transactions.Open.Select(static transaction => transaction.Name).Where(static name => !TransactionName.IsOwn(name)))
+        foreach (string transaction in image.Transactions.Open.Select(static transaction => transaction.Name).Where(static name => !TransactionName.IsInternal(name)))
         {
             tenants[image.Tenants.OwnerOf(transaction)].OpenTransactionCount++;
         }

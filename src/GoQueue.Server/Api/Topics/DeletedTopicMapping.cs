@@ -30,8 +30,8 @@ internal static class DeletedTopicMapping
     /// Authorizes a restore under a new name, which requires create permission on that name. A plain restore requires only delete
     /// permission. Code: PermissionDenied.
     /// </summary>
-    public static Error? RefuseNewName(AccessGate access, HttpContext http, V1.RestoreTopicRequest request) =>
-        request.NewTopic.Length == 0 || request.NewTopic == request.Topic ? null : access.Refuse(http, AccessActions.Create, ResourceKind.Topic, request.NewTopic);
+    public static Error? AuthorizeNewName(Authorizer access, HttpContext http, V1.RestoreTopicRequest request) =>
+        request.NewTopic.Length == 0 || request.NewTopic == request.Topic ? null : access.Authorize(http, AccessActions.Create, ResourceKind.Topic, request.NewTopic);
 
     /// <summary>Code: InvalidArgument for a malformed ID.</summary>
     public static Result<RestoreTopic> FromWire(V1.RestoreTopicRequest request)

@@ -16,7 +16,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
 {
     private const int MaxTopics = 10_000;
 
-    public async ValueTask<Result<V1.GetMetadataResponse>> AnswerAsync(V1.GetMetadataRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GetMetadataResponse>> HandleAsync(V1.GetMetadataRequest request, CancellationToken cancellationToken)
     {
         if (request.WaitMs < 0 || request.KnownVersion < 0 || request.Topics.Count > MaxTopics)
         {
@@ -39,7 +39,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
         TimeSpan wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, limits.MaxFetchWait.TotalMilliseconds));
         using CancellationTokenSource over = new(wait, time);
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellationToken);
-        while (!IsNews(request, image))
+        while (!HasChanges(request, image))
         {
             try
             {
@@ -54,7 +54,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
         return image;
     }
 
-    private static bool IsNews(V1.GetMetadataRequest request, MetadataImage image)
+    private static bool HasChanges(V1.GetMetadataRequest request, MetadataImage image)
     {
         if (image.Version <= request.KnownVersion)
         {

@@ -6,7 +6,7 @@ namespace GoQueue.Server.Api.Topics;
 /// <summary>The expected topic versions of a conditional change, from If-Match (RFC 9110) or the body. Null matches any version.</summary>
 internal sealed record Precondition(IReadOnlyList<long>? Versions)
 {
-    private const int MostVersions = 16;
+    private const int MaxVersions = 16;
 
     /// <summary>
     /// Parses If-Match (<c>"12"</c>, a list, or <c>*</c>) and the body's version, which must agree. Codes: InvalidArgument.
@@ -19,10 +19,10 @@ internal sealed record Precondition(IReadOnlyList<long>? Versions)
             return new Precondition(asked);
         }
 
-        if (!EntityTagHeaderValue.TryParseStrictList(request.Headers.IfMatch, out IList<EntityTagHeaderValue>? tags) || tags.Count > MostVersions)
+        if (!EntityTagHeaderValue.TryParseStrictList(request.Headers.IfMatch, out IList<EntityTagHeaderValue>? tags) || tags.Count > MaxVersions)
         {
             return new Error(ErrorCode.InvalidArgument,
-                $"If-Match must be an ETag (a version in quotes) or a list of at most {MostVersions} ETags");
+                $"If-Match must be an ETag (a version in quotes) or a list of at most {MaxVersions} ETags");
         }
 
         // Weak and non-numeric ETags never match.

@@ -21,7 +21,7 @@ internal sealed class TopicCalls(
         services.AddSingleton<TopicStatsCall>();
         services.AddSingleton<TopicStatsEndpoint>();
         services.AddSingleton<TopicChanges>();
-        services.AddSingleton<TopicSurvey>();
+        services.AddSingleton<TopicStatsCollector>();
         services.AddSingleton<MetadataPoll>();
     }
 
@@ -61,7 +61,7 @@ internal sealed class TopicCalls(
             .Needs(AccessActions.Alter, ResourceKind.Topic, "name", inRest: "topic")
             .Rest("POST /v1/topics/{topic}/partitions", TopicDocs.AddPartitions, rest.AddPartitionsAsync);
 
-        calls.Unary<V1.ListTopicStatsRequest, V1.ListTopicStatsResponse>((request, http, _) => stats.AnswerAsync(request, http))
+        calls.Unary<V1.ListTopicStatsRequest, V1.ListTopicStatsResponse>((request, http, _) => stats.HandleAsync(request, http))
             .NeedsNoRight()
             .Rest("GET /v1/topic/stats", TopicDocs.Stats, statsRest.HandleAsync);
 

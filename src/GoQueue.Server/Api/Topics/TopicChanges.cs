@@ -10,7 +10,7 @@ namespace GoQueue.Server.Api.Topics;
 /// Changes topic settings and partition counts for REST and gRPC, with dry-run support. Codes: those of <see cref="ITopicRequests"/>, and
 /// PreconditionFailed.
 /// </summary>
-internal sealed class TopicChanges(ITopicRequests topics, ActPlans plans)
+internal sealed class TopicChanges(ITopicRequests topics, PlanRunner plans)
 {
     public ValueTask<Result<Planned<TopicImage>>> AlterAsync(V1.IPlannedRequest choice, string name, TopicSettingsPatch settings, long? expectedVersion, CancellationToken cancellationToken) =>
         ChangeAsync(choice, name, expectedVersion, (port, version) => port.AlterAsync(name, settings, version, cancellationToken), cancellationToken);
@@ -23,7 +23,7 @@ internal sealed class TopicChanges(ITopicRequests topics, ActPlans plans)
     {
         if (!choice.DryRun && choice.Plan.Length == 0)
         {
-            return (await change(topics, expectedVersion)).TryGet(out TopicImage? changed, out Error refused) ? new Planned<TopicImage>(null, changed) : refused;
+            return (await change(topics, expectedVersion)).TryGet(out TopicImage? changed, out Error error) ? new Planned<TopicImage>(null, changed) : error;
         }
 
         // Pin the version that the plan was checked against. Without a version, the operation would retry internally and skip the check.

@@ -30,7 +30,7 @@ internal sealed class TopicDeletion(ITopicRequests topics, IPartitionRoutes part
 
             if (request.DryRun)
             {
-                return new V1.DeleteTopicResponse { Plan = await LookAsync(topic, cancellationToken) };
+                return new V1.DeleteTopicResponse { Plan = await PlanAsync(topic, cancellationToken) };
             }
         }
 
@@ -39,7 +39,7 @@ internal sealed class TopicDeletion(ITopicRequests topics, IPartitionRoutes part
         return refused is { } error ? error : new V1.DeleteTopicResponse();
     }
 
-    private async ValueTask<V1.TopicDeletion> LookAsync(TopicImage topic, CancellationToken cancellationToken)
+    private async ValueTask<V1.TopicDeletion> PlanAsync(TopicImage topic, CancellationToken cancellationToken)
     {
         V1.TopicDeletion plan = new() { Name = topic.Name, Version = topic.Version, Partitions = topic.Partitions.Count };
         Result<IReadOnlyList<LaneStatistics>> read = await groups().DescribeLanesAsync(topic.Name, null, cancellationToken);

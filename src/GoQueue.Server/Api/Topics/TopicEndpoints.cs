@@ -30,10 +30,10 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         Result<TopicImage> created = await service.CreateAsync(body.Name, body.Partitions, settings, context, context.RequestAborted);
         if (created.IsOk)
         {
-            context.Response.Headers.Location = $"/v1/topics/{context.Shown(created.Value.Name)}";
+            context.Response.Headers.Location = $"/v1/topics/{context.ToExternal(created.Value.Name)}";
         }
 
-        await AnswerAsync(context, created, StatusCodes.Status201Created);
+        await RespondAsync(context, created, StatusCodes.Status201Created);
     }
 
     public Task ListAsync(HttpContext context)
@@ -41,17 +41,17 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, [.. NamePage.Parameters, .. context.Request.Query.Keys]);
         NamePage page = NamePage.Read(query, usualSize: null);
-        if (query.Error is { } mistake)
+        if (query.Error is { } error)
         {
-            return Problem.WriteAsync(context, mistake);
+            return Problem.WriteAsync(context, error);
         }
 
         NamePageContent<TopicImage> content = service.List(page, context);
-        TopicListAnswer answer = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
-        return SendAsync(context, StatusCodes.Status200OK, answer, TopicJson.Strict.TopicListAnswer);
+        TopicListAnswer response = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
+        return SendAsync(context, StatusCodes.Status200OK, response, TopicJson.Strict.TopicListAnswer);
     }
 
-    public Task GetAsync(HttpContext context) => AnswerAsync(context, rest.TopicOf(context), StatusCodes.Status200OK);
+    public Task GetAsync(HttpContext context) => RespondAsync(context, rest.TopicOf(context), StatusCodes.Status200OK);
 
     public async Task AlterAsync(HttpContext context)
     {
@@ -62,7 +62,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
 
         if (!Precondition.Read(context.Request, body.ExpectedVersion).TryGet(out Precondition? expected, out Error error)
             || !TopicSettingsJson.ToPatch(body, body.Settings).TryGet(out TopicSettingsPatch? settings, out error)
-            || !UnsetSettings.Below(settings, body.Unset ?? [], rest.Topics.Defaults).TryGet(out settings, out error))
+            || !UnsetSettings.MergeDefaults(settings, body.Unset ?? [], rest.Topics.Defaults).TryGet(out settings, out error))
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -92,11 +92,11 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, ["now", "dryRun", "expectedVersion", .. context.Request.Query.Keys]);
         V1.DeleteTopicRequest request = new() { Name = (string)context.Request.RouteValues["topic"]!, Now = query.Flag("now"), DryRun = query.Flag("dryRun") };
-        long? version = query.Has("expectedVersion") ? query.Whole("expectedVersion", 0) : null;
-        Error? mistake = query.Error ?? PlannedCall.FindMisspelled(context)
+        long? version = query.Has("expectedVersion") ? query.NonNegativeInt64("expectedVersion", 0) : null;
+        Error? error = query.Error ?? PlannedCall.FindMisspelled(context)
             ?? (query.Has("plan") ? new Error(ErrorCode.InvalidArgument,
                 "to delete a topic as shown by a dry run, send the expectedVersion from the dry run's response") : null);
-        Result<V1.DeleteTopicResponse> deleted = mistake is { } wrong ? wrong
+        Result<V1.DeleteTopicResponse> deleted = error is { } wrong ? wrong
             : !Precondition.Read(context.Request, version).TryGet(out Precondition? expected, out Error noTag) ? noTag
             : await expected.ChangeAsync(one =>
             {
@@ -109,7 +109,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             });
         if (!deleted.IsOk || deleted.Value.Plan is not null)
         {
-            await JsonReply.AnswerAsync(context, deleted, static answer => answer.Plan);
+            await JsonReply.RespondAsync(context, deleted, static response => response.Plan);
             return;
         }
 
@@ -124,26 +124,26 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         request.Topic = (string)context.Request.RouteValues["topic"]!;
-        if (DeletedTopicMapping.RefuseNewName(rest.Access, context, request) is { } refusal)
+        if (DeletedTopicMapping.AuthorizeNewName(rest.Access, context, request) is { } rejection)
         {
-            await Problem.WriteAsync(context, refusal);
+            await Problem.WriteAsync(context, rejection);
             return;
         }
 
         await (DeletedTopicMapping.FromWire(request).TryGet(out RestoreTopic? restore, out Error wrong)
-            ? AnswerAsync(context, await broker.Api.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
+            ? RespondAsync(context, await broker.Api.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
             : Problem.WriteAsync(context, wrong));
     }
 
     private async Task ChangeAsync(HttpContext context, Precondition expected, Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change)
     {
         PlanChoice choice = new();
-        Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } mistake ? mistake
+        Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } error ? error
             : await expected.ChangeAsync(version => change((string)context.Request.RouteValues["topic"]!, choice, version));
-        await (ran is { IsOk: true, Value.Plan: { } plan } ? JsonReply.AnswerAsync<V1.Plan>(context, plan, static shown => shown) : AnswerAsync(context, ran.IsOk ? ran.Value.Answer! : ran.Error, StatusCodes.Status200OK));
+        await (ran is { IsOk: true, Value.Plan: { } plan } ? JsonReply.RespondAsync<V1.Plan>(context, plan, static shown => shown) : RespondAsync(context, ran.IsOk ? ran.Value.Applied! : ran.Error, StatusCodes.Status200OK));
     }
 
-    private Task AnswerAsync(HttpContext context, Result<TopicImage> result, int status)
+    private Task RespondAsync(HttpContext context, Result<TopicImage> result, int status)
     {
         if (!result.TryGet(out TopicImage? topic, out Error error))
         {
@@ -154,7 +154,7 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, TopicJson.Strict.TopicAnswer);
     }
 
-    private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.Shown(topic.Name) };
+    private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.ToExternal(topic.Name) };
 
     private static Task SendAsync<T>(HttpContext context, int status, T answer, JsonTypeInfo<T> type) =>
         JsonReply.SendAsync(context, status, (answer, type), static (json, in given) => JsonSerializer.Serialize(json, given.answer, given.type));

@@ -11,11 +11,11 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The handlers of the topic calls.</summary>
-internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequests> deleted, TopicChanges changes, MetadataPoll metadata, AccessGate access)
+internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequests> deleted, TopicChanges changes, MetadataPoll metadata, Authorizer access)
 {
     public async ValueTask<Result<V1.CreateTopicResponse>> CreateTopicAsync(V1.CreateTopicRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        TopicSettingsPatch settings = TopicMapping.ToPatch(request.Settings).OrRefuse();
+        TopicSettingsPatch settings = TopicMapping.ToPatch(request.Settings).OrThrowRpc();
         int? count = request.Partitions == 0 ? null : request.Partitions;
         return new V1.CreateTopicResponse { Topic = Topic(await CreateAsync(request.Name, count, settings, http, cancellationToken)) };
     }
@@ -30,37 +30,37 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
 
     public Result<V1.ListTopicsResponse> ListTopics(V1.ListTopicsRequest request, HttpContext http)
     {
-        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrRefuse();
+        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrThrowRpc();
         NamePageContent<TopicImage> content = List(page, http);
-        V1.ListTopicsResponse answer = new() { Topics = { content.Page.Select(TopicMapping.ToWire) }, Total = content.Total };
+        V1.ListTopicsResponse response = new() { Topics = { content.Page.Select(TopicMapping.ToWire) }, Total = content.Total };
         if (content.Next is { } next)
         {
-            answer.NextPageToken = next;
+            response.NextPageToken = next;
         }
 
-        return answer;
+        return response;
     }
 
     /// <summary>One page of the topics that the caller may see.</summary>
     public NamePageContent<TopicImage> List(NamePage page, HttpContext http) =>
-        page.Of(http, topics.List().Where(topic => access.Shows(http, ResourceKind.Topic, topic.Name)), static topic => topic.Name);
+        page.Of(http, topics.List().Where(topic => access.IsVisible(http, ResourceKind.Topic, topic.Name)), static topic => topic.Name);
 
     public V1.ListDeletedTopicsResponse ListDeleted() => DeletedTopicMapping.ToWire(deleted().ListDeleted());
 
     public async ValueTask<Result<V1.AlterTopicResponse>> AlterTopicAsync(V1.AlterTopicRequest request, CancellationToken cancellationToken)
     {
-        TopicSettingsPatch settings = UnsetSettings.Below(TopicMapping.ToPatch(request.Settings).OrRefuse(), request.Unset, topics.Defaults).OrRefuse();
+        TopicSettingsPatch settings = UnsetSettings.MergeDefaults(TopicMapping.ToPatch(request.Settings).OrThrowRpc(), request.Unset, topics.Defaults).OrThrowRpc();
         long? expectedVersion = request.HasExpectedVersion ? request.ExpectedVersion : null;
-        Planned<TopicImage> ran = (await changes.AlterAsync(request, request.Name, settings, expectedVersion, cancellationToken)).OrRefuse();
-        return new V1.AlterTopicResponse { Plan = ran.Plan, Topic = ran.Answer is { } topic ? TopicMapping.ToWire(topic) : null };
+        Planned<TopicImage> ran = (await changes.AlterAsync(request, request.Name, settings, expectedVersion, cancellationToken)).OrThrowRpc();
+        return new V1.AlterTopicResponse { Plan = ran.Plan, Topic = ran.Applied is { } topic ? TopicMapping.ToWire(topic) : null };
     }
 
     public async ValueTask<Result<V1.RestoreTopicResponse>> RestoreTopicAsync(V1.RestoreTopicRequest request, HttpContext http, CancellationToken cancellationToken)
     {
-        RestoreTopic restore = DeletedTopicMapping.FromWire(request).OrRefuse();
-        if (DeletedTopicMapping.RefuseNewName(access, http, request) is { } refusal)
+        RestoreTopic restore = DeletedTopicMapping.FromWire(request).OrThrowRpc();
+        if (DeletedTopicMapping.AuthorizeNewName(access, http, request) is { } rejection)
         {
-            throw Refusal.Of(refusal);
+            throw GrpcErrors.Of(rejection);
         }
 
         return new V1.RestoreTopicResponse { Topic = Topic(await deleted().RestoreAsync(restore, cancellationToken)) };
@@ -69,8 +69,8 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
     public async ValueTask<Result<V1.AddPartitionsResponse>> AddPartitionsAsync(V1.AddPartitionsRequest request, CancellationToken cancellationToken)
     {
         long? expectedVersion = request.HasExpectedVersion ? request.ExpectedVersion : null;
-        Planned<TopicImage> ran = (await changes.AddPartitionsAsync(request, request.Name, request.Total, expectedVersion, cancellationToken)).OrRefuse();
-        return new V1.AddPartitionsResponse { Plan = ran.Plan, Topic = ran.Answer is { } topic ? TopicMapping.ToWire(topic) : null };
+        Planned<TopicImage> ran = (await changes.AddPartitionsAsync(request, request.Name, request.Total, expectedVersion, cancellationToken)).OrThrowRpc();
+        return new V1.AddPartitionsResponse { Plan = ran.Plan, Topic = ran.Applied is { } topic ? TopicMapping.ToWire(topic) : null };
     }
 
     public async ValueTask<Result<V1.GetMetadataResponse>> GetMetadataAsync(V1.GetMetadataRequest request, HttpContext http, CancellationToken cancellationToken)
@@ -79,35 +79,35 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
         const string Hidden = "?";
         for (int i = 0; access.IsOn && i < request.Topics.Count; i++)
         {
-            request.Topics[i] = access.Shows(http, ResourceKind.Topic, request.Topics[i]) ? request.Topics[i] : Hidden + request.Topics[i];
+            request.Topics[i] = access.IsVisible(http, ResourceKind.Topic, request.Topics[i]) ? request.Topics[i] : Hidden + request.Topics[i];
         }
 
-        V1.GetMetadataResponse answer = (await metadata.AnswerAsync(request, cancellationToken)).OrRefuse();
-        if (access.RefuseAfterWait(http) is { } ended)
+        V1.GetMetadataResponse response = (await metadata.HandleAsync(request, cancellationToken)).OrThrowRpc();
+        if (access.Reauthorize(http) is { } ended)
         {
-            throw Refusal.Of(ended);
+            throw GrpcErrors.Of(ended);
         }
 
-        for (int i = answer.Topics.Count - 1; access.IsOn && i >= 0; i--)
+        for (int i = response.Topics.Count - 1; access.IsOn && i >= 0; i--)
         {
-            if (!access.Shows(http, ResourceKind.Topic, answer.Topics[i].Name)) // an ACL changed during the wait
+            if (!access.IsVisible(http, ResourceKind.Topic, response.Topics[i].Name)) // an ACL changed during the wait
             {
-                answer.UnknownTopics.Add(Hidden + answer.Topics[i].Name);
-                answer.Topics.RemoveAt(i);
+                response.UnknownTopics.Add(Hidden + response.Topics[i].Name);
+                response.Topics.RemoveAt(i);
             }
         }
 
-        for (int i = 0; access.IsOn && i < answer.UnknownTopics.Count; i++)
+        for (int i = 0; access.IsOn && i < response.UnknownTopics.Count; i++)
         {
-            if (answer.UnknownTopics[i].StartsWith(Hidden, StringComparison.Ordinal))
+            if (response.UnknownTopics[i].StartsWith(Hidden, StringComparison.Ordinal))
             {
-                answer.UnknownTopics[i] = answer.UnknownTopics[i][Hidden.Length..];
-                answer.DeniedTopics.Add(answer.UnknownTopics[i]);
+                response.UnknownTopics[i] = response.UnknownTopics[i][Hidden.Length..];
+                response.DeniedTopics.Add(response.UnknownTopics[i]);
             }
         }
 
-        return answer;
+        return response;
     }
 
-    private static V1.Topic Topic(Result<TopicImage> topic) => TopicMapping.ToWire(topic.OrRefuse());
+    private static V1.Topic Topic(Result<TopicImage> topic) => TopicMapping.ToWire(topic.OrThrowRpc());
 }

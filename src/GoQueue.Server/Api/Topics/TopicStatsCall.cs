@@ -5,14 +5,14 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
 
-/// <summary>Implements <c>ListTopicStats</c> using <see cref="TopicSurvey"/>.</summary>
-internal sealed class TopicStatsCall(TopicSurvey survey)
+/// <summary>Implements <c>ListTopicStats</c> using <see cref="TopicStatsCollector"/>.</summary>
+internal sealed class TopicStatsCall(TopicStatsCollector collector)
 {
-    public async ValueTask<Result<V1.ListTopicStatsResponse>> AnswerAsync(V1.ListTopicStatsRequest request, HttpContext http)
+    public async ValueTask<Result<V1.ListTopicStatsResponse>> HandleAsync(V1.ListTopicStatsRequest request, HttpContext http)
     {
-        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw Refusal.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
-        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicSurvey.UsualPage, request.PageToken).OrRefuse() with { Prefix = request.Prefix };
-        TopicStatsAnswer found = (await survey.ListAsync(http, page, order, only: null)).OrRefuse();
+        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
+        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicStatsCollector.DefaultPageSize, request.PageToken).OrThrowRpc() with { Prefix = request.Prefix };
+        TopicStatsAnswer found = (await collector.ListAsync(http, page, order, only: null)).OrThrowRpc();
         return new V1.ListTopicStatsResponse { Topics = { found.Topics.Select(ToWire) }, NextPageToken = found.NextPageToken ?? string.Empty, Total = found.Total, Unmeasured = found.Unmeasured };
     }
 

@@ -5,14 +5,14 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary><c>GET /v1/topic/stats</c>: the message count and health of each topic.</summary>
-internal sealed class TopicStatsEndpoint(TopicSurvey survey)
+internal sealed class TopicStatsEndpoint(TopicStatsCollector collector)
 {
     private static readonly string[] Known = ["topic", "sort", .. NamePage.Parameters];
 
     public async Task HandleAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, Known);
-        NamePage page = NamePage.Read(query, TopicSurvey.UsualPage);
+        NamePage page = NamePage.Read(query, TopicStatsCollector.DefaultPageSize);
         string? only = query.Text("topic");
         TopicOrder? order = query.Keyword("sort") switch
         {
@@ -29,14 +29,14 @@ internal sealed class TopicStatsEndpoint(TopicSurvey survey)
             query.Refuse("sort", "name, size, partitions, created, busy or idle");
         }
 
-        if (query.Error is { } mistake || !(await survey.ListAsync(context, page, order!.Value, only)).TryGet(out TopicStatsAnswer? found, out mistake))
+        if (query.Error is { } error || !(await collector.ListAsync(context, page, order!.Value, only)).TryGet(out TopicStatsAnswer? found, out error))
         {
-            await Problem.WriteAsync(context, mistake);
+            await Problem.WriteAsync(context, error);
             return;
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        TopicStatsAnswer answer = found with { Topics = [.. found.Topics.Select(topic => topic with { Name = context.Shown(topic.Name) })] };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, answer, static (json, in given) => JsonSerializer.Serialize(json, given, TopicJson.Strict.TopicStatsAnswer));
+        TopicStatsAnswer response = found with { Topics = [.. found.Topics.Select(topic => topic with { Name = context.ToExternal(topic.Name) })] };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, TopicJson.Strict.TopicStatsAnswer));
     }
 }

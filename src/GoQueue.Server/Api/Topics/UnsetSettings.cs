@@ -12,7 +12,7 @@ internal static class UnsetSettings
     /// </summary>
     /// <param name="names">JSON or protobuf field names, case-insensitive.</param>
     /// <param name="defaults">The current defaults for new topics.</param>
-    public static Result<TopicSettingsPatch> Below(TopicSettingsPatch changes, IReadOnlyCollection<string> names, TopicSettings defaults)
+    public static Result<TopicSettingsPatch> MergeDefaults(TopicSettingsPatch changes, IReadOnlyCollection<string> names, TopicSettings defaults)
     {
         if (names.Count == 0)
         {

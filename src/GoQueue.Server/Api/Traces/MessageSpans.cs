@@ -22,20 +22,20 @@ internal sealed class MessageSpans : IDisposable
     /// <summary>Processes an event. Returns true if it completed a span.</summary>
     public bool Add(TraceLine step, long offset)
     {
-        Known known = Find(step, offset);
+        Known entry = Find(step, offset);
         switch (step.Step)
         {
             case TraceStep.Replicated:
-                known.Last = Emit(step, offset, known, "store", step.Received ?? step.Time);
+                entry.Last = Emit(step, offset, entry, "store", step.Received ?? step.Time);
                 return true;
             case TraceStep.Leased:
-                known.Leases[step.Group ?? string.Empty] = step;
+                entry.Leases[step.Group ?? string.Empty] = step;
                 return false;
             case TraceStep.Extended:
                 return false;
             default:
-                known.Leases.Remove(step.Group ?? string.Empty, out TraceLine? lease);
-                known.Last = Emit(step, offset, known, NameOf(step.Step), lease?.Time ?? step.Time, lease);
+                entry.Leases.Remove(step.Group ?? string.Empty, out TraceLine? lease);
+                entry.Last = Emit(step, offset, entry, NameOf(step.Step), lease?.Time ?? step.Time, lease);
                 return true;
         }
     }
@@ -49,15 +49,15 @@ internal sealed class MessageSpans : IDisposable
         _ => "schedule",
     };
 
-    private ActivityContext Emit(TraceLine step, long offset, Known known, string operation, long started, TraceLine? lease = null)
+    private ActivityContext Emit(TraceLine step, long offset, Known entry, string operation, long started, TraceLine? lease = null)
     {
         List<ActivityLink> links = [];
-        if (known.Producer is { } producer)
+        if (entry.Producer is { } producer)
         {
             links.Add(new ActivityLink(producer));
         }
 
-        if (known.Last is { } before)
+        if (entry.Last is { } before)
         {
             links.Add(new ActivityLink(before));
         }
@@ -75,10 +75,10 @@ internal sealed class MessageSpans : IDisposable
             new("messaging.goqueue.attempt", step.Attempt > 0 ? step.Attempt : null),
         ];
         using Activity? span = source.StartActivity(
-            $"{operation} {step.Topic}", ActivityKind.Internal, known.Parent, tags.Where(static tag => tag.Value is not null), links, DateTimeOffset.FromUnixTimeMilliseconds(started));
+            $"{operation} {step.Topic}", ActivityKind.Internal, entry.Parent, tags.Where(static tag => tag.Value is not null), links, DateTimeOffset.FromUnixTimeMilliseconds(started));
         if (span is null)
         {
-            return known.Parent;
+            return entry.Parent;
         }
 
         if (step.Step is TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.DeadLettered or TraceStep.Discarded)
@@ -92,10 +92,10 @@ internal sealed class MessageSpans : IDisposable
 
     private Known Find(TraceLine step, long offset)
     {
-        if (!messages.TryGetValue((step.Log, offset), out Known? known))
+        if (!messages.TryGetValue((step.Log, offset), out Known? entry))
         {
-            known = new Known(ActivityTraceId.CreateFromString(step.Log + offset.ToString("x16", CultureInfo.InvariantCulture)));
-            messages.Add((step.Log, offset), known);
+            entry = new Known(ActivityTraceId.CreateFromString(step.Log + offset.ToString("x16", CultureInfo.InvariantCulture)));
+            messages.Add((step.Log, offset), entry);
             order.Enqueue((step.Log, offset));
             if (order.Count > MaxKnown)
             {
@@ -103,20 +103,20 @@ internal sealed class MessageSpans : IDisposable
             }
         }
 
-        if (known.Producer is null && step.Messages.FirstOrDefault(message => message.Offset == offset) is { } message)
+        if (entry.Producer is null && step.Messages.FirstOrDefault(message => message.Offset == offset) is { } message)
         {
             if (ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out ActivityContext producer))
             {
-                (known.Producer, known.Parent) = (producer, producer);
+                (entry.Producer, entry.Parent) = (producer, producer);
             }
 
-            if (known.Last is null && message.From is { } from && FindBefore(from) is { } before)
+            if (entry.Last is null && message.From is { } from && FindBefore(from) is { } before)
             {
-                (known.Parent, known.Last) = (before.Parent, before.Last);
+                (entry.Parent, entry.Last) = (before.Parent, before.Last);
             }
         }
 
-        return known;
+        return entry;
     }
 
     /// <param name="place">The message's log and offset, encoded as a trace ID.</param>

@@ -10,7 +10,7 @@ namespace GoQueue.Server.Api.Traces;
 /// <summary>
 /// Serves message traces for gRPC and REST. Traces reveal message keys, so callers see only events from topics that they may consume.
 /// </summary>
-internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
+internal sealed class TraceAdmin(BrokerPorts broker, Authorizer access)
 {
     public const int DefaultLimit = 20;
 
@@ -22,7 +22,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
                 "a trace id must be 32 lowercase hexadecimal digits, as in the second part of a traceparent");
         }
 
-        TraceAnswer found = await broker.Api.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
+        TraceQueryResult found = await broker.Api.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
         return new V1.TracesGetResponse { Messages = { found.Messages.Select(ToWire) }, SilentNodes = { found.Silent.Select(static node => node.Value) } };
     }
 
@@ -39,7 +39,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
             return new Error(ErrorCode.InvalidArgument, wrong);
         }
 
-        if (request.Topic.Length > 0 && access.Refuse(http, AccessActions.Consume, ResourceKind.Topic, request.Topic) is { } denied)
+        if (request.Topic.Length > 0 && access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, request.Topic) is { } denied)
         {
             return denied;
         }
@@ -49,7 +49,7 @@ internal sealed class TraceAdmin(BrokerPorts broker, AccessGate access)
             return unknown;
         }
 
-        TraceAnswer found = await broker.Api.Traces.SearchAsync(
+        TraceQueryResult found = await broker.Api.Traces.SearchAsync(
             new TraceSearch
             {
                 MaySee = MaySee(http),

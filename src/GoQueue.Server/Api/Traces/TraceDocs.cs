@@ -17,7 +17,7 @@ internal static class TraceDocs
                    {"timeMs":1767225600018,"step":"acked","node":"n1","topic":"orders","partition":2,"offset":41,"group":"billing","consumer":"c7","attempt":1,"reason":null,"untilMs":null}]}
         """;
 
-    private const string AnswerExample = $$"""{"messages":[{{MessageExample}}],"silentNodes":[]}""";
+    private const string ResponseExample = $$"""{"messages":[{{MessageExample}}],"silentNodes":[]}""";
 
     private static readonly Parameter Limit = new("limit", "integer", $"Maximum messages, 1 to {TraceSearch.MaxLimit}. Default {TraceAdmin.DefaultLimit}.", "20");
 
@@ -25,7 +25,7 @@ internal static class TraceDocs
         "List the latest traced messages",
             "Includes all trace events of each message. The topic setting tracing selects the messages to trace; failures are "
             + "always traced.", Traces,
-        [new(200, typeof(V1.TracesSearchResponse), AnswerExample), Fails(400), Fails(503)])
+        [new(200, typeof(V1.TracesSearchResponse), ResponseExample), Fails(400), Fails(503)])
     {
         Parameters = [Limit],
     };
@@ -34,11 +34,11 @@ internal static class TraceDocs
         "Get the messages of a trace",
             "Use the trace id from a traceparent or the traceId from a response. Returns an empty list if no events were "
             + "recorded or retained.", Traces,
-        [new(200, typeof(V1.TracesGetResponse), AnswerExample), Fails(400), Fails(503)]);
+        [new(200, typeof(V1.TracesGetResponse), ResponseExample), Fails(400), Fails(503)]);
 
     public static readonly EndpointDoc Search = new(
         "Search traced messages",
-            "Returns the messages that match all filters, newest first.", Traces, [new(200, typeof(V1.TracesSearchResponse), AnswerExample), Fails(400), Fails(404), Fails(503)])
+            "Returns the messages that match all filters, newest first.", Traces, [new(200, typeof(V1.TracesSearchResponse), ResponseExample), Fails(400), Fails(404), Fails(503)])
     {
         Parameters =
         [

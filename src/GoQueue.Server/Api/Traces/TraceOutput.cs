@@ -13,7 +13,7 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
     private const int MaxWaiting = 64;
 
     /// <summary>How long shutdown waits for queued events. The node's trace files contain them regardless.</summary>
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
 
     private readonly BlockingCollection<byte[]> waiting = new(MaxWaiting);
     private readonly Thread thread;
@@ -43,7 +43,7 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
     public void Dispose()
     {
         waiting.CompleteAdding();
-        if (thread.Join(Farewell))
+        if (thread.Join(ShutdownTimeout))
         {
             Close();
             waiting.Dispose();

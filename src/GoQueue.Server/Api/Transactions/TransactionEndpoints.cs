@@ -21,7 +21,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         {
             Result<TransactionImage> begun =
                 await transactions.BeginAsync(body.TransactionalId, TimeOf(body.TimeoutMs), isOpened: true, context, context.RequestAborted);
-            await JsonReply.AnswerAsync(context, begun, Named);
+            await JsonReply.RespondAsync(context, begun, Named);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         MemberIdentity? member = body.Member is { } id ? new MemberIdentity(id, body.MemberEpoch!.Value) : null;
         error = await broker.Api.Groups.CommitAsync(new CommitRequest(body.Group, member, positions) { Transaction = body.ToReference().Producer }, context.RequestAborted);
-        await JsonReply.AnswerAsync(context, error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error, static (V1.GroupsCommitResponse done) => done);
+        await JsonReply.RespondAsync(context, error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error, static (V1.GroupsCommitResponse done) => done);
     }
 
     /// <summary>A body without a partition names all partitions of the topic.</summary>
@@ -70,7 +70,7 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     {
         IEnumerable<int> indexes = body.Partition is { } only
             ? [only]
-            : Enumerable.Range(0, rest.Topics.Describe(body.Topic).OrRefuse().Partitions.Count);
+            : Enumerable.Range(0, rest.Topics.Describe(body.Topic).OrThrowRpc().Partitions.Count);
         return new V1.TransactionsAddPartitionsRequest
         {
             Transaction = new V1.Transaction { TransactionalId = body.TransactionalId, ProducerId = body.ProducerId, Epoch = body.Epoch },
@@ -97,11 +97,11 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         {
             Result<TransactionImage> begun =
                 await transactions.BeginAsync(id, TimeOf(body.TimeoutMs), isOpened: false, context, context.RequestAborted);
-            await JsonReply.AnswerAsync(context, begun, Named);
+            await JsonReply.RespondAsync(context, begun, Named);
             return;
         }
 
-        await JsonReply.AnswerAsync(context, await producers.InitAsync(context.RequestAborted), static response => response);
+        await JsonReply.RespondAsync(context, await producers.InitAsync(context.RequestAborted), static response => response);
     }
 
     /// <summary>Commits or aborts a transaction. The response echoes the request, so a retry gets the same response.</summary>
@@ -113,14 +113,14 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
         }
 
         await transactions.EndAsync(body.ToReference(), isCommit, context.RequestAborted);
-        string id = context.Shown(body.TransactionalId);
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Id: id, Body: body, IsCommit: isCommit), static (json, in answer) =>
+        string id = context.ToExternal(body.TransactionalId);
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Id: id, Body: body, IsCommit: isCommit), static (json, in response) =>
         {
             json.WriteStartObject();
-            json.WriteString("transactionalId"u8, answer.Id);
-            json.WriteNumber("producerId"u8, answer.Body.ProducerId);
-            json.WriteNumber("epoch"u8, answer.Body.Epoch);
-            json.WriteString("state"u8, answer.IsCommit ? "committed"u8 : "aborted"u8);
+            json.WriteString("transactionalId"u8, response.Id);
+            json.WriteNumber("producerId"u8, response.Body.ProducerId);
+            json.WriteNumber("epoch"u8, response.Body.Epoch);
+            json.WriteString("state"u8, response.IsCommit ? "committed"u8 : "aborted"u8);
             json.WriteEndObject();
         });
     }
@@ -137,13 +137,13 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     /// <summary>Validates the transaction. Returns false if an error response was sent.</summary>
     private async ValueTask<bool> EnterAsync(HttpContext context, TransactionBody body)
     {
-        Error refused = await broker.Api.Transactions.CheckAsync(body.ToReference(), context.RequestAborted);
-        if (refused.Code != ErrorCode.None)
+        Error error = await broker.Api.Transactions.CheckAsync(body.ToReference(), context.RequestAborted);
+        if (error.Code != ErrorCode.None)
         {
-            await Problem.WriteAsync(context, refused);
+            await Problem.WriteAsync(context, error);
         }
 
-        return refused.Code == ErrorCode.None;
+        return error.Code == ErrorCode.None;
     }
 
     private static TimeSpan? TimeOf(int? millis) => millis is { } known ? TimeSpan.FromMilliseconds(known) : null;

@@ -12,7 +12,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Transactions;
 
 /// <summary>Maps the broker's transaction types to and from the protobuf messages that gRPC and REST share.</summary>
-internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, TimeProvider time)
+internal sealed class TransactionMapping(BrokerPorts broker, Authorizer access, TimeProvider time)
 {
     /// <summary>
     /// The maximum number of partitions whose leaders are queried to describe a transaction. Later partitions are skipped.
@@ -26,7 +26,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
     public async ValueTask<Result<TransactionImage?>> HeartbeatAsync(
         HttpContext http, ProducerIdentity producer, CancellationToken cancellationToken)
     {
-        Error? denied = access.RefuseTransaction(http, producer.Id);
+        Error? denied = access.AuthorizeTransaction(http, producer.Id);
         if (denied is { Code: ErrorCode.MetadataUnavailable })
         {
             // The id is newer than this node's metadata. Catch up, then authorize again.
@@ -35,7 +35,7 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
                 return unavailable;
             }
 
-            denied = access.RefuseTransaction(http, producer.Id);
+            denied = access.AuthorizeTransaction(http, producer.Id);
         }
 
         return denied switch
@@ -89,11 +89,11 @@ internal sealed class TransactionMapping(BrokerPorts broker, AccessGate access, 
             }
         }
 
-        Result<V1.Plan?> ran = await ActPlans.RunAsync(request, () => LookAsync(request.TransactionalId, cancellationToken), async () => (await broker.Api.Transactions.CancelAsync(request.TransactionalId, cancellationToken)).Error);
+        Result<V1.Plan?> ran = await PlanRunner.RunAsync(request, () => PlanCancelAsync(request.TransactionalId, cancellationToken), async () => (await broker.Api.Transactions.CancelAsync(request.TransactionalId, cancellationToken)).Error);
         return ran.TryGet(out V1.Plan? plan, out Error error) ? new V1.TransactionsCancelResponse { Plan = plan } : error;
     }
 
-    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> LookAsync(string transactionalId, CancellationToken cancellationToken)
+    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanCancelAsync(string transactionalId, CancellationToken cancellationToken)
     {
         if (!(await broker.Api.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
         {

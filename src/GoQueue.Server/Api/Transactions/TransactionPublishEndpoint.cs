@@ -16,7 +16,7 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Api.Transactions;
 
 /// <summary><c>POST /v1/transactions/publish</c>: one message that readers see when the transaction is committed.</summary>
-internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
+internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts broker, PartitionChooser chooser, ObjectPool<PublishScratch> scratches)
 {
     public async Task HandleAsync(HttpContext context)
     {
@@ -53,7 +53,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             ? await broker.Api.Delayed.In(message.Transaction.Producer).By(context.Caller()).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
             : await rest.PublishAsync(new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions });
         await (receipt.IsOk
-            ? PublishEndpoint.AnswerAsync(context, message.Topic, message.Partition.Partition.Value, receipt, Acks.All, message.DeliverAt)
+            ? PublishEndpoint.RespondAsync(context, message.Topic, message.Partition.Partition.Value, receipt, Acks.All, message.DeliverAt)
             : Problem.WritePublishAsync(context, receipt.Error, isRecognised: false));
     }
 
@@ -73,8 +73,8 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             }
 
             (TransactionReference transaction, string name) = named.Named;
-            (transaction, name) = (transaction with { TransactionalId = rest.Access.Enter(context, transaction.TransactionalId) }, rest.Access.Enter(context, name));
-            if ((rest.Access.Refuse(context, AccessActions.Publish, ResourceKind.Transaction, transaction.TransactionalId) ?? rest.Access.Refuse(context, AccessActions.Publish, ResourceKind.Topic, name)) is { } denied)
+            (transaction, name) = (transaction with { TransactionalId = rest.Access.ToInternal(context, transaction.TransactionalId) }, rest.Access.ToInternal(context, name));
+            if ((rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Transaction, transaction.TransactionalId) ?? rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name)) is { } denied)
             {
                 return denied;
             }
@@ -85,7 +85,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             }
 
             UnixMillis now = rest.Now;
-            TopicPartition partition = new(topic.Id, new PartitionIndex(spread.Choose(topic, message, body, scratch.Parser.Arena)));
+            TopicPartition partition = new(topic.Id, new PartitionIndex(chooser.Choose(topic, message, body, scratch.Parser.Arena)));
             UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Api.Delayed.Now) : null;
             scratch.Builder.Reset(lane: message.Lane, isTransactional: deliverAt is null);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes))
@@ -98,7 +98,7 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             SharedBuffer batch = deliverAt is null ? scratch.Builder.Build(transaction.Producer.Id, transaction.Producer.Epoch, -1) : scratch.Builder.Build();
             return new PreparedMessage(transaction, topic.Name, partition, batch, deliverAt, message.Partition is null ? topic.Partitions.Count : 0);
         }
-        catch (RequestRefusedException refused)
+        catch (RequestRejectedException refused)
         {
             return refused.Error;
         }

@@ -20,7 +20,7 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
     public async ValueTask<Result<V1.TransactionsBeginResponse>> BeginAsync(V1.TransactionsBeginRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         TimeSpan? timeout = request.TimeoutMs == 0 ? null : TimeSpan.FromMilliseconds(request.TimeoutMs);
-        return ToWire((await BeginAsync(request.TransactionalId, timeout, !request.OnFirstWrite, http, cancellationToken)).OrRefuse());
+        return ToWire((await BeginAsync(request.TransactionalId, timeout, !request.OnFirstWrite, http, cancellationToken)).OrThrowRpc());
     }
 
     /// <param name="timeout">Null uses the default.</param>
@@ -39,30 +39,30 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
 
     public async ValueTask<Result<V1.TransactionsAddPartitionsResponse>> AddPartitionsAsync(V1.TransactionsAddPartitionsRequest request, CancellationToken cancellationToken)
     {
-        TopicPartition[] named = [.. request.Partitions.Select(one => partitions.Find(one.Topic, one.Partition).OrRefuse())];
-        (await broker.Api.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, cancellationToken)).OrRefuse();
+        TopicPartition[] named = [.. request.Partitions.Select(one => partitions.Find(one.Topic, one.Partition).OrThrowRpc())];
+        (await broker.Api.Transactions.RegisterAsync(TransactionLookup.ToReference(request.Transaction), named, cancellationToken)).OrThrowRpc();
         return new V1.TransactionsAddPartitionsResponse();
     }
 
     public async ValueTask<Result<V1.TransactionsHeartbeatResponse>> HeartbeatAsync(V1.TransactionsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
     {
         ProducerIdentity producer = new(new ProducerId(request.ProducerId), (short)Math.Clamp(request.Epoch, -1, short.MaxValue));
-        return ToWire(producer, (await mapping.HeartbeatAsync(http, producer, cancellationToken)).OrRefuse());
+        return ToWire(producer, (await mapping.HeartbeatAsync(http, producer, cancellationToken)).OrThrowRpc());
     }
 
     public async ValueTask<Result<V1.TransactionsListResponse>> ListAsync(V1.TransactionsListRequest request, CancellationToken cancellationToken) =>
-        mapping.ToWire((await broker.Api.Transactions.ListAsync(cancellationToken)).OrRefuse());
+        mapping.ToWire((await broker.Api.Transactions.ListAsync(cancellationToken)).OrThrowRpc());
 
     public async ValueTask<Result<V1.TransactionsDescribeResponse>> DescribeAsync(V1.TransactionsDescribeRequest request, CancellationToken cancellationToken) =>
-        (await mapping.DescribeAsync(request.TransactionalId, cancellationToken)).OrRefuse();
+        (await mapping.DescribeAsync(request.TransactionalId, cancellationToken)).OrThrowRpc();
 
     public ValueTask<Result<V1.TransactionsCancelResponse>> CancelAsync(V1.TransactionsCancelRequest request, CancellationToken cancellationToken) => mapping.CancelAsync(request, cancellationToken);
 
     public async ValueTask<Result<V1.TransactionsGetStatsResponse>> GetStatsAsync(V1.TransactionsGetStatsRequest request, CancellationToken cancellationToken) =>
-        mapping.ToStats((await broker.Api.Transactions.ListAsync(cancellationToken)).OrRefuse());
+        mapping.ToStats((await broker.Api.Transactions.ListAsync(cancellationToken)).OrThrowRpc());
 
     public async Task<V1.Transaction> EndAsync(TransactionReference transaction, bool isCommit, CancellationToken cancellationToken) =>
-        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Api.Transactions.EndAsync(transaction, isCommit, cancellationToken)).OrRefuse());
+        TransactionMapping.ToWire(transaction.TransactionalId, (await broker.Api.Transactions.EndAsync(transaction, isCommit, cancellationToken)).OrThrowRpc());
 
     private static V1.TransactionsBeginResponse ToWire(TransactionImage begun) => new()
     {

@@ -8,7 +8,7 @@ namespace GoQueue.Server.Configuration.Credentials;
 /// </summary>
 internal sealed class CertificateSource
 {
-    private readonly CertificateNames names;
+    private readonly CertificatePaths paths;
     private readonly Func<TlsCredentials, string?> flawOf;
     private readonly Lock looking = new();
     private volatile TlsCredentials current;
@@ -16,34 +16,34 @@ internal sealed class CertificateSource
     private string used; // hash of the files from which the current credentials were loaded
     private string seen; // hash of the files at the last poll
 
-    /// <param name="names">The files.</param>
+    /// <param name="paths">The files.</param>
     /// <param name="flawOf">Validates replacement credentials. Returns an error message, or null to accept them.</param>
     /// <exception cref="CertificateException">The files cannot be used.</exception>
-    public CertificateSource(CertificateNames names, Func<TlsCredentials, string?> flawOf)
+    public CertificateSource(CertificatePaths paths, Func<TlsCredentials, string?> flawOf)
     {
-        this.names = names;
+        this.paths = paths;
         this.flawOf = flawOf;
-        IReadOnlyList<StoredFile?> files = names.Read();
-        used = seen = MarkOf(files);
-        current = CertificateNames.Join(files);
+        IReadOnlyList<StoredFile?> files = paths.Read();
+        used = seen = HashOf(files);
+        current = CertificatePaths.Join(files);
     }
 
     /// <summary>The section of the options that names the files.</summary>
-    public string Section => names.Section;
+    public string Section => paths.Section;
 
     public TlsCredentials Current => current;
 
     /// <summary>Why the files' current content is not in use; null if it is.</summary>
     public string? Problem => problem;
 
-    /// <summary>Checks the key file's current permissions; see <see cref="CertificateNames.FindOpenKey"/>.</summary>
-    public string? FindOpenKey() => names.FindOpenKey();
+    /// <summary>Checks the key file's current permissions; see <see cref="CertificatePaths.FindWorldReadableKey"/>.</summary>
+    public string? FindWorldReadableKey() => paths.FindWorldReadableKey();
 
     /// <summary>
     /// Reloads the credentials if the files have changed and are usable. Existing connections stay open. The key, certificate and CA files
     /// are rarely replaced atomically, so a change applies only after two consecutive polls agree.
     /// </summary>
-    public void Look(ILogger log)
+    public void Reload(ILogger log)
     {
         lock (looking)
         {
@@ -52,8 +52,8 @@ internal sealed class CertificateSource
             string now;
             try
             {
-                files = names.Read();
-                now = MarkOf(files);
+                files = paths.Read();
+                now = HashOf(files);
             }
             catch (CertificateException failure)
             {
@@ -64,17 +64,17 @@ internal sealed class CertificateSource
             seen = now;
             if (isSettled && (problem is not null || now != used))
             {
-                Say(flaw ?? Take(files, now), log);
+                Report(flaw ?? Activate(files, now), log);
             }
         }
     }
 
     /// <summary>Activates new credentials. Returns an error message, or null on success.</summary>
-    private string? Take(IReadOnlyList<StoredFile?> files, string mark)
+    private string? Activate(IReadOnlyList<StoredFile?> files, string mark)
     {
         try
         {
-            TlsCredentials credentials = CertificateNames.Join(files);
+            TlsCredentials credentials = CertificatePaths.Join(files);
             if (flawOf(credentials) is { } flaw)
             {
                 return flaw;
@@ -90,11 +90,11 @@ internal sealed class CertificateSource
         }
     }
 
-    private void Say(string? flaw, ILogger log)
+    private void Report(string? flaw, ILogger log)
     {
         if (flaw is null)
         {
-            Log.CertificateTaken(log, names.Certificate, Section, current.Expires);
+            Log.CertificateTaken(log, paths.Certificate, Section, current.Expires);
         }
         else if (flaw != problem)
         {
@@ -104,5 +104,5 @@ internal sealed class CertificateSource
         problem = flaw;
     }
 
-    private static string MarkOf(IEnumerable<StoredFile?> files) => string.Join('\n', files.Select(static file => file is null ? "none" : Convert.ToHexString(SHA256.HashData(file.Content))));
+    private static string HashOf(IEnumerable<StoredFile?> files) => string.Join('\n', files.Select(static file => file is null ? "none" : Convert.ToHexString(SHA256.HashData(file.Content))));
 }

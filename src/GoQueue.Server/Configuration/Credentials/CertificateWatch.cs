@@ -8,17 +8,17 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
     /// <summary>
     /// The polling interval. Certificates are renewed days in advance, and many file systems provide no change notifications.
     /// </summary>
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>The expiry warning period, long enough to cover an operator's vacation.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromDays(14);
+    private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(14);
 
     private readonly IReadOnlyList<CertificateSource> sources = options.Tls.Sources;
     private readonly ILogger log = logging.CreateLogger("GoQueue.Tls");
     private ITimer? looking;
 
     /// <summary>Returns an error message if a certificate is expired or not yet valid, and so must not replace the current one.</summary>
-    public static string? FlawNow(TlsCredentials credentials) =>
+    public static string? CheckValidityPeriod(TlsCredentials credentials) =>
         credentials.Expires <= DateTimeOffset.UtcNow ? $"the certificate expired at {credentials.Expires:u}"
         : credentials.Begins > DateTimeOffset.UtcNow ? $"the certificate is not valid before {credentials.Begins:u}"
         : null;
@@ -32,13 +32,13 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
 
         foreach (CertificateSource source in sources)
         {
-            if (source.FindOpenKey() is { } open)
+            if (source.FindWorldReadableKey() is { } open)
             {
                 Log.KeyIsOpen(log, source.Section, open);
             }
         }
 
-        foreach (CertificateSource source in sources.Where(static source => FlawNow(source.Current) is not null))
+        foreach (CertificateSource source in sources.Where(static source => CheckValidityPeriod(source.Current) is not null))
         {
             bool isOver = source.Current.Expires <= time.GetUtcNow();
             Log.CertificateNotValid(log, source.Section, isOver ? "expired at" : "is not valid before", isOver ? source.Current.Expires : source.Current.Begins);
@@ -51,7 +51,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         meter.CreateObservableGauge(
             "goqueue.tls.certificate.refused", () => sources.Select(static source => Of(source, source.Problem is null ? 0 : 1)), null,
             "1 if the certificate files cannot be reloaded and the node keeps its current certificate.");
-        looking = time.CreateTimer(_ => Look(), null, LookEvery, LookEvery);
+        looking = time.CreateTimer(_ => ReloadAll(), null, PollInterval, PollInterval);
         return Task.CompletedTask;
     }
 
@@ -71,7 +71,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         foreach (CertificateSource source in sources)
         {
             DateTimeOffset expires = source.Current.Expires;
-            if (source.FindOpenKey() is { } open)
+            if (source.FindWorldReadableKey() is { } open)
             {
                 yield return $"the {source.Section} private key is readable by all local users; run chmod o-r {open}";
             }
@@ -84,7 +84,7 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
             {
                 yield return $"the {source.Section} certificate expired at {expires:u}; replace its files";
             }
-            else if (expires - time.GetUtcNow() < Soon)
+            else if (expires - time.GetUtcNow() < ExpiryWarningPeriod)
             {
                 yield return $"the {source.Section} certificate expires in {DaysLeft(source)} days, at {expires:u}; replace its files";
             }
@@ -96,11 +96,11 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
 
     private int DaysLeft(CertificateSource source) => (int)Math.Floor((source.Current.Expires - time.GetUtcNow()).TotalDays);
 
-    private void Look()
+    private void ReloadAll()
     {
         foreach (CertificateSource source in sources)
         {
-            source.Look(log);
+            source.Reload(log);
         }
     }
 

@@ -8,7 +8,7 @@ namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>
 /// TLS for clients. Every connection takes the newest certificate. With authorities for clients, a certificate that a request brings
-/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="Protocols.Connections.ClientDoor"/> keeps out anything else.
+/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="Protocols.Connections.TlsRequirementMiddleware"/> keeps out anything else.
 /// </summary>
 /// <param name="source">The server certificate and the client CAs.</param>
 /// <param name="isCertificateRequired">Whether clients without a certificate are rejected.</param>
@@ -17,14 +17,14 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
     public CertificateSource Source => source;
 
     /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
-    public static ListenerTls Load(CertificateNames names, bool isCertificateRequired) => new(new CertificateSource(names, CertificateWatch.FlawNow), isCertificateRequired);
+    public static ListenerTls Load(CertificatePaths paths, bool isCertificateRequired) => new(new CertificateSource(paths, CertificateWatch.CheckValidityPeriod), isCertificateRequired);
 
     /// <param name="protocols">The ALPN protocols, in order of preference.</param>
-    /// <param name="patience">The handshake timeout.</param>
+    /// <param name="timeout">The handshake timeout.</param>
     /// <param name="log">Logs rejected clients.</param>
-    public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan patience, ILogger log) => new()
+    public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan timeout, ILogger log) => new()
     {
-        HandshakeTimeout = patience,
+        HandshakeTimeout = timeout,
         OnConnection = context => ValueTask.FromResult(OptionsFor(context.Connection, protocols, log)),
     };
 
@@ -39,12 +39,12 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             AllowRenegotiation = false,
             ClientCertificateRequired = asks,
-            RemoteCertificateValidationCallback = asks ? (_, shown, chain, _) => Note(connection, shown is null && !isCertificateRequired ? null : credentials.FlawOf(shown, chain, CertificateUse.Client), log) : null,
+            RemoteCertificateValidationCallback = asks ? (_, shown, chain, _) => RecordCheck(connection, shown is null && !isCertificateRequired ? null : credentials.CheckRemoteCertificate(shown, chain, CertificateUse.Client), log) : null,
         };
     }
 
     /// <summary>Records the validation result and lets the handshake succeed, so that requests can be rejected with a reason.</summary>
-    private static bool Note(ConnectionContext connection, string? flaw, ILogger log)
+    private static bool RecordCheck(ConnectionContext connection, string? flaw, ILogger log)
     {
         connection.Features.Set(new ClientCertificateCheck(flaw));
         if (flaw is not null)

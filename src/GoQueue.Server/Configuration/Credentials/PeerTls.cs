@@ -12,7 +12,7 @@ internal sealed class PeerTls(CertificateSource source)
 {
     /// <summary>Loads the certificate chain, its private key and the CA certificates.</summary>
     /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
-    public static PeerTls Load(CertificateNames names) => new(new CertificateSource(names, static credentials => credentials.FlawAmongNodes()));
+    public static PeerTls Load(CertificatePaths paths) => new(new CertificateSource(paths, static credentials => credentials.CheckOwnCertificate()));
 
     public CertificateSource Source => source;
 
@@ -29,7 +29,7 @@ internal sealed class PeerTls(CertificateSource source)
         {
             ServerCertificateContext = credentials.Own,
             ClientCertificateRequired = true,
-            RemoteCertificateValidationCallback = (_, shown, chain, _) => (flaw = credentials.FlawOf(shown, chain)) is null,
+            RemoteCertificateValidationCallback = (_, shown, chain, _) => (flaw = credentials.CheckRemoteCertificate(shown, chain)) is null,
         };
         try
         {
@@ -52,7 +52,7 @@ internal sealed class PeerTls(CertificateSource source)
         {
             TargetHost = host,
             ClientCertificateContext = credentials.Own,
-            RemoteCertificateValidationCallback = (_, shown, chain, _) => (flaw = credentials.FlawOf(shown, chain)) is null,
+            RemoteCertificateValidationCallback = (_, shown, chain, _) => (flaw = credentials.CheckRemoteCertificate(shown, chain)) is null,
         };
         try
         {

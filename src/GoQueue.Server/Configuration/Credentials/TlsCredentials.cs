@@ -22,13 +22,13 @@ internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
     public DateTimeOffset Begins { get; } = new(pair.Certificate.NotBefore);
 
     /// <summary>Returns why peers with the same CAs would reject this certificate now, or null.</summary>
-    public string? FlawAmongNodes() => authorities?.FlawOf(pair.Certificate, pair.Chain);
+    public string? CheckOwnCertificate() => authorities?.FlawOf(pair.Certificate, pair.Chain);
 
     /// <summary>Validates the remote certificate. Returns an error message, or null if it is accepted.</summary>
     /// <param name="shown">The presented certificate, or null.</param>
     /// <param name="chain">The presented chain.</param>
     /// <param name="use">The required key usage; null for any.</param>
-    public string? FlawOf(X509Certificate? shown, X509Chain? chain, CertificateUse? use = null) =>
+    public string? CheckRemoteCertificate(X509Certificate? shown, X509Chain? chain, CertificateUse? use = null) =>
         shown is not X509Certificate2 certificate ? "no certificate was presented"
         : authorities is null ? "no CA is configured to verify the certificate"
         : authorities.FlawOf(certificate, chain?.ChainElements.Select(static element => element.Certificate) ?? [], use);

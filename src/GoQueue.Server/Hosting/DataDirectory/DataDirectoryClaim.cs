@@ -31,12 +31,12 @@ internal sealed class DataDirectoryClaim : IDisposable
     /// <summary>Tracks the open files in the directory.</summary>
     public OpenFiles Files { get; }
 
-    /// <exception cref="StartRefusedException">The directory cannot be used; the message says why and what to do.</exception>
+    /// <exception cref="StartupException">The directory cannot be used; the message says why and what to do.</exception>
     public static DataDirectoryClaim Take(ServerOptions options, TimeProvider time)
     {
         try
         {
-            OpenFiles files = new(HandleShares.OfThisProcess(options.Http.MaxConnections).Files);
+            OpenFiles files = new(FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections).Files);
             return Take(new PhysicalLogDirectory(options.DataDirectory, files), options.NodeId, UnixMillis.From(time), files);
         }
         catch (UnauthorizedAccessException failure)
@@ -51,7 +51,7 @@ internal sealed class DataDirectoryClaim : IDisposable
         }
     }
 
-    /// <exception cref="StartRefusedException">The directory cannot be used; the message says why and what to do.</exception>
+    /// <exception cref="StartupException">The directory cannot be used; the message says why and what to do.</exception>
     public static DataDirectoryClaim Take(ILogDirectory directory, NodeId node, UnixMillis now, OpenFiles? files = null)
     {
         IDisposable held;
@@ -142,5 +142,5 @@ internal sealed class DataDirectoryClaim : IDisposable
         return identity;
     }
 
-    private static StartRefusedException Refused(string message, Exception? inner = null) => new(ExitCodes.DataDirectoryRefused, message, inner);
+    private static StartupException Refused(string message, Exception? inner = null) => new(ExitCodes.DataDirectoryRefused, message, inner);
 }

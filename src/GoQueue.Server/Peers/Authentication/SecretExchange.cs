@@ -46,7 +46,7 @@ internal static class SecretExchange
     /// The caller's side, after it has sent the hello. Returns the listener's welcome or refusal, and the secret that the listener
     /// proved. A listener without a secret sends no challenge; the returned secret is then null.
     /// </summary>
-    public static async Task<(Heard<Welcome> Welcome, ClusterSecret? Proven)> RespondAsync(
+    public static async Task<(HandshakeRead<Welcome> Welcome, ClusterSecret? Proven)> RespondAsync(
         PeerWire wire, byte[] hello, IReadOnlyList<ClusterSecret> secrets, CancellationToken cancellationToken)
     {
         (byte[]? received, string problem) = await Handshake.ReadAsync(wire, cancellationToken);
@@ -68,7 +68,7 @@ internal static class SecretExchange
 
         return FindSigner(secrets, [.. ListenerRole, .. transcript], proof) is { } shared
             ? (await Handshake.ReadWelcomeAsync(wire, cancellationToken), shared)
-            : (Heard<Welcome>.Not(RefusalReason.Unauthenticated, "the remote node sent an invalid proof of the cluster secret"), null);
+            : (HandshakeRead<Welcome>.Failed(HandshakeRejectionReason.Unauthenticated, "the remote node sent an invalid proof of the cluster secret"), null);
     }
 
     private static ClusterSecret? FindSigner(IReadOnlyList<ClusterSecret> secrets, byte[] message, byte[] macs) =>

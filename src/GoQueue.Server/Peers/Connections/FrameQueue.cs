@@ -64,7 +64,7 @@ internal sealed class FrameQueue(PeerChannel channel)
             long bytes = 0;
             while (!closed && taken.Count < maxFrames && bytes < maxBytes && frames.TryDequeue(out OutgoingFrame frame))
             {
-                frame.Call?.Left();
+                frame.Call?.MarkSent();
                 bytes += frame.PayloadLength;
                 taken.Add(frame);
             }

@@ -14,16 +14,16 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
     private ITimer? timer;
     private CancellationTokenRegistration cancelling;
     private bool completed;
-    private volatile bool hasLeft;
+    private volatile bool wasSent;
 
     public ulong Correlation { get; } = correlation;
 
     /// <summary>Whether the request was passed to the network, so the peer may have handled it.</summary>
-    public bool HasLeft => hasLeft;
+    public bool WasSent => wasSent;
 
     public ValueTask<Result<SharedBuffer>> Task => new(this, outcome.Version);
 
-    public void Left() => hasLeft = true;
+    public void MarkSent() => wasSent = true;
 
     /// <summary>Starts the timeout. The call must already be registered under its correlation ID.</summary>
     public void Arm(TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
     /// <summary>
     /// Completes the call and runs its continuation inline. Used by the network reader for callers that only forward the reply.
     /// </summary>
-    public void CompleteHere(SharedBuffer reply)
+    public void CompleteInline(SharedBuffer reply)
     {
         Disarm();
         outcome.RunContinuationsAsynchronously = false;

@@ -68,7 +68,7 @@ internal sealed partial class PeerConnection
 
     private void EndAfter(Exception failure)
     {
-        if (IsOfTheNetwork(failure))
+        if (IsNetworkFailure(failure))
         {
             End(ConnectionEnd.ClosedByPeer);
         }

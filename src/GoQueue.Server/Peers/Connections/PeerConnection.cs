@@ -101,10 +101,10 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     public ValueTask<Result<SharedBuffer>> CallAsync(PeerMessageKind kind, SharedBuffer payload, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (!calls.Begin().TryGet(out PeerCall? call, out Error refusal))
+        if (!calls.Begin().TryGet(out PeerCall? call, out Error rejection))
         {
             payload.Release();
-            return ValueTask.FromResult<Result<SharedBuffer>>(refusal);
+            return ValueTask.FromResult<Result<SharedBuffer>>(rejection);
         }
 
         ValueTask<Result<SharedBuffer>> task = call.Task;
@@ -137,7 +137,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         {
             if (header.Kind == PeerMessageKind.ReplicaFetch)
             {
-                call.CompleteHere(payload); // the fetcher only posts to partitions and refetches, which is cheaper than a thread switch
+                call.CompleteInline(payload); // the fetcher only posts to partitions and refetches, which is cheaper than a thread switch
             }
             else
             {
@@ -147,9 +147,9 @@ internal sealed partial class PeerConnection : IAsyncDisposable
             return;
         }
 
-        Error refusal = RefusalPayload.Read(payload.Span);
+        Error rejection = PeerErrorPayload.Read(payload.Span);
         payload.Release();
-        call.Complete(refusal);
+        call.Complete(rejection);
     }
 
     /// <summary>Sends a keep-alive if needed and detects silence. Call once per keep-alive interval.</summary>
@@ -298,7 +298,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         return ConnectionEnd.Violation;
     }
 
-    private static bool IsOfTheNetwork(Exception failure) =>
+    private static bool IsNetworkFailure(Exception failure) =>
         failure is IOException or System.Net.Sockets.SocketException or ObjectDisposedException or OperationCanceledException or
             Microsoft.AspNetCore.Connections.ConnectionAbortedException or Microsoft.AspNetCore.Connections.ConnectionResetException;
 }

@@ -23,7 +23,7 @@ internal sealed class PendingCalls(NodeId peer)
                 return new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost");
             }
 
-            if (calls.Count >= PeerLimits.MaxCallsUnderWay)
+            if (calls.Count >= PeerLimits.MaxCallsInFlight)
             {
                 return new Error(ErrorCode.Overloaded, $"{calls.Count} requests to {Peer} are already in flight");
             }
@@ -58,7 +58,7 @@ internal sealed class PendingCalls(NodeId peer)
 
         foreach (PeerCall call in rest)
         {
-            call.Complete(call.HasLeft
+            call.Complete(call.WasSent
                 ? new Error(
                     ErrorCode.OutcomeUnknown, $"the connection to {Peer} was lost before the response; the request may have taken effect")
                 : new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost before the request was sent"));

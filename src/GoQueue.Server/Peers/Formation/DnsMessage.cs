@@ -14,7 +14,7 @@ internal enum DnsType : ushort
 }
 
 /// <summary>The records of a DNS response, in order.</summary>
-internal sealed record DnsAnswer(IReadOnlyList<IPAddress> Addresses, IReadOnlyList<ServiceRecord> Services);
+internal sealed record DnsResponse(IReadOnlyList<IPAddress> Addresses, IReadOnlyList<ServiceRecord> Services);
 
 /// <summary>The subset of the DNS message format (RFC 1035, RFC 2782, RFC 3596) needed for A, AAAA and SRV queries.</summary>
 internal static class DnsMessage
@@ -28,7 +28,7 @@ internal static class DnsMessage
     private const int MaxJumps = 64;
 
     /// <summary>Encodes a query. Returns null for an invalid DNS name.</summary>
-    public static byte[]? Question(ushort id, string name, DnsType type)
+    public static byte[]? EncodeQuery(ushort id, string name, DnsType type)
     {
         List<byte> message = [(byte)(id >> 8), (byte)id, 0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 1];
         foreach (string label in name.Split('.'))
@@ -48,9 +48,9 @@ internal static class DnsMessage
     }
 
     /// <summary>Parses a response. Returns false if it does not match the query. Never throws for any input.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> message, ushort id, string name, [NotNullWhen(true)] out DnsAnswer? answer)
+    public static bool TryRead(ReadOnlySpan<byte> message, ushort id, string name, [NotNullWhen(true)] out DnsResponse? response)
     {
-        answer = null;
+        response = null;
         List<IPAddress> addresses = [];
         List<ServiceRecord> services = [];
         if (message.Length < HeaderBytes || BinaryPrimitives.ReadUInt16BigEndian(message) != id || (message[2] & 0x80) == 0 || BinaryPrimitives.ReadUInt16BigEndian(message[4..]) != 1)
@@ -66,8 +66,8 @@ internal static class DnsMessage
 
         at += 4;
         // An error code is treated as "no such name".
-        int answers = (message[3] & 0x0F) == 0 ? BinaryPrimitives.ReadUInt16BigEndian(message[6..]) : 0;
-        for (int i = 0; i < answers; i++)
+        int responses = (message[3] & 0x0F) == 0 ? BinaryPrimitives.ReadUInt16BigEndian(message[6..]) : 0;
+        for (int i = 0; i < responses; i++)
         {
             if (!TryReadName(message, ref at, out _) || message.Length < at + 10)
             {
@@ -95,7 +95,7 @@ internal static class DnsMessage
             }
         }
 
-        answer = new DnsAnswer(addresses, services);
+        response = new DnsResponse(addresses, services);
         return true;
     }
 

@@ -20,13 +20,13 @@ internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerT
     /// <summary>Limits the DNS results. Larger than any cluster.</summary>
     private const int MaxTargets = 128;
 
-    private string said = string.Empty;
+    private string lastLogged = string.Empty;
 
     public async ValueTask<IReadOnlyList<PeerAddress>> FindAsync(CancellationToken cancellationToken)
     {
         List<Endpoint> targets = [.. (await TargetsAsync(cancellationToken)).Distinct().Take(MaxTargets)];
-        Say(targets);
-        PeerAddress[][] found = await Task.WhenAll(targets.GroupBy(target => target.Host).Select(host => AskHostAsync([.. host], cancellationToken)));
+        LogTargets(targets);
+        PeerAddress[][] found = await Task.WhenAll(targets.GroupBy(target => target.Host).Select(host => ProbeHostAsync([.. host], cancellationToken)));
 
         // If a node has several addresses, use the lowest, so that all nodes agree.
         return [.. found.SelectMany(static host => host).OrderBy(peer => peer.Host, StringComparer.Ordinal).DistinctBy(peer => peer.Node)];
@@ -44,31 +44,31 @@ internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerT
         return addresses.Select(address => new Endpoint(address.ToString(), name.Port));
     }
 
-    private async Task<PeerAddress[]> AskHostAsync(Endpoint[] told, CancellationToken cancellationToken)
+    private async Task<PeerAddress[]> ProbeHostAsync(Endpoint[] told, CancellationToken cancellationToken)
     {
-        PeerAddress[] there = [.. (await Task.WhenAll(told.Select(target => AskAsync(target, cancellationToken)))).OfType<PeerAddress>()];
+        PeerAddress[] there = [.. (await Task.WhenAll(told.Select(target => ProbeAsync(target, cancellationToken)))).OfType<PeerAddress>()];
         Endpoint given = told[0] with { Port = name.Port };
-        return there.Length == 0 && !told.Contains(given) && await AskAsync(given, cancellationToken) is { } found ? [found] : there;
+        return there.Length == 0 && !told.Contains(given) && await ProbeAsync(given, cancellationToken) is { } found ? [found] : there;
     }
 
-    private async Task<PeerAddress?> AskAsync(Endpoint target, CancellationToken cancellationToken)
+    private async Task<PeerAddress?> ProbeAsync(Endpoint target, CancellationToken cancellationToken)
     {
-        Result<PeerIdentity> answer = await transport.ProbeAsync(target.Host, target.Port, cancellationToken);
-        if (answer.TryGet(out PeerIdentity? who, out Error refusal))
+        Result<PeerIdentity> response = await transport.ProbeAsync(target.Host, target.Port, cancellationToken);
+        if (response.TryGet(out PeerIdentity? who, out Error rejection))
         {
             return new PeerAddress(who.Node, who.Host.Length > 0 ? who.Host : target.Host, who.Host.Length > 0 ? who.Port : target.Port);
         }
 
-        Log.NobodyThere(log, target.ToString(), refusal.Detail);
+        Log.NobodyThere(log, target.ToString(), rejection.Detail);
         return null;
     }
 
-    private void Say(List<Endpoint> targets)
+    private void LogTargets(List<Endpoint> targets)
     {
         string now = targets.Count == 0 ? "nothing" : string.Join(", ", targets);
-        if (now != said)
+        if (now != lastLogged)
         {
-            said = now;
+            lastLogged = now;
             Log.NameResolved(log, name.ToString(), now);
         }
     }

@@ -15,10 +15,10 @@ internal sealed class NameServerResolver(IPEndPoint server) : IHostResolver
         }
 
         string full = name.TrimEnd('.');
-        DnsAnswer?[] answers = await Task.WhenAll(
-            NameServers.AskAsync(servers, full, DnsType.Address, cancellationToken),
-            NameServers.AskAsync(servers, full, DnsType.AddressV6, cancellationToken));
-        return [.. answers.SelectMany(static answer => answer?.Addresses ?? [])];
+        DnsResponse?[] responses = await Task.WhenAll(
+            NameServers.QueryAsync(servers, full, DnsType.Address, cancellationToken),
+            NameServers.QueryAsync(servers, full, DnsType.AddressV6, cancellationToken));
+        return [.. responses.SelectMany(static response => response?.Addresses ?? [])];
     }
 
     /// <summary>
@@ -27,9 +27,9 @@ internal sealed class NameServerResolver(IPEndPoint server) : IHostResolver
     /// </summary>
     public async Task<IReadOnlyList<ServiceRecord>> ServicesAsync(string name, CancellationToken cancellationToken)
     {
-        DnsAnswer? answer = await NameServers.AskAsync(servers, name.TrimEnd('.'), DnsType.Service, cancellationToken);
+        DnsResponse? response = await NameServers.QueryAsync(servers, name.TrimEnd('.'), DnsType.Service, cancellationToken);
         List<ServiceRecord> found = [];
-        foreach (ServiceRecord service in answer?.Services ?? [])
+        foreach (ServiceRecord service in response?.Services ?? [])
         {
             IReadOnlyList<IPAddress> addresses = await AddressesAsync(service.Host, cancellationToken);
             if (addresses.Count > 0)

@@ -6,42 +6,42 @@ namespace GoQueue.Server.Peers.Formation;
 /// <summary>Queries DNS servers over UDP in turn until one responds.</summary>
 internal static class NameServers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the first response, or null if no server responds or the name is invalid.</summary>
-    public static async Task<DnsAnswer?> AskAsync(IReadOnlyList<IPEndPoint> servers, string name, DnsType type, CancellationToken cancellationToken)
+    public static async Task<DnsResponse?> QueryAsync(IReadOnlyList<IPEndPoint> servers, string name, DnsType type, CancellationToken cancellationToken)
     {
         foreach (IPEndPoint server in servers)
         {
-            if (await AskAsync(server, name, type, cancellationToken) is { } answer)
+            if (await QueryAsync(server, name, type, cancellationToken) is { } response)
             {
-                return answer;
+                return response;
             }
         }
 
         return null;
     }
 
-    private static async Task<DnsAnswer?> AskAsync(IPEndPoint server, string name, DnsType type, CancellationToken cancellationToken)
+    private static async Task<DnsResponse?> QueryAsync(IPEndPoint server, string name, DnsType type, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(QueryTimeout);
         try
         {
             ushort id = (ushort)Random.Shared.Next(ushort.MaxValue + 1);
-            if (DnsMessage.Question(id, name, type) is not { } question)
+            if (DnsMessage.EncodeQuery(id, name, type) is not { } query)
             {
                 return null;
             }
 
             using Socket socket = new(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            await socket.ConnectAsync(server, patience.Token); // ignores datagrams from other hosts
-            await socket.SendAsync(question, patience.Token);
-            byte[] answer = new byte[DnsMessage.MaxBytes];
+            await socket.ConnectAsync(server, timeout.Token); // ignores datagrams from other hosts
+            await socket.SendAsync(query, timeout.Token);
+            byte[] response = new byte[DnsMessage.MaxBytes];
             while (true)
             {
-                int length = await socket.ReceiveAsync(answer, patience.Token);
-                if (DnsMessage.TryRead(answer.AsSpan(0, length), id, name, out DnsAnswer? read))
+                int length = await socket.ReceiveAsync(response, timeout.Token);
+                if (DnsMessage.TryRead(response.AsSpan(0, length), id, name, out DnsResponse? read))
                 {
                     return read;
                 }

@@ -36,14 +36,14 @@ internal static class NodeAddresses
         string host = IsEveryAddress(options.Listeners.Bind) ? peer.Host : HostOf(options);
         return new BrokerEndpoints(
             peer,
-            Told(options.Cluster.AdvertisedHttp, host, bound.Http.Port),
-            Told(options.Cluster.AdvertisedGrpc, host, bound.Grpc.Port))
+            Advertised(options.Cluster.AdvertisedHttp, host, bound.Http.Port),
+            Advertised(options.Cluster.AdvertisedGrpc, host, bound.Grpc.Port))
         {
-            Kafka = bound.Kafka is { } kafka ? Told(options.Cluster.AdvertisedKafka, host, kafka.Port) : null,
+            Kafka = bound.Kafka is { } kafka ? Advertised(options.Cluster.AdvertisedKafka, host, kafka.Port) : null,
         };
     }
 
-    private static Endpoint Told(Endpoint? told, string host, int port) =>
+    private static Endpoint Advertised(Endpoint? told, string host, int port) =>
         told is null ? new Endpoint(host, port) : told with { Port = told.Port == 0 ? port : told.Port };
 
     private static Endpoint? Listed(ServerOptions options) =>

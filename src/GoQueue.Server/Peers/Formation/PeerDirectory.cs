@@ -16,7 +16,7 @@ namespace GoQueue.Server.Peers.Formation;
 internal sealed class PeerDirectory(
     IPeerTransport transport, IReadOnlyList<PeerAddress> configured, Genesis genesis, IMetadataLog metadata, IMetadataQuorum quorum, Func<IEnumerable<PeerAddress>> callers, TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan UpdateDelay = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Runs until cancelled, or until the log is closed.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -42,7 +42,7 @@ internal sealed class PeerDirectory(
                 await either.CancelAsync();
                 await Task.WhenAll(Ended(imageChange), Ended(statusChange));
                 cancellationToken.ThrowIfCancellationRequested();
-                await Task.Delay(Pause, time, cancellationToken); // there can be thousands of images per second
+                await Task.Delay(UpdateDelay, time, cancellationToken); // there can be thousands of images per second
                 ObjectDisposedException.ThrowIf(imageChange.Exception?.InnerException is ObjectDisposedException, metadata);
             }
         }

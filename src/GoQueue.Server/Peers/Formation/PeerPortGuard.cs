@@ -41,7 +41,7 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
 
     /// <param name="record">The formation record of the data directory, if it has one.</param>
     /// <param name="isNew">The data directory belongs to no cluster yet.</param>
-    /// <exception cref="StartRefusedException">The node has to reach other nodes, and has no credential to do so.</exception>
+    /// <exception cref="StartupException">The node has to reach other nodes, and has no credential to do so.</exception>
     public PeerGate Open(ILogDirectory directory, FormationRecord? record, bool isNew)
     {
         hasMarker = directory.Exists(MarkerName);
@@ -53,7 +53,7 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
 
         if ((isNew || hasMarker) && !hasTls && options.ClusterSecrets is null && ExpectsOtherNodes())
         {
-            throw new StartRefusedException(
+            throw new StartupException(
                 ExitCodes.BadConfiguration,
                 "auth.enabled is set, so the nodes of a cluster must authenticate each other. Set peer-auth.secret-file to a file with " +
                 "the same secret on every node (create one with 'openssl rand -base64 32'), or configure peer-tls.");

@@ -27,10 +27,10 @@ internal sealed class SystemResolver(string configurationFile = "/etc/resolv.con
         foreach (string candidate in configuration.Candidates(name))
         {
             // If there are no records, try the next suffix.
-            DnsAnswer? answer = await NameServers.AskAsync(configuration.Servers, candidate, DnsType.Service, cancellationToken);
-            if (answer is { Services.Count: > 0 })
+            DnsResponse? response = await NameServers.QueryAsync(configuration.Servers, candidate, DnsType.Service, cancellationToken);
+            if (response is { Services.Count: > 0 })
             {
-                return answer.Services;
+                return response.Services;
             }
         }
 

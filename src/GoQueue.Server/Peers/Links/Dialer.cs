@@ -24,7 +24,7 @@ internal enum DialResult
     Rejected,
 }
 
-internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdentity? Identity, RefusalReason Reason, string Detail)
+internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdentity? Identity, HandshakeRejectionReason Reason, string Detail)
 {
     /// <summary>The cluster secret that the other side proved; null if it proved none.</summary>
     public ClusterSecret? Secret { get; init; }
@@ -35,8 +35,8 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
 {
     public async Task<DialOutcome> DialAsync(string host, int port, HelloPurpose purpose, PeerChannel channel, ulong link, NodeId? expected, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource patience = new(options.HandshakeTimeout, time);
-        using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using CancellationTokenSource timeout = new(options.HandshakeTimeout, time);
+        using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         PeerWire? wire = null;
         try
@@ -51,10 +51,10 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             PeerIdentity own = self();
             byte[] hello = Greeting.Write(new Hello(Greeting.LowestVersion, Greeting.Version, purpose, channel, link, own, expected));
             await Handshake.SendAsync(wire, hello);
-            (Heard<Welcome> welcome, ClusterSecret? proven) = options.Gate.Secrets is { } secrets
+            (HandshakeRead<Welcome> welcome, ClusterSecret? proven) = options.Gate.Secrets is { } secrets
                 ? await SecretExchange.RespondAsync(wire, hello, secrets.Current, limited.Token)
                 : (await Handshake.ReadWelcomeAsync(wire, limited.Token), null);
-            DialOutcome outcome = Judge(welcome, proven, wire, own, expected);
+            DialOutcome outcome = CheckWelcome(welcome, proven, wire, own, expected);
             wire = outcome.Wire is null ? wire : null;
             return outcome;
         }
@@ -64,7 +64,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
         catch (AuthenticationException failure)
         {
-            return new DialOutcome(DialResult.Rejected, null, null, RefusalReason.Malformed, $"TLS: {PeerTls.ReasonOf(failure)}");
+            return new DialOutcome(DialResult.Rejected, null, null, HandshakeRejectionReason.Malformed, $"TLS: {PeerTls.ReasonOf(failure)}");
         }
         catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException)
         {
@@ -92,13 +92,13 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
     }
 
-    private DialOutcome Judge(Heard<Welcome> heard, ClusterSecret? proven, PeerWire wire, PeerIdentity own, NodeId? expected)
+    private DialOutcome CheckWelcome(HandshakeRead<Welcome> read, ClusterSecret? proven, PeerWire wire, PeerIdentity own, NodeId? expected)
     {
-        if (heard.Greeting is not { } welcome)
+        if (read.Greeting is not { } welcome)
         {
-            return heard.Reason == RefusalReason.None
+            return read.Reason == HandshakeRejectionReason.None
                 ? Failed(DialResult.Unanswered, "the remote side closed the connection before it responded")
-                : new DialOutcome(DialResult.Rejected, null, null, heard.Reason, heard.Problem);
+                : new DialOutcome(DialResult.Rejected, null, null, read.Reason, read.Problem);
         }
 
         if (welcome.Sender is not { } peer)
@@ -106,28 +106,28 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             return new DialOutcome(DialResult.Rejected, null, null, welcome.Reason, welcome.Detail);
         }
 
-        if (!options.Gate.Allows(proven) && !Introductions.IsOwnProbe(own, peer, isProbe: expected is null))
+        if (!options.Gate.Allows(proven) && !PeerIdentityCheck.IsOwnProbe(own, peer, isProbe: expected is null))
         {
-            string why = $"node {own.Node} requires a credential, and node {peer.Node} proved none; {Introductions.HowToAuthenticate}";
-            return new DialOutcome(DialResult.Rejected, null, null, RefusalReason.Unauthenticated, why);
+            string reason = $"node {own.Node} requires a credential, and node {peer.Node} proved none; {PeerIdentityCheck.HowToAuthenticate}";
+            return new DialOutcome(DialResult.Rejected, null, null, HandshakeRejectionReason.Unauthenticated, reason);
         }
 
-        (RefusalReason Reason, string Detail) = Introductions.Judge(own, peer, isProbe: expected is null);
-        if (Reason == RefusalReason.None && expected is { } name && name != peer.Node)
+        (HandshakeRejectionReason Reason, string Detail) = PeerIdentityCheck.Check(own, peer, isProbe: expected is null);
+        if (Reason == HandshakeRejectionReason.None && expected is { } name && name != peer.Node)
         {
-            (Reason, Detail) = (RefusalReason.WrongNode, $"the address belongs to node {peer.Node}");
+            (Reason, Detail) = (HandshakeRejectionReason.WrongNode, $"the address belongs to node {peer.Node}");
         }
 
-        return Reason == RefusalReason.None
-            ? new DialOutcome(DialResult.Connected, wire, peer, RefusalReason.None, string.Empty) { Secret = proven }
+        return Reason == HandshakeRejectionReason.None
+            ? new DialOutcome(DialResult.Connected, wire, peer, HandshakeRejectionReason.None, string.Empty) { Secret = proven }
             : new DialOutcome(DialResult.Rejected, null, null, Reason, Detail);
     }
 
-    private static DialOutcome Failed(DialResult result, string detail) => new(result, null, null, RefusalReason.None, detail);
+    private static DialOutcome Failed(DialResult result, string detail) => new(result, null, null, HandshakeRejectionReason.None, detail);
 }
 
 /// <summary>Validates peer identities during the handshake. Both sides apply the same checks.</summary>
-internal static class Introductions
+internal static class PeerIdentityCheck
 {
     public const string HowToAuthenticate = "give every node the same secret in peer-auth.secret-file, or configure peer-tls";
 
@@ -136,27 +136,27 @@ internal static class Introductions
         isProbe && own.Node == other.Node && own.Incarnation == other.Incarnation;
 
     /// <param name="isProbe">The connection only queries the listener's identity, so a node may be probing its own address.</param>
-    public static (RefusalReason Reason, string Detail) Judge(PeerIdentity own, PeerIdentity other, bool isProbe)
+    public static (HandshakeRejectionReason Reason, string Detail) Check(PeerIdentity own, PeerIdentity other, bool isProbe)
     {
         if (own.ClusterId is { } ours && other.ClusterId is { } theirs && ours != theirs)
         {
-            return (RefusalReason.WrongCluster, $"node {other.Node} belongs to cluster {theirs}, node {own.Node} to cluster {ours}");
+            return (HandshakeRejectionReason.WrongCluster, $"node {other.Node} belongs to cluster {theirs}, node {own.Node} to cluster {ours}");
         }
 
         if (own.Node != other.Node)
         {
-            return (RefusalReason.None, string.Empty);
+            return (HandshakeRejectionReason.None, string.Empty);
         }
 
         if (own.Incarnation != other.Incarnation)
         {
-            return (RefusalReason.SameNodeTwice,
+            return (HandshakeRejectionReason.SameNodeTwice,
                 $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each " +
                 "node a unique --node-id");
         }
 
         return isProbe
-            ? (RefusalReason.None, string.Empty)
-            : (RefusalReason.Self, $"node {own.Node} connected to itself; its address is listed under another node's id");
+            ? (HandshakeRejectionReason.None, string.Empty)
+            : (HandshakeRejectionReason.Self, $"node {own.Node} connected to itself; its address is listed under another node's id");
     }
 }

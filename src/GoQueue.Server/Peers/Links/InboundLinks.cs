@@ -16,7 +16,7 @@ internal sealed class InboundLinks
     /// different incarnation is rejected while the first is connected: a wiped node returns only after its old connections have closed, so
     /// this must be a duplicate node ID.
     /// </summary>
-    public (RefusalReason Reason, string Detail) Admit(Hello hello, PeerConnection connection)
+    public (HandshakeRejectionReason Reason, string Detail) Admit(Hello hello, PeerConnection connection)
     {
         List<PeerConnection> replaced = [];
         lock (gate)
@@ -25,7 +25,7 @@ internal sealed class InboundLinks
             {
                 if (current.Incarnation != hello.Sender.Incarnation)
                 {
-                    return (RefusalReason.SameNodeTwice,
+                    return (HandshakeRejectionReason.SameNodeTwice,
                         $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and " +
                         $"the caller is {hello.Sender.Incarnation}; give each node a unique --node-id");
                 }
@@ -49,7 +49,7 @@ internal sealed class InboundLinks
         }
 
         EndAll(replaced);
-        return (RefusalReason.None, string.Empty);
+        return (HandshakeRejectionReason.None, string.Empty);
     }
 
     /// <summary>Removes a closed connection and closes the rest of its link.</summary>

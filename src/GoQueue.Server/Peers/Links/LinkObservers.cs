@@ -21,7 +21,7 @@ internal sealed class LinkObservers(ILogger log)
             {
                 if (change.State == PeerLinkState.Up)
                 {
-                    Tell(observer, change);
+                    Notify(observer, change);
                 }
             }
         }
@@ -30,7 +30,7 @@ internal sealed class LinkObservers(ILogger log)
     /// <summary>
     /// Reports a change. Returns false without notifying if the state is unchanged, or if the link was removed and may have been replaced.
     /// </summary>
-    public bool Tell(PeerLinkChange change, OutboundLink source)
+    public bool Notify(PeerLinkChange change, OutboundLink source)
     {
         lock (gate)
         {
@@ -47,7 +47,7 @@ internal sealed class LinkObservers(ILogger log)
             last[change.Peer] = change;
             foreach (Action<PeerLinkChange> observer in observers)
             {
-                Tell(observer, change);
+                Notify(observer, change);
             }
 
             return true;
@@ -63,7 +63,7 @@ internal sealed class LinkObservers(ILogger log)
         }
     }
 
-    private void Tell(Action<PeerLinkChange> observer, PeerLinkChange change)
+    private void Notify(Action<PeerLinkChange> observer, PeerLinkChange change)
     {
         try
         {

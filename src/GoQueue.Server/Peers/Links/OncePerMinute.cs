@@ -7,24 +7,24 @@ internal sealed class OncePerMinute(TimeProvider time)
     private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
-    private readonly Dictionary<string, long> said = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> loggedAt = new(StringComparer.Ordinal);
 
-    public bool IsNews(string what)
+    public bool ShouldLog(string what)
     {
         long now = time.GetTimestamp();
         lock (gate)
         {
-            if (said.TryGetValue(what, out long before) && time.GetElapsedTime(before, now) < Quiet)
+            if (loggedAt.TryGetValue(what, out long before) && time.GetElapsedTime(before, now) < Quiet)
             {
                 return false;
             }
 
-            if (said.Count >= MaxRemembered)
+            if (loggedAt.Count >= MaxRemembered)
             {
-                said.Clear();
+                loggedAt.Clear();
             }
 
-            said[what] = now;
+            loggedAt[what] = now;
             return true;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The minimum uptime of a link that resets the backoff.</summary>
-    private static readonly TimeSpan Lasting = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MinStableUptime = TimeSpan.FromMilliseconds(200);
 
     private readonly Func<string?> clusterId;
     private readonly PeerTransportOptions options;
@@ -29,11 +29,11 @@ internal sealed class OutboundLink : IAsyncDisposable
     private readonly LinkObservers observers;
     private readonly TimeProvider time;
     private readonly ILogger log;
-    private readonly OncePerMinute said; // rate-limits the logs of repeated attempts
+    private readonly OncePerMinute logThrottle; // rate-limits the logs of repeated attempts
     private readonly CancellationTokenSource stopping = new();
     private volatile PeerConnection[]? up;
     private volatile PeerAddress[] given;
-    private volatile PeerAddress? heard; // the address that the node advertised on its inbound link
+    private volatile PeerAddress? advertised; // the address that the node advertised on its inbound link
     private PeerAddress proven;
     private CancellationTokenSource? pausing;
     private volatile bool nudged;
@@ -54,7 +54,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         this.observers = observers;
         this.time = time;
         this.log = log;
-        said = new OncePerMinute(time);
+        logThrottle = new OncePerMinute(time);
     }
 
     /// <summary>The current address, or the next one to try.</summary>
@@ -88,7 +88,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     }
 
     /// <summary>Updates the known addresses. Reconnects if the current address is no longer among them.</summary>
-    public void Know(PeerAddress[] addresses)
+    public void UpdateAddresses(PeerAddress[] addresses)
     {
         if (given.SequenceEqual(addresses))
         {
@@ -96,17 +96,17 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
 
         given = addresses;
-        proven = addresses.Contains(proven) || proven == heard ? proven : addresses[0];
-        if (!addresses.Contains(Address) && Address != heard)
+        proven = addresses.Contains(proven) || proven == advertised ? proven : addresses[0];
+        if (!addresses.Contains(Address) && Address != advertised)
         {
             Relink();
         }
     }
 
     /// <summary>Records the address that the node advertised on an inbound link.</summary>
-    public void Heard(PeerAddress address)
+    public void SuggestAddress(PeerAddress address)
     {
-        heard = address;
+        advertised = address;
         Nudge();
     }
 
@@ -165,23 +165,23 @@ internal sealed class OutboundLink : IAsyncDisposable
                 {
                     if (Address == proven)
                     {
-                        Tell(failure);
+                        Notify(failure);
                     }
 
-                    backoff = await PauseAsync(backoff);
+                    backoff = await BackOffAsync(backoff);
                     continue;
                 }
 
                 proven = Address;
                 long since = time.GetTimestamp();
                 ConnectionEnd end = await ServeAsync(connections, shown);
-                if (time.GetElapsedTime(since) > Lasting)
+                if (time.GetElapsedTime(since) > MinStableUptime)
                 {
                     backoff = FirstBackoff;
                 }
                 else if (end != ConnectionEnd.EndedHere)
                 {
-                    backoff = await PauseAsync(backoff);
+                    backoff = await BackOffAsync(backoff);
                 }
             }
         }
@@ -194,7 +194,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     /// <summary>Returns the current address, or the next one after a failure.</summary>
     private PeerAddress Next(bool hasFailed)
     {
-        PeerAddress[] known = heard is { } said && !given.Contains(said) ? [.. given, said] : given;
+        PeerAddress[] known = advertised is { } said && !given.Contains(said) ? [.. given, said] : given;
         int now = Array.IndexOf(known, Address);
         return now < 0 ? known[0] : known[(now + (hasFailed ? 1 : 0)) % known.Length];
     }
@@ -208,7 +208,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
 
         up = connections;
-        Tell(PeerLinkState.Up);
+        Notify(PeerLinkState.Up);
         if (IsStopped || shown != clusterId())
         {
             Relink(); // a stop or cluster change during the dial missed these connections
@@ -218,7 +218,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         up = null;
         if (end != ConnectionEnd.EndedHere)
         {
-            Tell(end == ConnectionEnd.Silent ? PeerLinkState.Silent : PeerLinkState.Closed);
+            Notify(end == ConnectionEnd.Silent ? PeerLinkState.Silent : PeerLinkState.Closed);
         }
 
         await DisposeAsync(connections);
@@ -262,15 +262,15 @@ internal sealed class OutboundLink : IAsyncDisposable
         {
             Log.DialFailed(log, Address.Node, Address.Endpoint, outcome.Detail);
         }
-        else if (said.IsNews($"{Address.Endpoint} {outcome.Detail}"))
+        else if (logThrottle.ShouldLog($"{Address.Endpoint} {outcome.Detail}"))
         {
             Log.RefusedByPeer(log, Address.Node, Address.Endpoint, outcome.Reason, outcome.Detail);
         }
     }
 
-    private void Tell(PeerLinkState state)
+    private void Notify(PeerLinkState state)
     {
-        if (!observers.Tell(new PeerLinkChange(Address.Node, incarnation, state), this))
+        if (!observers.Notify(new PeerLinkChange(Address.Node, incarnation, state), this))
         {
             return;
         }
@@ -285,7 +285,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
     }
 
-    private async Task<TimeSpan> PauseAsync(TimeSpan backoff)
+    private async Task<TimeSpan> BackOffAsync(TimeSpan backoff)
     {
         using CancellationTokenSource pause = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         Volatile.Write(ref pausing, pause);

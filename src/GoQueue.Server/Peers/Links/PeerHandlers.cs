@@ -37,14 +37,14 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         }
     }
 
-    private static bool MaySpeak(PeerConnection connection, PeerMessageKind kind) =>
+    private static bool IsAllowed(PeerConnection connection, PeerMessageKind kind) =>
         connection.SharesCluster || kind is PeerMessageKind.FormationView or PeerMessageKind.FormationGenesis;
 
     private void ReceiveMessage(PeerConnection connection, PeerMessageKind kind, SharedBuffer payload)
     {
         try
         {
-            if (MaySpeak(connection, kind) && messages.TryGetValue(kind, out Action<PeerMessage>? handler))
+            if (IsAllowed(connection, kind) && messages.TryGetValue(kind, out Action<PeerMessage>? handler))
             {
                 handler(new PeerMessage(connection.Peer.Node, connection.Peer.Incarnation, payload));
             }
@@ -61,30 +61,30 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
 
     private void ReceiveRequest(PeerConnection connection, in FrameHeader header, SharedBuffer payload)
     {
-        Error? refusal = null;
+        Error? rejection = null;
         Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler = null;
-        if (!MaySpeak(connection, header.Kind))
+        if (!IsAllowed(connection, header.Kind))
         {
-            refusal = new Error(
+            rejection = new Error(
                 ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected");
         }
         else if (header.Kind == PeerMessageKind.FormationGenesis && !gate.IsAuthenticated(connection.Secret))
         {
-            refusal = new Error(
-                ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {Introductions.HowToAuthenticate}");
+            rejection = new Error(
+                ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {PeerIdentityCheck.HowToAuthenticate}");
         }
         else if (!calls.TryGetValue(header.Kind, out handler))
         {
-            refusal = new Error(ErrorCode.Unreachable, $"node {self} does not currently accept {header.Kind} requests");
+            rejection = new Error(ErrorCode.Unreachable, $"node {self} does not currently accept {header.Kind} requests");
         }
-        else if (connection.CallsHandled >= PeerLimits.MaxCallsUnderWay)
+        else if (connection.CallsHandled >= PeerLimits.MaxCallsInFlight)
         {
-            refusal = new Error(
+            rejection = new Error(
                 ErrorCode.Overloaded,
-                $"node {self} already has {PeerLimits.MaxCallsUnderWay} requests from node {connection.Peer.Node} in flight");
+                $"node {self} already has {PeerLimits.MaxCallsInFlight} requests from node {connection.Peer.Node} in flight");
         }
 
-        if (refusal is { } error)
+        if (rejection is { } error)
         {
             payload.Release();
             Refuse(connection, header, error);
@@ -102,13 +102,13 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         try
         {
             Result<PeerReply> result = await handler(new PeerMessage(connection.Peer.Node, connection.Peer.Incarnation, payload), connection.Ending);
-            if (result.TryGet(out PeerReply reply, out Error refusal))
+            if (result.TryGet(out PeerReply reply, out Error rejection))
             {
                 Reply(connection, header, reply);
             }
             else
             {
-                Refuse(connection, header, refusal);
+                Refuse(connection, header, rejection);
             }
         }
         catch (OperationCanceledException) when (connection.Ending.IsCancellationRequested)
@@ -151,5 +151,5 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
     }
 
     private static void Refuse(PeerConnection connection, in FrameHeader header, Error error) =>
-        connection.TrySend(new OutgoingFrame(FrameType.Refusal, header.Kind, header.Correlation, RefusalPayload.Write(error)));
+        connection.TrySend(new OutgoingFrame(FrameType.Refusal, header.Kind, header.Correlation, PeerErrorPayload.Write(error)));
 }

@@ -20,7 +20,7 @@ internal sealed class PeerListener(
     : IAsyncDisposable
 {
     private readonly ILogger log = logging.CreateLogger("GoQueue.Peers");
-    private readonly OncePerMinute said = new(time);
+    private readonly OncePerMinute logThrottle = new(time);
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
     private readonly HashSet<Task> serving = [];
@@ -33,7 +33,7 @@ internal sealed class PeerListener(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions { NoDelay = true, MaxReadBufferSize = 1 << 20, UnsafePreferInlineScheduling = true /* handlers do not block */ }), logging);
-        SparingTransport factory = new(sockets, HandleShares.OfThisProcess(0).HighestOfConnection);
+        DescriptorReservingTransport factory = new(sockets, FileDescriptorBudget.OfThisProcess(0).HighestOfConnection);
         try
         {
             listener = await factory.BindAsync(options.Listen, cancellationToken);
@@ -116,13 +116,13 @@ internal sealed class PeerListener(
         }
         catch (AuthenticationException failure)
         {
-            SayStranger(wire, $"TLS: {PeerTls.ReasonOf(failure)}");
+            LogUnknownClient(wire, $"TLS: {PeerTls.ReasonOf(failure)}");
         }
         catch (OperationCanceledException)
         {
             if (!stopping.IsCancellationRequested)
             {
-                SayStranger(wire, $"the handshake did not complete within {options.HandshakeTimeout.TotalSeconds} s");
+                LogUnknownClient(wire, $"the handshake did not complete within {options.HandshakeTimeout.TotalSeconds} s");
             }
         }
         catch (Exception)
@@ -143,23 +143,23 @@ internal sealed class PeerListener(
 
     private async Task<(PeerWire Wire, PeerConnection? Connection)> GreetAsync(PeerWire wire)
     {
-        using CancellationTokenSource patience = new(options.HandshakeTimeout, time);
-        using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, patience.Token);
+        using CancellationTokenSource timeout = new(options.HandshakeTimeout, time);
+        using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, timeout.Token);
         if (options.Tls is { } tls)
         {
             wire = new StreamWire(await tls.AcceptAsync(new WireStream(wire), limited.Token), wire);
         }
 
-        Heard<Hello> heard = await Handshake.ReadHelloAsync(wire, limited.Token);
-        if (heard.Greeting is not { } hello)
+        HandshakeRead<Hello> read = await Handshake.ReadHelloAsync(wire, limited.Token);
+        if (read.Greeting is not { } hello)
         {
-            if (heard.Reason != RefusalReason.None)
+            if (read.Reason != HandshakeRejectionReason.None)
             {
-                await RefuseAsync(wire, heard.Reason, heard.Problem, wire.Remote);
+                await RefuseAsync(wire, read.Reason, read.Problem, wire.Remote);
             }
-            else if (heard.Problem.Length > 0)
+            else if (read.Problem.Length > 0)
             {
-                SayStranger(wire, heard.Problem);
+                LogUnknownClient(wire, read.Problem);
             }
 
             return (wire, null);
@@ -167,10 +167,10 @@ internal sealed class PeerListener(
 
         // Authentication comes first: every other response reveals this node's id, incarnation or cluster.
         string caller = $"{hello.Sender.Node} at {wire.Remote}";
-        (ClusterSecret? proven, string? failure) = await AuthenticateAsync(wire, hello, heard.Bytes!, limited.Token);
+        (ClusterSecret? proven, string? failure) = await AuthenticateAsync(wire, hello, read.Bytes!, limited.Token);
         if (failure is not null)
         {
-            await RefuseAsync(wire, RefusalReason.Unauthenticated, failure, caller);
+            await RefuseAsync(wire, HandshakeRejectionReason.Unauthenticated, failure, caller);
             return (wire, null);
         }
 
@@ -179,16 +179,16 @@ internal sealed class PeerListener(
         {
             Secret = proven,
         };
-        (RefusalReason Reason, string Detail) refusal = Judge(hello, own);
+        (HandshakeRejectionReason Reason, string Detail) rejection = CheckHello(hello, own);
         bool isLink = hello.Purpose == HelloPurpose.Link;
-        if (refusal.Reason == RefusalReason.None && isLink)
+        if (rejection.Reason == HandshakeRejectionReason.None && isLink)
         {
-            refusal = links.Admit(hello, connection);
+            rejection = links.Admit(hello, connection);
         }
 
-        if (refusal.Reason != RefusalReason.None)
+        if (rejection.Reason != HandshakeRejectionReason.None)
         {
-            await RefuseAsync(wire, refusal.Reason, refusal.Detail, caller);
+            await RefuseAsync(wire, rejection.Reason, rejection.Detail, caller);
             return (wire, null);
         }
 
@@ -196,7 +196,7 @@ internal sealed class PeerListener(
         {
             // The version ranges overlap, or parsing would have failed.
             ushort version = Greeting.Choose(hello.LowestVersion, hello.HighestVersion) ?? Greeting.Version;
-            await Handshake.SendAsync(wire, Greeting.Write(new Welcome(version, own, RefusalReason.None, string.Empty)));
+            await Handshake.SendAsync(wire, Greeting.Write(new Welcome(version, own, HandshakeRejectionReason.None, string.Empty)));
         }
         catch
         {
@@ -224,32 +224,32 @@ internal sealed class PeerListener(
         if (hello.Sender.HasSecret && options.Gate.Secrets is { } secrets)
         {
             ClusterSecret? proven = await SecretExchange.ChallengeAsync(wire, helloBytes, secrets.Current, cancellationToken);
-            return (proven, proven is null ? $"the two nodes have no cluster secret in common; {Introductions.HowToAuthenticate}" : null);
+            return (proven, proven is null ? $"the two nodes have no cluster secret in common; {PeerIdentityCheck.HowToAuthenticate}" : null);
         }
 
-        bool isAllowed = options.Gate.Allows(null) || Introductions.IsOwnProbe(self(), hello.Sender, hello.Purpose == HelloPurpose.Probe);
-        return (null, isAllowed ? null : $"this peer port requires a credential; {Introductions.HowToAuthenticate}");
+        bool isAllowed = options.Gate.Allows(null) || PeerIdentityCheck.IsOwnProbe(self(), hello.Sender, hello.Purpose == HelloPurpose.Probe);
+        return (null, isAllowed ? null : $"this peer port requires a credential; {PeerIdentityCheck.HowToAuthenticate}");
     }
 
-    private (RefusalReason Reason, string Detail) Judge(Hello hello, PeerIdentity own)
+    private (HandshakeRejectionReason Reason, string Detail) CheckHello(Hello hello, PeerIdentity own)
     {
         if (Serving().Length > PeerLimits.MaxConnections)
         {
-            return (RefusalReason.Overloaded, $"node {own.Node} has reached its limit of {PeerLimits.MaxConnections} peer connections");
+            return (HandshakeRejectionReason.Overloaded, $"node {own.Node} has reached its limit of {PeerLimits.MaxConnections} peer connections");
         }
 
         if (hello.Expected is { } expected && expected != own.Node)
         {
-            return (RefusalReason.WrongNode,
+            return (HandshakeRejectionReason.WrongNode,
                 $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses");
         }
 
-        return Introductions.Judge(own, hello.Sender, hello.Purpose == HelloPurpose.Probe);
+        return PeerIdentityCheck.Check(own, hello.Sender, hello.Purpose == HelloPurpose.Probe);
     }
 
-    private async Task RefuseAsync(PeerWire wire, RefusalReason reason, string detail, string caller)
+    private async Task RefuseAsync(PeerWire wire, HandshakeRejectionReason reason, string detail, string caller)
     {
-        if (said.IsNews($"{caller[..Math.Max(0, caller.LastIndexOf(':'))]} {reason}")) // the port differs at every attempt
+        if (logThrottle.ShouldLog($"{caller[..Math.Max(0, caller.LastIndexOf(':'))]} {reason}")) // the port differs at every attempt
         {
             Log.RefusedConnection(log, caller, reason, detail);
         }
@@ -257,9 +257,9 @@ internal sealed class PeerListener(
         await Handshake.SendAsync(wire, Greeting.Write(new Welcome(0, null, reason, detail)));
     }
 
-    private void SayStranger(PeerWire wire, string detail)
+    private void LogUnknownClient(PeerWire wire, string detail)
     {
-        if (said.IsNews(wire.Remote[..Math.Max(0, wire.Remote.LastIndexOf(':'))] + detail))
+        if (logThrottle.ShouldLog(wire.Remote[..Math.Max(0, wire.Remote.LastIndexOf(':'))] + detail))
         {
             Log.StrangerClosed(log, wire.Remote, detail);
         }

@@ -17,7 +17,7 @@ internal enum HelloPurpose : byte
 }
 
 /// <summary>Why a connection was rejected. The values are part of the protocol.</summary>
-internal enum RefusalReason : ushort
+internal enum HandshakeRejectionReason : ushort
 {
     None = 0,
     Malformed = 1,
@@ -37,7 +37,7 @@ internal sealed record Hello(
     ushort LowestVersion, ushort HighestVersion, HelloPurpose Purpose, PeerChannel Channel, ulong Link, PeerIdentity Sender, NodeId? Expected);
 
 /// <summary>The handshake response: the negotiated version, or a rejection with its reason.</summary>
-internal sealed record Welcome(ushort Version, PeerIdentity? Sender, RefusalReason Reason, string Detail);
+internal sealed record Welcome(ushort Version, PeerIdentity? Sender, HandshakeRejectionReason Reason, string Detail);
 
 /// <summary>
 /// Encodes and decodes the hello and welcome messages. Their first 16 bytes mean the same in every version, and readers ignore unknown
@@ -152,9 +152,9 @@ internal static class Greeting
         }
 
         ushort version = BinaryPrimitives.ReadUInt16BigEndian(bytes[FirstVersionAt..]);
-        RefusalReason reason = (RefusalReason)BinaryPrimitives.ReadUInt16BigEndian(bytes[SecondVersionAt..]);
+        HandshakeRejectionReason reason = (HandshakeRejectionReason)BinaryPrimitives.ReadUInt16BigEndian(bytes[SecondVersionAt..]);
         GreetingReader body = new(bytes[PrefixSize..]);
-        if (reason != RefusalReason.None)
+        if (reason != HandshakeRejectionReason.None)
         {
             welcome = new Welcome(0, null, reason, body.LongText());
             return !body.IsBroken;
@@ -166,7 +166,7 @@ internal static class Greeting
             return false;
         }
 
-        welcome = new Welcome(version, sender, RefusalReason.None, string.Empty);
+        welcome = new Welcome(version, sender, HandshakeRejectionReason.None, string.Empty);
         return true;
     }
 

@@ -4,13 +4,13 @@ using GoQueue.Server.Peers.Connections;
 namespace GoQueue.Server.Peers.Protocol;
 
 /// <summary>The result of reading a handshake message: the message or an error.</summary>
-internal readonly record struct Heard<T>(T? Greeting, RefusalReason Reason, string Problem)
+internal readonly record struct HandshakeRead<T>(T? Greeting, HandshakeRejectionReason Reason, string Problem)
     where T : class
 {
     /// <summary>A hello as it was received, including fields that this program does not know. The secret exchange signs it.</summary>
     public byte[]? Bytes { get; init; }
 
-    public static Heard<T> Not(RefusalReason reason, string problem) => new(null, reason, problem);
+    public static HandshakeRead<T> Failed(HandshakeRejectionReason reason, string problem) => new(null, reason, problem);
 }
 
 /// <summary>Reads and sends handshake messages for both sides. This class limits their size; the caller's token limits the time.</summary>
@@ -23,52 +23,52 @@ internal static class Handshake
     /// <summary>
     /// Reads the hello on the accepting side. Recognizes other protocols, to help diagnose clients that use the wrong port.
     /// </summary>
-    public static async Task<Heard<Hello>> ReadHelloAsync(PeerWire wire, CancellationToken cancellationToken)
+    public static async Task<HandshakeRead<Hello>> ReadHelloAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         (byte[]? bytes, string problem) = await ReadAsync(wire, cancellationToken);
         if (bytes is null)
         {
-            return Heard<Hello>.Not(RefusalReason.None, problem);
+            return HandshakeRead<Hello>.Failed(HandshakeRejectionReason.None, problem);
         }
 
         bool isRead = Greeting.TryReadHello(bytes, out Hello? hello, out ushort lowest, out ushort highest);
         bool isIntact = lowest != 0 || highest != 0;
         if (isIntact && Greeting.Choose(lowest, highest) is null)
         {
-            return Heard<Hello>.Not(RefusalReason.VersionNotSupported,
+            return HandshakeRead<Hello>.Failed(HandshakeRejectionReason.VersionNotSupported,
                 $"the caller supports {Versions(lowest, highest)} of the peer protocol, and the listener supports " +
                 $"{Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older node");
         }
 
         return isRead
-            ? new Heard<Hello>(hello, RefusalReason.None, string.Empty) { Bytes = bytes }
-            : Heard<Hello>.Not(RefusalReason.Malformed, "the caller's handshake message is corrupt");
+            ? new HandshakeRead<Hello>(hello, HandshakeRejectionReason.None, string.Empty) { Bytes = bytes }
+            : HandshakeRead<Hello>.Failed(HandshakeRejectionReason.Malformed, "the caller's handshake message is corrupt");
     }
 
     /// <summary>Reads the welcome on the connecting side.</summary>
-    public static async Task<Heard<Welcome>> ReadWelcomeAsync(PeerWire wire, CancellationToken cancellationToken)
+    public static async Task<HandshakeRead<Welcome>> ReadWelcomeAsync(PeerWire wire, CancellationToken cancellationToken)
     {
         (byte[]? bytes, string problem) = await ReadAsync(wire, cancellationToken);
         return ParseWelcome(bytes, problem);
     }
 
     /// <summary>Parses the result of <see cref="ReadAsync"/>.</summary>
-    public static Heard<Welcome> ParseWelcome(byte[]? bytes, string problem)
+    public static HandshakeRead<Welcome> ParseWelcome(byte[]? bytes, string problem)
     {
         if (bytes is null)
         {
-            return Heard<Welcome>.Not(problem.Length == 0 ? RefusalReason.None : RefusalReason.Malformed, problem);
+            return HandshakeRead<Welcome>.Failed(problem.Length == 0 ? HandshakeRejectionReason.None : HandshakeRejectionReason.Malformed, problem);
         }
 
         if (!Greeting.TryReadWelcome(bytes, out Welcome? welcome))
         {
-            return Heard<Welcome>.Not(RefusalReason.Malformed, "the handshake response is corrupt");
+            return HandshakeRead<Welcome>.Failed(HandshakeRejectionReason.Malformed, "the handshake response is corrupt");
         }
 
-        bool isSpoken = welcome.Reason != RefusalReason.None || Greeting.Choose(welcome.Version, welcome.Version) is not null;
+        bool isSpoken = welcome.Reason != HandshakeRejectionReason.None || Greeting.Choose(welcome.Version, welcome.Version) is not null;
         return isSpoken
-            ? new Heard<Welcome>(welcome, RefusalReason.None, string.Empty)
-            : Heard<Welcome>.Not(RefusalReason.VersionNotSupported,
+            ? new HandshakeRead<Welcome>(welcome, HandshakeRejectionReason.None, string.Empty)
+            : HandshakeRead<Welcome>.Failed(HandshakeRejectionReason.VersionNotSupported,
                 $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered " +
                 $"{Versions(Greeting.LowestVersion, Greeting.Version)}");
     }
@@ -89,7 +89,7 @@ internal static class Handshake
             have += count;
             if (have >= 4 && !Greeting.HasMagic(bytes))
             {
-                return (null, Stranger(bytes));
+                return (null, DescribeForeignProtocol(bytes));
             }
 
             if (have == Greeting.PrefixSize && bytes.Length == Greeting.PrefixSize)
@@ -109,7 +109,7 @@ internal static class Handshake
 
     private static string Versions(ushort lowest, ushort highest) => lowest == highest ? $"version {lowest}" : $"versions {lowest} to {highest}";
 
-    private static string Stranger(ReadOnlySpan<byte> first)
+    private static string DescribeForeignProtocol(ReadOnlySpan<byte> first)
     {
         if (BinaryPrimitives.ReadUInt16BigEndian(first) == HandshakeRecord)
         {

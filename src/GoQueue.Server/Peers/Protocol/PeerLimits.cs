@@ -10,7 +10,7 @@ internal static class PeerLimits
     public const int FrameOverhead = 64;
 
     /// <summary>The maximum pending calls per channel, and the maximum calls handled concurrently for one peer.</summary>
-    public const int MaxCallsUnderWay = 1024;
+    public const int MaxCallsInFlight = 1024;
 
     /// <summary>The maximum inbound connections: three for each of 100 nodes, plus some that are opening or closing.</summary>
     public const int MaxConnections = 512;

@@ -64,9 +64,9 @@ internal static class DeclarationExtensions
     public static T ChangesNothing<T>(this T call)
         where T : Declaration => call.With(new ChangesNothingAttribute());
 
-    /// <inheritdoc cref="EndsWithTheNodeAttribute"/>
+    /// <inheritdoc cref="CancelOnShutdownAttribute"/>
     public static T EndsWithTheNode<T>(this T call)
-        where T : GrpcCall => call.With(new EndsWithTheNodeAttribute());
+        where T : GrpcCall => call.With(new CancelOnShutdownAttribute());
 
     /// <summary>The route reads <c>?dryRun</c> itself and has no plan ids. Other calls get both through <c>IPlannedRequest</c>.</summary>
     public static T AcceptsDryRunOnly<T>(this T route)

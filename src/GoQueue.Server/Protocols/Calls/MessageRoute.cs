@@ -38,7 +38,7 @@ internal sealed class MessageRoute<TRequest, TResponse>(
     /// <summary>The body has its own JSON shape.</summary>
     public MessageRoute<TRequest, TResponse> FromBody<TBody>(JsonTypeInfo<TBody> shape, Func<TBody, Result<TRequest>> toRequest)
         where TBody : class =>
-        Reading(async http => await rest.ReadAsync(http, shape) is { } body ? toRequest(body).OrRefuse() : null);
+        Reading(async http => await rest.ReadAsync(http, shape) is { } body ? toRequest(body).OrThrowRpc() : null);
 
     /// <summary>Ignores the body but requires its JSON media type, which a page of another site cannot make a browser send.</summary>
     public MessageRoute<TRequest, TResponse> RequiresJson() => Reading(async http =>
@@ -110,7 +110,7 @@ internal sealed class MessageRoute<TRequest, TResponse>(
         Result<TResponse> result = Complete(request, http) is { } invalid ? invalid : await handler(request, http, http.RequestAborted);
         if (result is { IsOk: true, Value: V1.IPlannedResponse { Plan: { } plan } })
         {
-            await JsonReply.AnswerAsync<V1.Plan>(http, plan, static whole => whole);
+            await JsonReply.RespondAsync<V1.Plan>(http, plan, static whole => whole);
         }
         else if (result.IsOk && status == StatusCodes.Status204NoContent)
         {
@@ -118,7 +118,7 @@ internal sealed class MessageRoute<TRequest, TResponse>(
         }
         else
         {
-            await JsonReply.AnswerAsync(http, result, selectBody, status);
+            await JsonReply.RespondAsync(http, result, selectBody, status);
         }
     }
 

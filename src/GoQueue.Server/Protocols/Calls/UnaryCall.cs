@@ -32,6 +32,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : GrpcCall
         return ServerServiceDefinition.CreateBuilder().AddMethod(ProtobufMethod.Unary<TRequest, TResponse>(), ServeAsync).Build();
 
         async Task<TResponse> ServeAsync(TRequest request, ServerCallContext call) =>
-            (await handler(request, call.GetHttpContext(), call.CancellationToken)).OrRefuse();
+            (await handler(request, call.GetHttpContext(), call.CancellationToken)).OrThrowRpc();
     }
 }

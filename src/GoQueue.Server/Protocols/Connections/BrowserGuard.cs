@@ -38,8 +38,8 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
         IHeaderDictionary headers = context.Request.Headers;
         if (NeedsKnownHost(listener) && !IsKnown(HostNames.HostOf(headers.Host.ToString()), listener))
         {
-            string why = listener is { IsConsole: true } ? UnknownConsoleHost : UnknownHost;
-            return RejectAsync(context, StatusCodes.Status421MisdirectedRequest, why);
+            string reason = listener is { IsConsole: true } ? UnknownConsoleHost : UnknownHost;
+            return RejectAsync(context, StatusCodes.Status421MisdirectedRequest, reason);
         }
 
         return MayChangeState(context.Request.Method) && IsCrossSite(headers) && !HasExplicitCredential(headers)
@@ -62,14 +62,14 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
     private static bool MayChangeState(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method);
 
-    private static Task RejectAsync(HttpContext context, int status, string why)
+    private static Task RejectAsync(HttpContext context, int status, string reason)
     {
         if (!context.Features.CameBy(ListenerKind.Grpc))
         {
-            return Problem.WriteAsync(context, new Error(ErrorCode.PermissionDenied, why), status);
+            return Problem.WriteAsync(context, new Error(ErrorCode.PermissionDenied, reason), status);
         }
 
-        GrpcFrontDoor.Refuse(context, Refusal.Of(ErrorCode.PermissionDenied, why));
+        GrpcMiddleware.Refuse(context, GrpcErrors.Of(ErrorCode.PermissionDenied, reason));
         return Task.CompletedTask;
     }
 

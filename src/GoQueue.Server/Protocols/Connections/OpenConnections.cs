@@ -20,10 +20,10 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
     /// <summary>The number of connections rejected by the per-address limit.</summary>
     public long Refused => Volatile.Read(ref refused);
 
-    /// <summary>Registers a connection. Returns null, with the reason in <paramref name="why"/>, if its address is at the limit.</summary>
-    public ClientConnection? TryBegin(ConnectionContext connection, out string why)
+    /// <summary>Registers a connection. Returns null, with the reason in <paramref name="reason"/>, if its address is at the limit.</summary>
+    public ClientConnection? TryBegin(ConnectionContext connection, out string reason)
     {
-        why = string.Empty;
+        reason = string.Empty;
         ClientConnection begun = new(
             connection.Features.Get<ListenerMark>()?.Kind ?? ListenerKind.Http,
             connection.RemoteEndPoint,
@@ -38,7 +38,7 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
                 if (most > 0 && count >= most)
                 {
                     refused++;
-                    why =
+                    reason =
                         $"{address} has {count} open connections to this node, the limit set by http.max-connections-per-address; share "
                         + "or close connections";
                     return null;

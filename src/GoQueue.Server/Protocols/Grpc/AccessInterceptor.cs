@@ -12,36 +12,36 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// Authorizes the names in a unary gRPC request, and removes resources that the caller may not see from the response. Not installed when
 /// authentication and auditing are both off.
 /// </summary>
-internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
+internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         HttpContext http = context.GetHttpContext();
-        http.Features.Get<AuditTrail>()?.Take(request.ToString() ?? string.Empty); // protobuf messages print as JSON
-        AuditTrail.Attend(http);
+        http.Features.Get<AuditTrail>()?.SetRequest(request.ToString() ?? string.Empty); // protobuf messages print as JSON
+        AuditTrail.MakeCurrent(http);
         try
         {
             // The message can arrive long after the headers were authorized.
-            if ((gate.RefuseAfterWait(http) ?? gate.RefuseBody(http, request)) is { } refusal)
+            if ((authorizer.Reauthorize(http) ?? authorizer.AuthorizeBody(http, request)) is { } rejection)
             {
-                throw Refusal.Of(refusal);
+                throw GrpcErrors.Of(rejection);
             }
 
             TResponse response = await continuation(request, context);
             if (response is IMessage message)
             {
-                HiddenNames.Remove(gate, http, message);
+                HiddenNames.Remove(authorizer, http, message);
             }
 
             return response;
         }
         catch (RpcException refused) when (http.Caller().Names != TenantNames.Default)
         {
-            throw Refusal.Reworded(refused, http.Caller().Names.LeaveText);
+            throw GrpcErrors.Reworded(refused, http.Caller().Names.ToExternalText);
         }
         catch (RpcException refused) when (ForeignNames.ForClusterCall(http) is { } foreign)
         {
-            throw Refusal.Reworded(refused, foreign.Hide);
+            throw GrpcErrors.Reworded(refused, foreign.Hide);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class AccessInterceptor(AccessGate gate) : Interceptor
         }
         catch (RpcException refused) when (context.GetHttpContext().Caller().Names != TenantNames.Default)
         {
-            throw Refusal.Reworded(refused, context.GetHttpContext().Caller().Names.LeaveText);
+            throw GrpcErrors.Reworded(refused, context.GetHttpContext().Caller().Names.ToExternalText);
         }
     }
 }

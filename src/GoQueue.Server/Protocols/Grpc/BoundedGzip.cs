@@ -29,7 +29,7 @@ internal sealed class BoundedGzip(int maxBytes) : ICompressionProvider
                 inflated.Write(chunk, 0, read);
                 if (inflated.Length > maxBytes)
                 {
-                    throw Refusal.TooLarge(maxBytes);
+                    throw GrpcErrors.TooLarge(maxBytes);
                 }
             }
         }

@@ -70,7 +70,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         if (Scanner?.CheckFrame(result.Buffer, limits.MaxMessageBytes) is { } error)
         {
             input.AdvanceTo(result.Buffer.End);
-            throw Refusal.Of(error);
+            throw GrpcErrors.Of(error);
         }
 
         unread = result.Buffer;
@@ -81,7 +81,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        Note(consumed);
+        TrackConsumed(consumed);
         try
         {
             input.AdvanceTo(consumed, examined);
@@ -103,7 +103,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
 
     public override void Complete(Exception? exception = null) => input.Complete(exception);
 
-    private void Note(SequencePosition consumed)
+    private void TrackConsumed(SequencePosition consumed)
     {
         ReadOnlySequence<byte> rest = unread.Slice(consumed);
         if (rest.Length < unread.Length)
@@ -115,7 +115,7 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         unread = default;
     }
 
-    private void Expire() => End(Refusal.Of(Core.ErrorCode.Timeout,
+    private void Expire() => End(GrpcErrors.Of(Core.ErrorCode.Timeout,
         $"a message was not received completely within {limits.MessageTimeout.TotalSeconds} s"));
 
     private static RpcException Gone() => new(new Status(StatusCode.Cancelled, "the client cancelled the call"));

@@ -11,7 +11,7 @@ internal static class CallHeaders
     private const int MaxTimeoutDigits = 8;
 
     /// <summary>Returns null if the call may run. Error messages are plain ASCII and never echo client input.</summary>
-    public static RpcException? Refuse(IHeaderDictionary headers, GrpcLimits limits)
+    public static RpcException? Validate(IHeaderDictionary headers, GrpcLimits limits)
     {
         if (SizeOf(headers) > limits.MaxMetadataBytes)
         {
@@ -25,7 +25,7 @@ internal static class CallHeaders
 
         string timeout = timeouts.ToString();
         return timeout.Length is < 2 or > MaxTimeoutDigits + 1 || timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExceptInRange('0', '9') || !"HMSmun".Contains(timeout[^1])
-            ? Refusal.Of(ErrorCode.MalformedRequest, "grpc-timeout must be one to eight digits followed by one of H M S m u n")
+            ? GrpcErrors.Of(ErrorCode.MalformedRequest, "grpc-timeout must be one to eight digits followed by one of H M S m u n")
             : timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExcept('0') ? null : new RpcException(new Status(StatusCode.DeadlineExceeded, "the deadline of the call has passed"));
     }
 

@@ -9,37 +9,37 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// Authorizes the topic access of one stream or call. Decisions are cached per topic until an ACL or key changes, so a batch costs one
 /// comparison. Not thread-safe.
 /// </summary>
-internal sealed class StreamAccess(AccessGate gate, HttpContext http, AccessActions action)
+internal sealed class StreamAccess(Authorizer authorizer, HttpContext http, AccessActions action)
 {
     private readonly Caller caller = http.Caller();
     private (ProducerId Producer, AccessPolicy? Policy) transaction = (ProducerId.None, null); // the last decision
 
     /// <summary>Converts the caller's topic name to the internal name.</summary>
-    public string Enter(string topic) => gate.IsOn ? caller.Names.Enter(topic) : topic;
+    public string ToInternal(string topic) => authorizer.IsOn ? caller.Names.ToInternal(topic) : topic;
 
     /// <summary>Converts the names in an error to the caller's names.</summary>
-    public Error Leave(Error refusal) => http.Shown(refusal);
+    public Error ToExternal(Error rejection) => http.ToExternal(rejection);
 
     /// <summary>Authorizes access to a topic. Returns null if allowed. Codes: Unauthenticated, PermissionDenied.</summary>
     /// <param name="decided">The cached decision, which the calling code stores with the topic.</param>
-    public Error? Refuse(string topic, ref AccessPolicy? decided)
+    public Error? Authorize(string topic, ref AccessPolicy? decided)
     {
-        Error? ended = gate.RefuseCredential(caller);
-        if (ended is not null || !gate.IsOn)
+        Error? ended = authorizer.CheckCredential(caller);
+        if (ended is not null || !authorizer.IsOn)
         {
             return ended;
         }
 
-        AccessPolicy now = gate.Policy;
+        AccessPolicy now = authorizer.Policy;
         if (ReferenceEquals(decided, now))
         {
             return null;
         }
 
         decided = null;
-        if (gate.Refuse(http, action, ResourceKind.Topic, topic) is { } refusal)
+        if (authorizer.Authorize(http, action, ResourceKind.Topic, topic) is { } rejection)
         {
-            return refusal;
+            return rejection;
         }
 
         decided = now;
@@ -50,22 +50,22 @@ internal sealed class StreamAccess(AccessGate gate, HttpContext http, AccessActi
     /// Authorizes the transaction that a batch claims to belong to. Returns null if allowed. Codes: PermissionDenied, MetadataUnavailable.
     /// </summary>
     /// <param name="producer">None for a batch outside of transactions.</param>
-    public Error? RefuseTransaction(ProducerId producer)
+    public Error? AuthorizeTransaction(ProducerId producer)
     {
-        if (!gate.IsOn || producer.IsNone)
+        if (!authorizer.IsOn || producer.IsNone)
         {
             return null;
         }
 
-        (ProducerId, AccessPolicy?) now = (producer, gate.Policy);
+        (ProducerId, AccessPolicy?) now = (producer, authorizer.Policy);
         if (transaction == now)
         {
             return null;
         }
 
-        if (gate.RefuseTransaction(http, producer) is { } refusal)
+        if (authorizer.AuthorizeTransaction(http, producer) is { } rejection)
         {
-            return refusal;
+            return rejection;
         }
 
         transaction = now;

@@ -30,24 +30,24 @@ internal sealed class KafkaCaller : IKafkaClient
 
     private readonly HttpContext http = new DefaultHttpContext();
     private readonly ConnectionContext connection;
-    private readonly AccessGate gate;
-    private readonly AccessDoor access;
+    private readonly Authorizer authorizer;
+    private readonly AccessMiddleware access;
     private readonly CallerAuthentication authentication;
     private readonly QuotaGate quotas;
     private readonly CredentialCheck credentials;
     private readonly HashSet<(AccessActions Action, ResourceKind Kind, string Name)> allowed = [];
     private AccessPolicy? seen;
-    private bool isKnown;
+    private bool isAuthenticated;
     private Caller? principal; // of the first SASL authentication
     private string? clientId;
     private ScramLogin? scram; // set while a SCRAM exchange is in progress
 
     public KafkaCaller(
-        ConnectionContext connection, AccessGate gate, AccessDoor access, CallerAuthentication authentication, CredentialCheck credentials,
+        ConnectionContext connection, Authorizer authorizer, AccessMiddleware access, CallerAuthentication authentication, CredentialCheck credentials,
         QuotaGate quotas)
     {
         this.connection = connection;
-        this.gate = gate;
+        this.authorizer = authorizer;
         this.access = access;
         this.authentication = authentication;
         this.quotas = quotas;
@@ -62,21 +62,21 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string Software { get; set; } = string.Empty;
 
-    public bool MustLogIn => gate.IsOn && !isKnown;
+    public bool MustLogIn => authorizer.IsOn && !isAuthenticated;
 
-    public TimeSpan? SessionLifetime => isKnown ? credentials.LifetimeOf(http.Caller()) : null;
+    public TimeSpan? SessionLifetime => isAuthenticated ? credentials.LifetimeOf(http.Caller()) : null;
 
-    public bool HasSessionEnded => credentials.Refuse(http.Caller()) is not null;
+    public bool HasSessionEnded => credentials.Check(http.Caller()) is not null;
 
-    public Error? RefuseSession()
+    public Error? CheckSession()
     {
-        Error? refusal = credentials.Refuse(http.Caller());
-        if (refusal is { } ended)
+        Error? rejection = credentials.Check(http.Caller());
+        if (rejection is { } ended)
         {
             access.CountFailure(http, ended);
         }
 
-        return refusal;
+        return rejection;
     }
 
     public void AcknowledgeReceived()
@@ -99,9 +99,9 @@ internal sealed class KafkaCaller : IKafkaClient
     private ClientConnection? Open { get; }
 
     /// <summary>Authenticates the client by the certificate that the listener verified.</summary>
-    public async ValueTask KnowByCertificateAsync()
+    public async ValueTask AuthenticateByCertificateAsync()
     {
-        if (gate.IsOn && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null)
+        if (authorizer.IsOn && connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not null)
         {
             await EstablishAsync(string.Empty, connection.ConnectionClosed);
         }
@@ -109,23 +109,23 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public async ValueTask<Error?> LogInAsync(string user, string password, CancellationToken cancellationToken)
     {
-        if (!gate.IsOn)
+        if (!authorizer.IsOn)
         {
             return null; // authentication is off, so any credential is accepted
         }
 
         string pair = $"{user.Replace(":", string.Empty, StringComparison.Ordinal)}:{password}";
-        Error? refusal = await EstablishAsync($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(pair))}", cancellationToken);
-        return refusal is null || ApiKey.TryParse(password, out _)
-            ? refusal
+        Error? rejection = await EstablishAsync($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(pair))}", cancellationToken);
+        return rejection is null || ApiKey.TryParse(password, out _)
+            ? rejection
             : new Error(ErrorCode.Unauthenticated, $"the password is not an API key: expected {ApiKey.Prefix} followed by 56 characters");
     }
 
-    public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) => gate.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
+    public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) => authorizer.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
 
     public async ValueTask<Result<string>> ContinueScramAsync(bool isLong, string message, CancellationToken cancellationToken)
     {
-        if (!gate.IsOn)
+        if (!authorizer.IsOn)
         {
             return new Error(
                 ErrorCode.Unauthenticated,
@@ -135,40 +135,40 @@ internal sealed class KafkaCaller : IKafkaClient
         AccessKey? key = null;
         (ScramLogin? begun, scram) = (scram, null);
         ScramLogin login = begun ?? new ScramLogin(isLong ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256);
-        Result<string> answer = begun is null ? login.Begin(message) : login.Finish(message, authentication.KeysInForce(), out key);
-        if (!answer.IsOk)
+        Result<string> response = begun is null ? login.Begin(message) : login.Finish(message, authentication.KeysInForce(), out key);
+        if (!response.IsOk)
         {
-            Know(null);
-            await access.FailedAsync(http, answer.Error);
+            SetCaller(null);
+            await access.FailedAsync(http, response.Error);
         }
         else if (key is null)
         {
             scram = login;
         }
-        else if (BeginSession(Caller.Of(key, http)) is { } refusal)
+        else if (BeginSession(Caller.Of(key, http)) is { } rejection)
         {
-            return refusal;
+            return rejection;
         }
 
-        return answer;
+        return response;
     }
 
     public Creator Creator => http.Caller().Creator;
 
-    public string Enter(string name) => gate.Enter(http, name);
+    public string ToInternal(string name) => authorizer.ToInternal(http, name);
 
-    public string Leave(string name) => http.Shown(name);
+    public string ToExternal(string name) => http.ToExternal(name);
 
-    public string LeaveText(string text) => http.Caller().Names.LeaveText(text);
+    public string ToExternalText(string text) => http.Caller().Names.ToExternalText(text);
 
-    public Error? Refuse(AccessActions action, ResourceKind kind, string name = "")
+    public Error? Authorize(AccessActions action, ResourceKind kind, string name = "")
     {
-        if (!gate.IsOn || http.Features.Get<AuditTrail>() is not null)
+        if (!authorizer.IsOn || http.Features.Get<AuditTrail>() is not null)
         {
-            return gate.Refuse(http, action, kind, name);
+            return authorizer.Authorize(http, action, kind, name);
         }
 
-        AccessPolicy now = gate.Policy;
+        AccessPolicy now = authorizer.Policy;
         if (!ReferenceEquals(seen, now))
         {
             seen = now;
@@ -180,16 +180,16 @@ internal sealed class KafkaCaller : IKafkaClient
             return null;
         }
 
-        Error? refusal = gate.Refuse(http, action, kind, name); // denials are not cached, so each is counted
-        if (refusal is null && allowed.Count < MaxAllowed)
+        Error? rejection = authorizer.Authorize(http, action, kind, name); // denials are not cached, so each is counted
+        if (rejection is null && allowed.Count < MaxAllowed)
         {
             allowed.Add((action, kind, name));
         }
 
-        return refusal;
+        return rejection;
     }
 
-    public bool Shows(ResourceKind kind, string name) => gate.Shows(http, kind, name);
+    public bool IsVisible(ResourceKind kind, string name) => authorizer.IsVisible(http, kind, name);
 
     public async ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken)
     {
@@ -198,7 +198,7 @@ internal sealed class KafkaCaller : IKafkaClient
             return null;
         }
 
-        Name(clientId);
+        SetClientId(clientId);
         if (await quotas.ConnectAsync(http) is { } exceeded)
         {
             return exceeded;
@@ -214,7 +214,7 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public void Begin(string? clientId, string? act)
     {
-        Name(clientId);
+        SetClientId(clientId);
         if (act is not null)
         {
             http.Request.Method = $"Kafka {act}";
@@ -234,7 +234,7 @@ internal sealed class KafkaCaller : IKafkaClient
         }
     }
 
-    private void Name(string? clientId)
+    private void SetClientId(string? clientId)
     {
         if (clientId == this.clientId)
         {
@@ -255,10 +255,10 @@ internal sealed class KafkaCaller : IKafkaClient
         login.Connection.RemoteIpAddress = http.Connection.RemoteIpAddress;
         login.Features.Set(http.Features.Get<ITlsConnectionFeature>());
         login.Request.Headers.Authorization = header;
-        if (await access.AuthenticateAsync(login) is { } refusal)
+        if (await access.AuthenticateAsync(login) is { } rejection)
         {
-            Know(null);
-            return refusal;
+            SetCaller(null);
+            return rejection;
         }
 
         if (header.Length > 0)
@@ -266,7 +266,7 @@ internal sealed class KafkaCaller : IKafkaClient
             return BeginSession(login.Caller());
         }
 
-        Know(login.Caller()); // SASL can still replace this identity
+        SetCaller(login.Caller()); // SASL can still replace this identity
         return null;
     }
 
@@ -276,19 +276,19 @@ internal sealed class KafkaCaller : IKafkaClient
         principal ??= caller;
         if (principal.User == caller.User && principal.Tenant == caller.Tenant)
         {
-            Know(caller);
+            SetCaller(caller);
             return null;
         }
 
-        Know(null);
+        SetCaller(null);
         Error changed = new(ErrorCode.Unauthenticated, $"re-authentication cannot change the principal from {principal} to {caller}");
         access.CountFailure(http, changed);
         return changed;
     }
 
-    private void Know(Caller? caller)
+    private void SetCaller(Caller? caller)
     {
-        isKnown = caller is not null;
+        isAuthenticated = caller is not null;
         http.Features.Set(caller is null ? null : caller with { ClientId = http.Caller().ClientId });
         allowed.Clear();
         seen = null;

@@ -46,7 +46,7 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public ITopicRequests Topics => broker;
 
-    public IPartitionRequests Partitions => broker.Here;
+    public IPartitionRequests Partitions => broker.Local;
 
     public IProducerRequests Producers => broker;
 

@@ -34,15 +34,15 @@ internal static class JsonReply
     }
 
     /// <summary>Responds with a protobuf message as JSON, or with a problem document.</summary>
-    public static Task AnswerAsync<T>(HttpContext context, Result<T> result, Func<T, IMessage> toMessage, int status = StatusCodes.Status200OK)
+    public static Task RespondAsync<T>(HttpContext context, Result<T> result, Func<T, IMessage> toMessage, int status = StatusCodes.Status200OK)
     {
-        if (!result.TryGet(out T? answer, out Error error))
+        if (!result.TryGet(out T? response, out Error error))
         {
             return Problem.WriteAsync(context, error);
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        IMessage message = HiddenNames.Remove(context.RequestServices.GetRequiredService<AccessGate>(), context, toMessage(answer));
+        IMessage message = HiddenNames.Remove(context.RequestServices.GetRequiredService<Authorizer>(), context, toMessage(response));
         return SendAsync(context, status, message, static (json, in message) => MessageJson.Write(json, message));
     }
 

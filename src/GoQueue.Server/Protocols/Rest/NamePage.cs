@@ -27,9 +27,9 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
             $"the page size must be 1 to {MaxSize}, not {size}") : new NamePage(string.Empty, search, size, after);
 
     /// <summary>Whether the token is valid for a listing that is not sorted by name.</summary>
-    public bool GoesOnByRank => After.Length == 0 || Place.TryRead(After, out _);
+    public bool IsValidForRankOrder => After.Length == 0 || Place.TryRead(After, out _);
 
-    public bool Fits(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.Contains(Search, StringComparison.OrdinalIgnoreCase);
+    public bool Matches(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.Contains(Search, StringComparison.OrdinalIgnoreCase);
 
     /// <param name="all">In ordinal order of their names.</param>
     /// <param name="rankOf">The sort key, descending, with ties ordered by name. Null sorts by name only.</param>
@@ -41,8 +41,8 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
         bool hasMore = false;
         foreach (T one in rankOf is null ? all : all.OrderByDescending(rankOf))
         {
-            string name = context.Shown(nameOf(one));
-            if (!Fits(name))
+            string name = context.ToExternal(nameOf(one));
+            if (!Matches(name))
             {
                 continue;
             }
@@ -58,7 +58,7 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
             }
         }
 
-        return new NamePageContent<T>(page, hasMore ? new Place(rankOf?.Invoke(page[^1]) ?? 0, context.Shown(nameOf(page[^1]))).ToToken(rankOf is not null) : null, total);
+        return new NamePageContent<T>(page, hasMore ? new Place(rankOf?.Invoke(page[^1]) ?? 0, context.ToExternal(nameOf(page[^1]))).ToToken(rankOf is not null) : null, total);
     }
 
     private readonly record struct Place(long Rank, string Name)
@@ -67,11 +67,11 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
 
         public string ToToken(bool hasRank) => hasRank ? string.Create(CultureInfo.InvariantCulture, $"{Rank}:{Name}") : Name;
 
-        public static bool TryRead(string token, out Place place)
+        public static bool TryRead(string token, out Place position)
         {
             int end = token.IndexOf(':', StringComparison.Ordinal);
-            place = end > 0 && long.TryParse(token.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out long rank) ? new Place(rank, token[(end + 1)..]) : default;
-            return place.Name is not null;
+            position = end > 0 && long.TryParse(token.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out long rank) ? new Place(rank, token[(end + 1)..]) : default;
+            return position.Name is not null;
         }
     }
 }

@@ -26,7 +26,7 @@ internal static class PlannedCall
 
         // The endpoint validates the other parameters.
         QueryReader query = new(context.Request.Query, [.. Parameters, .. context.Request.Query.Keys]);
-        AuditTrail.Attend(context);
+        AuditTrail.MakeCurrent(context);
         request.DryRun |= query.Flag(DryRun);
         request.Plan = query.Text(Plan) ?? request.Plan;
         if (request.DryRun)

@@ -29,7 +29,7 @@ internal static class Problem
             return;
         }
 
-        error = context.Shown(error);
+        error = context.ToExternal(error);
         bool isRetriable = IsRetriable(error.Code, isRecognised);
         response.StatusCode = status ?? ErrorMapping.ToHttpStatus(error.Code);
         response.ContentType = "application/problem+json";

@@ -55,7 +55,7 @@ internal sealed class QueryReader
     }
 
     /// <summary>Parses a non-negative integer.</summary>
-    public long Whole(string name, long fallback)
+    public long NonNegativeInt64(string name, long fallback)
     {
         if (Text(name) is not { } text)
         {

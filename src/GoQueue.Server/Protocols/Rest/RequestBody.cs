@@ -49,12 +49,12 @@ internal sealed class RequestBody : IDisposable
             return null;
         }
 
-        if ((await ReadAsync(context, limits, memory)).TryGet(out RequestBody? body, out Error refusal))
+        if ((await ReadAsync(context, limits, memory)).TryGet(out RequestBody? body, out Error rejection))
         {
             return body;
         }
 
-        await Problem.WriteAsync(context, refusal);
+        await Problem.WriteAsync(context, rejection);
         return null;
     }
 
@@ -75,10 +75,10 @@ internal sealed class RequestBody : IDisposable
         }
 
         RequestBody body = new(memory, ArrayPool<byte>.Shared.Rent(first), first);
-        Error? refusal;
+        Error? rejection;
         try
         {
-            refusal = await body.FillAsync(request.BodyReader, limits, context.RequestAborted);
+            rejection = await body.FillAsync(request.BodyReader, limits, context.RequestAborted);
         }
         catch
         {
@@ -86,7 +86,7 @@ internal sealed class RequestBody : IDisposable
             throw;
         }
 
-        if (refusal is { } error)
+        if (rejection is { } error)
         {
             body.Dispose();
             return error;
@@ -112,13 +112,13 @@ internal sealed class RequestBody : IDisposable
         while (true)
         {
             ReadResult read = await reader.ReadAsync(cancellationToken);
-            Error? refusal = Take(read.Buffer, limits);
+            Error? rejection = Take(read.Buffer, limits);
 
             // Advance even on error: the server cannot drain the rest of the body while a read is outstanding.
             reader.AdvanceTo(read.Buffer.End);
-            if (refusal is not null)
+            if (rejection is not null)
             {
-                return refusal;
+                return rejection;
             }
 
             if (read.IsCompleted)

@@ -27,7 +27,7 @@ internal sealed class RestContext(
     IMetadataView metadata,
     BodyMemory bodyMemory,
     NodeState node,
-    AccessGate access,
+    Authorizer access,
     QuotaGate quotas,
     TimeProvider time)
 {
@@ -40,7 +40,7 @@ internal sealed class RestContext(
 
     public NodeState Node { get; } = node;
 
-    public AccessGate Access { get; } = access;
+    public Authorizer Access { get; } = access;
 
     public QuotaGate Quotas { get; } = quotas;
 
@@ -55,22 +55,22 @@ internal sealed class RestContext(
     {
         using SharedBuffer batch = request.Batch;
         PublishReceipt receipt = await Partitions.PublishAsync(request with { Batch = batch.Retain() });
-        return MovedMessages.Concerns(request, receipt) ? await Moved().PublishAsync(request, receipt.Repeats) : receipt;
+        return MessageRerouter.NeedsRerouting(request, receipt) ? await Moved().PublishAsync(request, receipt.Duplicates) : receipt;
     }
 
-    public MovedMessages Moved() => new(Partitions, metadata, Time);
+    public MessageRerouter Moved() => new(Partitions, metadata, Time);
 
     /// <summary>The body can arrive long after the headers, so the caller is authorized again.</summary>
     public async ValueTask<Result<RequestBody>> ReadBodyAsync(HttpContext context)
     {
         Result<RequestBody> body = await RequestBody.ReadAsync(context, Limits, bodyMemory);
-        if (!body.IsOk || (Access.RefuseAfterWait(context) ?? JsonListLimits.Check(body.Value.Span)) is not { } refusal)
+        if (!body.IsOk || (Access.Reauthorize(context) ?? JsonListLimits.Check(body.Value.Span)) is not { } rejection)
         {
             return body;
         }
 
         body.Value.Dispose();
-        return refusal;
+        return rejection;
     }
 
     public static bool Publishes(HttpContext context) =>
@@ -87,13 +87,13 @@ internal sealed class RestContext(
         Error? exceeded = Quotas.IsOn && Publishes(context)
             ? await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length)
             : null;
-        if ((exceeded ?? Access.RefuseAfterWait(context)) is not { } refusal)
+        if ((exceeded ?? Access.Reauthorize(context)) is not { } rejection)
         {
             return body;
         }
 
         body.Dispose();
-        await Problem.WriteAsync(context, refusal);
+        await Problem.WriteAsync(context, rejection);
         return null;
     }
 
@@ -109,16 +109,16 @@ internal sealed class RestContext(
             return null;
         }
 
-        AuditTrail.Note(context, body.Span);
+        AuditTrail.RecordBody(context, body.Span);
         try
         {
             T message = body.Span.IsEmpty ? new T() : MessageJson.Read<T>(body.Span.ToArray());
-            if (Access.RefuseBody(context, message) is not { } refusal)
+            if (Access.AuthorizeBody(context, message) is not { } rejection)
             {
                 return message;
             }
 
-            await Problem.WriteAsync(context, refusal);
+            await Problem.WriteAsync(context, rejection);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
@@ -139,18 +139,18 @@ internal sealed class RestContext(
             return null;
         }
 
-        AuditTrail.Note(context, body.Span);
+        AuditTrail.RecordBody(context, body.Span);
         Error problem;
         try
         {
             if (JsonSerializer.Deserialize(body.Span, type) is { } value)
             {
-                if (Access.RefuseBody(context, value) is not { } refusal)
+                if (Access.AuthorizeBody(context, value) is not { } rejection)
                 {
                     return value;
                 }
 
-                problem = refusal;
+                problem = rejection;
             }
             else
             {
@@ -159,7 +159,7 @@ internal sealed class RestContext(
         }
         catch (JsonException malformed)
         {
-            problem = new Error(ErrorCode.MalformedRequest, BodyMistake.Describe(body.Span, type, malformed));
+            problem = new Error(ErrorCode.MalformedRequest, BodyValidationError.Describe(body.Span, type, malformed));
         }
         catch (InvalidOperationException)
         {

@@ -7,7 +7,7 @@ namespace GoQueue.Server.Protocols.Rest;
 internal static class SlowCaller
 {
     /// <exception cref="OperationCanceledException">The client disconnected or timed out.</exception>
-    public static ValueTask TakesAsync(HttpContext context, ValueTask<System.IO.Pipelines.FlushResult> writing, TimeSpan limit, TimeProvider time)
+    public static ValueTask WaitForWriteAsync(HttpContext context, ValueTask<System.IO.Pipelines.FlushResult> writing, TimeSpan limit, TimeProvider time)
     {
         if (writing.IsCompletedSuccessfully && !writing.Result.IsCompleted)
         {
@@ -26,7 +26,7 @@ internal static class SlowCaller
     }
 
     /// <exception cref="OperationCanceledException">The client disconnected or timed out.</exception>
-    public static ValueTask TakesAsync(HttpContext context, Task writing, TimeSpan limit, TimeProvider time) =>
+    public static ValueTask WaitForWriteAsync(HttpContext context, Task writing, TimeSpan limit, TimeProvider time) =>
         writing.IsCompletedSuccessfully ? ValueTask.CompletedTask : new(WaitAsync(context, writing, limit, time));
 
     private static async Task WaitAsync(HttpContext context, Task writing, TimeSpan limit, TimeProvider time)

@@ -14,14 +14,14 @@ namespace GoQueue.Server.Security.Audit;
 internal sealed class AuditLog : IAsyncDisposable
 {
     private const int MaxPending = 1000;
-    private const int MaxAlike = 1000;
-    private static readonly TimeSpan AlikeFor = TimeSpan.FromSeconds(1);
+    private const int MaxAggregates = 1000;
+    private static readonly TimeSpan AggregationWindow = TimeSpan.FromSeconds(1);
 
     private readonly AuditOptions options;
     private readonly TimeProvider time;
     private readonly ILogger log;
     private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(new BoundedChannelOptions(MaxPending) { SingleReader = true });
-    private readonly Dictionary<(string, string, string), (long Since, long Count)> alike = [];
+    private readonly Dictionary<(string, string, string), (long Since, long Count)> aggregates = [];
     private readonly Lock gate = new();
     private readonly Task writing;
 
@@ -36,11 +36,11 @@ internal sealed class AuditLog : IAsyncDisposable
     public bool IsOn => options.File is not null;
 
     /// <summary>Records an administrative operation and its outcome.</summary>
-    public ValueTask ActedAsync(Caller caller, string act, AuditTrail about, string result) =>
-        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.On, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
+    public ValueTask RecordAsync(Caller caller, string act, AuditTrail about, string result) =>
+        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.Resources, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
 
     /// <summary>Records a high-frequency event, such as a denial. A recent duplicate costs only a lookup.</summary>
-    public void Counted(Caller caller, string act, string on, string result)
+    public void RecordAggregated(Caller caller, string act, string on, string result)
     {
         if (!IsOn)
         {
@@ -51,24 +51,24 @@ internal sealed class AuditLog : IAsyncDisposable
         long now = time.GetTimestamp();
         lock (gate)
         {
-            if (alike.Count >= MaxAlike)
+            if (aggregates.Count >= MaxAggregates)
             {
-                alike.Clear();
+                aggregates.Clear();
             }
 
             (string, string, string) key = (caller.User, act, on);
-            if (alike.TryGetValue(key, out (long Since, long Count) before))
+            if (aggregates.TryGetValue(key, out (long Since, long Count) before))
             {
-                if (time.GetElapsedTime(before.Since, now) < AlikeFor)
+                if (time.GetElapsedTime(before.Since, now) < AggregationWindow)
                 {
-                    alike[key] = (before.Since, before.Count + 1);
+                    aggregates[key] = (before.Since, before.Count + 1);
                     return;
                 }
 
                 count += before.Count;
             }
 
-            alike[key] = (now, 0);
+            aggregates[key] = (now, 0);
         }
 
         entries.Writer.TryWrite(new AuditEntry(time.GetUtcNow(), caller, act, on.Length == 0 ? [] : [on], result, count));
@@ -99,7 +99,7 @@ internal sealed class AuditLog : IAsyncDisposable
             {
                 // Keep running: a full disk must not prevent an admin from freeing space.
                 AccessLog.AuditNotWritten(log, options.File!, failure);
-                await Task.Delay(AlikeFor, time);
+                await Task.Delay(AggregationWindow, time);
                 while (entries.Reader.Count > MaxPending / 2 && entries.Reader.TryRead(out _))
                 {
                     // Drop the oldest entries first.

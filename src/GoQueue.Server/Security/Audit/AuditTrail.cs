@@ -17,11 +17,11 @@ internal sealed class AuditTrail
     /// The ambient trail, for the planning code that REST and gRPC share and that has no access to the request. Only administrative
     /// requests set it, so others incur no cost.
     /// </summary>
-    private static readonly AsyncLocal<AuditTrail?> Attended = new();
+    private static readonly AsyncLocal<AuditTrail?> Current = new();
 
-    private readonly List<string> on = [];
+    private readonly List<string> resources = [];
 
-    public IReadOnlyList<string> On => on;
+    public IReadOnlyList<string> Resources => resources;
 
     /// <summary>The JSON body, truncated if long; empty if there is none. Administrative requests never contain secrets.</summary>
     public string Request { get; private set; } = string.Empty;
@@ -30,18 +30,18 @@ internal sealed class AuditTrail
     public IReadOnlyList<PlannedChange> Changes { get; private set; } = [];
 
     /// <summary>Makes <see cref="Changed"/> refer to this request in the caller's async flow.</summary>
-    public static void Attend(HttpContext http)
+    public static void MakeCurrent(HttpContext http)
     {
         if (http.Features.Get<AuditTrail>() is { } trail)
         {
-            Attended.Value = trail;
+            Current.Value = trail;
         }
     }
 
     /// <summary>Records the changes of a completed operation.</summary>
     public static void Changed(IEnumerable<PlannedChange> changes)
     {
-        if (Attended.Value is { } trail)
+        if (Current.Value is { } trail)
         {
             trail.Changes = [.. changes.Take(MaxChanges).Select(static change => new PlannedChange(change.What, Cut(change.From), Cut(change.To)))];
         }
@@ -53,19 +53,19 @@ internal sealed class AuditTrail
 
     public void Add(string one)
     {
-        if (on.Count < MaxNames && !on.Contains(one))
+        if (resources.Count < MaxNames && !resources.Contains(one))
         {
-            on.Add(one);
+            resources.Add(one);
         }
     }
 
-    public static void Note(HttpContext http, ReadOnlySpan<byte> body)
+    public static void RecordBody(HttpContext http, ReadOnlySpan<byte> body)
     {
         if (http.Features.Get<AuditTrail>() is { } trail)
         {
-            trail.Take(Encoding.UTF8.GetString(body[..Math.Min(body.Length, 4 * MaxRequest)]));
+            trail.SetRequest(Encoding.UTF8.GetString(body[..Math.Min(body.Length, 4 * MaxRequest)]));
         }
     }
 
-    public void Take(string request) => Request = request.Length <= MaxRequest ? request : request[..MaxRequest] + "...";
+    public void SetRequest(string request) => Request = request.Length <= MaxRequest ? request : request[..MaxRequest] + "...";
 }

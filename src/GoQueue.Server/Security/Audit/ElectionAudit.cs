@@ -13,16 +13,16 @@ namespace GoQueue.Server.Security.Audit;
 internal sealed class ElectionAudit(AuditLog audit, NodeId self, IMetadataLog metadata)
 {
     /// <summary>Records an election without blocking.</summary>
-    public void Note(PartitionChange change) => _ = WriteAsync(change);
+    public void Record(PartitionChange change) => _ = WriteAsync(change);
 
     private async Task WriteAsync(PartitionChange change)
     {
         AuditTrail about = new();
         about.Add($"topic {(metadata.Image.TryGetTopic(change.Partition.Topic, out TopicImage? topic) ? topic.Name : change.Partition.Topic)}");
-        about.Take($$"""{"partition":{{change.Partition.Partition.Value}},"leader":"{{change.Leader}}"}""");
+        about.SetRequest($$"""{"partition":{{change.Partition.Partition.Value}},"leader":"{{change.Leader}}"}""");
         try
         {
-            await audit.ActedAsync(new Caller { User = self.Value, Credential = CredentialKind.Node }, "unclean election", about, "ok");
+            await audit.RecordAsync(new Caller { User = self.Value, Credential = CredentialKind.Node }, "unclean election", about, "ok");
         }
         catch (ChannelClosedException)
         {

@@ -31,17 +31,17 @@ internal sealed class AdminKey
     /// <summary>Whether other local users can access the file and thereby become admins.</summary>
     public bool IsReadByOthers { get; private init; }
 
-    /// <exception cref="StartRefusedException">The file is unusable; the message gives the reason.</exception>
+    /// <exception cref="StartupException">The file is unusable; the message gives the reason.</exception>
     public static AdminKey Load(string path, TimeProvider time)
     {
         try
         {
-            bool isNew = !File.Exists(path) && TryWrite(path, ApiKey.Draw());
+            bool isNew = !File.Exists(path) && TryWrite(path, ApiKey.Generate());
 
             string text = File.ReadAllText(path).Trim(); // with or without a byte order mark
             if (!ApiKey.TryParse(text, out ApiKey? key))
             {
-                throw new StartRefusedException(
+                throw new StartupException(
                     ExitCodes.BadConfiguration,
                     $"{path} (auth.admin-key-file) does not contain an API key (one line that starts with {ApiKey.Prefix}). "
                     + "Delete the file to have a new key created at the next start.");
@@ -52,7 +52,7 @@ internal sealed class AdminKey
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new StartRefusedException(ExitCodes.BadConfiguration, $"{path} (auth.admin-key-file) cannot be used: {failure.Message}", failure);
+            throw new StartupException(ExitCodes.BadConfiguration, $"{path} (auth.admin-key-file) cannot be used: {failure.Message}", failure);
         }
     }
 

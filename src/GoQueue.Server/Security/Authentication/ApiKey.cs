@@ -29,7 +29,7 @@ internal sealed class ApiKey
 
     public override string ToString() => $"{Prefix}{Id}_...";
 
-    public static ApiKey Draw() => new(RandomNumberGenerator.GetString(IdCharacters, AccessKey.IdLength), RandomNumberGenerator.GetBytes(SecretBytes));
+    public static ApiKey Generate() => new(RandomNumberGenerator.GetString(IdCharacters, AccessKey.IdLength), RandomNumberGenerator.GetBytes(SecretBytes));
 
     /// <summary>Parses exactly the format that <see cref="Reveal"/> produces.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out ApiKey? key)

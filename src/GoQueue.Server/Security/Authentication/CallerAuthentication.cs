@@ -20,7 +20,7 @@ internal sealed class CallerAuthentication(
     {
         string header = http.Request.Headers.Authorization.ToString();
         ClientConnection? connection = http.Features.Get<ClientConnection>();
-        if (connection?.Known is { } known && known.Header == header && credentials.Refuse(known.Caller) is null)
+        if (connection?.Known is { } known && known.Header == header && credentials.Check(known.Caller) is null)
         {
             http.Features.Set(known.Caller);
             return null;
@@ -31,7 +31,7 @@ internal sealed class CallerAuthentication(
             return error;
         }
 
-        if (credentials.Refuse(caller) is { } ended)
+        if (credentials.Check(caller) is { } ended)
         {
             return ended;
         }

@@ -18,9 +18,9 @@ internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer,
     private readonly TimeSpan clockSkew = options.Tokens?.ClockSkew ?? TimeSpan.Zero;
 
     /// <summary>Null while the credential is valid. Code: Unauthenticated.</summary>
-    public Error? Refuse(Caller caller)
+    public Error? Check(Caller caller)
     {
-        if (RefuseCertificate(caller.CertificateExpires) is { } expired)
+        if (CheckCertificate(caller.CertificateExpires) is { } expired)
         {
             return expired;
         }
@@ -31,7 +31,7 @@ internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer,
     }
 
     /// <summary>TLS verifies a certificate only during the handshake, and a connection can outlive it. Code: Unauthenticated.</summary>
-    public Error? RefuseCertificate(DateTimeOffset? expires) => expires is { } end && end <= time.GetUtcNow()
+    public Error? CheckCertificate(DateTimeOffset? expires) => expires is { } end && end <= time.GetUtcNow()
         ? new Error(ErrorCode.Unauthenticated, $"the client certificate expired at {end:u}; reconnect with a renewed certificate")
         : null;
 

@@ -15,7 +15,7 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
     private string user = string.Empty;
     private string channel = string.Empty;
     private string nonce = string.Empty;
-    private string said = string.Empty; // the messages so far, which the proof covers
+    private string authMessage = string.Empty; // the messages so far, which the proof covers
 
     /// <summary>Processes the client-first message and returns the server-first message with the salt. Codes: Unauthenticated.</summary>
     public Result<string> Begin(string message)
@@ -30,9 +30,9 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         user = name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
         channel = Convert.ToBase64String(Encoding.UTF8.GetBytes(message[..bare]));
         nonce = drawn + Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
-        string answer = $"r={nonce},s={Convert.ToBase64String(ScramSecret.SaltOf(user))},i={ScramSecret.Iterations}";
-        said = $"{message[bare..]},{answer}";
-        return answer;
+        string response = $"r={nonce},s={Convert.ToBase64String(ScramSecret.SaltOf(user))},i={ScramSecret.Iterations}";
+        authMessage = $"{message[bare..]},{response}";
+        return response;
     }
 
     /// <summary>Verifies the client proof against the user's keys and returns the server signature. Codes: Unauthenticated.</summary>
@@ -50,7 +50,7 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
             return Refused("the final SCRAM message is malformed or does not match the first message");
         }
 
-        byte[] all = Encoding.UTF8.GetBytes($"{said},{message[..proofAt]}");
+        byte[] all = Encoding.UTF8.GetBytes($"{authMessage},{message[..proofAt]}");
         foreach (AccessKey key in keys)
         {
             if (key.User == user && key.Scram.Length > 0 && Fits(key, all, proof.AsSpan(0, length)))
@@ -85,5 +85,5 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
 
     private static string? FieldOf(string field, char name) => field.Length > 2 && field[0] == name && field[1] == '=' ? field[2..] : null;
 
-    private static Error Refused(string why) => new(ErrorCode.Unauthenticated, why);
+    private static Error Refused(string reason) => new(ErrorCode.Unauthenticated, reason);
 }

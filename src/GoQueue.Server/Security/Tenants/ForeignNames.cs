@@ -32,7 +32,7 @@ internal sealed partial class ForeignNames(MetadataImage image)
 
         MetadataImage image = http.RequestServices.GetRequiredService<IMetadataView>().Image;
         return image.Tenants.Count == 0
-            || http.RequestServices.GetRequiredService<AccessGate>().Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant)
+            || http.RequestServices.GetRequiredService<Authorizer>().Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant)
             ? null
             : new ForeignNames(image);
     }
@@ -116,7 +116,7 @@ internal sealed partial class ForeignNames(MetadataImage image)
 
         // A topic of the default tenant may have the name of a tenant, and is followed by its partition.
         return image.TryGetTopic(name, out TopicImage? topic) ? $"{AliasMark}{topic.Id}"
-            : int.TryParse(TenantName.Own(name), out _) && image.TryGetTopic(TenantName.Of(name)!, out _) ? name
+            : int.TryParse(TenantName.Unqualified(name), out _) && image.TryGetTopic(TenantName.Of(name)!, out _) ? name
             : $"{AliasMark}hidden";
     });
 

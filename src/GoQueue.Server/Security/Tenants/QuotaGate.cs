@@ -51,9 +51,9 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
             return 0;
         }
 
-        if (!(await rates.TakeAsync(SubjectsOf(http), rate, amount, cancellationToken)).TryGet(out TimeSpan wait, out Error refused))
+        if (!(await rates.TakeAsync(SubjectsOf(http), rate, amount, cancellationToken)).TryGet(out TimeSpan wait, out Error error))
         {
-            return refused;
+            return error;
         }
 
         if (wait > TimeSpan.Zero)
@@ -72,9 +72,9 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
             return null;
         }
 
-        if (!(await WaitAsync(http, rate, amount, http.RequestAborted)).TryGet(out int waited, out Error refused))
+        if (!(await WaitAsync(http, rate, amount, http.RequestAborted)).TryGet(out int waited, out Error error))
         {
-            return refused;
+            return error;
         }
 
         if (waited > 0)
@@ -88,7 +88,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
     /// <summary>Charges bytes that were already read. Any resulting delay applies to the next read.</summary>
     /// <returns>The delay of the next read.</returns>
-    public ValueTask<TimeSpan> HaveReadAsync(HttpContext http, long bytes) =>
+    public ValueTask<TimeSpan> ChargeReadAsync(HttpContext http, long bytes) =>
         IsOn && bytes > 0 && quotas() is { } rates ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, CancellationToken.None) : default;
 
     /// <summary>
@@ -128,7 +128,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         }
 
         connection.Holders = subjects;
-        if (await limits.ConnectAsync(subjects, http.RequestAborted) is not { } refused)
+        if (await limits.ConnectAsync(subjects, http.RequestAborted) is not { } error)
         {
             return null;
         }
@@ -136,7 +136,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         connection.Holders = [];
         await limits.ConnectAsync(subjects, CancellationToken.None); // report the lower count, to free the slot
         http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
-        return refused;
+        return error;
     }
 
     private static List<QuotaSubject> SubjectsOf(HttpContext http)
@@ -150,7 +150,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
         if (caller.ClientId.Length > 0)
         {
-            subjects.Add(new QuotaSubject(QuotaKind.Client, caller.Names.Enter(caller.ClientId)));
+            subjects.Add(new QuotaSubject(QuotaKind.Client, caller.Names.ToInternal(caller.ClientId)));
         }
 
         return subjects;

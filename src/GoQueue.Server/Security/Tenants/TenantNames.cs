@@ -24,13 +24,13 @@ internal sealed class TenantNames
     public static TenantNames Of(string tenant) => tenant == TenantName.Default ? Default : new TenantNames(TenantName.PrefixOf(tenant));
 
     /// <summary>Adds the tenant prefix. An empty name has a special meaning and stays empty.</summary>
-    public string Enter(string name) => IsDefault || name.Length == 0 ? name : prefix + name;
+    public string ToInternal(string name) => IsDefault || name.Length == 0 ? name : prefix + name;
 
     /// <summary>Removes the tenant prefix.</summary>
-    public string Leave(string name) => !IsDefault && name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
+    public string ToExternal(string name) => !IsDefault && name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
 
     /// <summary>Removes the tenant prefix from all names in a text.</summary>
-    public string LeaveText(string text)
+    public string ToExternalText(string text)
     {
         for (int at = 0; !IsDefault && (at = text.IndexOf(prefix, at, StringComparison.Ordinal)) >= 0;)
         {
@@ -47,36 +47,36 @@ internal sealed class TenantNames
     }
 
     /// <summary>Adds the tenant prefix to the names in a request's path and query.</summary>
-    public void EnterRequest(HttpRequest request)
+    public void QualifyRequest(HttpRequest request)
     {
         foreach ((string key, object? value) in request.RouteValues.Where(static value => NamedFields.IsName(value.Key)).ToArray())
         {
             string name = (string)value!;
             // The web server does not decode slashes within a path segment.
-            request.RouteValues[key] = Enter(key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name);
+            request.RouteValues[key] = ToInternal(key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name);
         }
 
         if (!IsDefault && request.Query.Count > 0)
         {
             request.Query = new QueryCollection(request.Query.ToDictionary(
-                static pair => pair.Key, pair => NamedFields.IsName(pair.Key) ? new StringValues([.. pair.Value.Select(name => Enter(name ?? string.Empty))]) : pair.Value, StringComparer.OrdinalIgnoreCase));
+                static pair => pair.Key, pair => NamedFields.IsName(pair.Key) ? new StringValues([.. pair.Value.Select(name => ToInternal(name ?? string.Empty))]) : pair.Value, StringComparer.OrdinalIgnoreCase));
         }
     }
 
     /// <summary>Adds the tenant prefix to the names in a protobuf message or request body.</summary>
-    public void EnterAll(object message)
+    public void QualifyAll(object message)
     {
         if (!IsDefault)
         {
-            NamedFields.Translate(message, Enter);
+            NamedFields.Translate(message, ToInternal);
         }
     }
 
-    public void LeaveAll(object message)
+    public void UnqualifyAll(object message)
     {
         if (!IsDefault)
         {
-            NamedFields.Translate(message, Leave);
+            NamedFields.Translate(message, ToExternal);
         }
     }
 }
@@ -84,11 +84,11 @@ internal sealed class TenantNames
 internal static class TenantNamesExtensions
 {
     /// <summary>Converts an internal name to the caller's name. A no-op when authentication is off.</summary>
-    public static string Shown(this HttpContext http, string name) => http.Features.Get<Caller>() is { } caller ? caller.Names.Leave(name) : name;
+    public static string ToExternal(this HttpContext http, string name) => http.Features.Get<Caller>() is { } caller ? caller.Names.ToExternal(name) : name;
 
-    public static Error Shown(this HttpContext http, in Error error) =>
+    public static Error ToExternal(this HttpContext http, in Error error) =>
         http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
-            ? error with { Detail = caller.Names.LeaveText(error.Detail) }
+            ? error with { Detail = caller.Names.ToExternalText(error.Detail) }
         : ForeignNames.ForClusterCall(http) is { } foreign ? error with { Detail = foreign.Hide(error.Detail) }
         : error;
 }

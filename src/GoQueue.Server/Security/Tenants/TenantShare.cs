@@ -6,13 +6,13 @@ namespace GoQueue.Server.Security.Tenants;
 internal sealed class TenantShare(TenantShares all) : IPublishShare
 {
     private long bytes;
-    private TaskCompletionSource? room;
+    private TaskCompletionSource? capacityFreed;
 
     /// <summary>Whether the tenant must wait for acknowledgements before sending more.</summary>
-    public bool IsUsedUp => Volatile.Read(ref bytes) >= TenantShares.Bytes && all.IsCrowded;
+    public bool IsUsedUp => Volatile.Read(ref bytes) >= TenantShares.Bytes && all.IsContended;
 
     /// <summary>Whether a caller has started waiting since capacity was last available.</summary>
-    public bool IsWaitedFor => Volatile.Read(ref room) is not null;
+    public bool IsWaitedFor => Volatile.Read(ref capacityFreed) is not null;
 
     /// <summary>Adds a batch to the in-flight total. Call <c>Leave</c> when it completes.</summary>
     public void Enter(int size) => Interlocked.Add(ref bytes, size);
@@ -21,7 +21,7 @@ internal sealed class TenantShare(TenantShares all) : IPublishShare
     {
         if (Interlocked.Add(ref bytes, -size) < TenantShares.Bytes && IsWaitedFor)
         {
-            Interlocked.Exchange(ref room, null)?.TrySetResult();
+            Interlocked.Exchange(ref capacityFreed, null)?.TrySetResult();
         }
     }
 
@@ -30,7 +30,7 @@ internal sealed class TenantShare(TenantShares all) : IPublishShare
         while (IsUsedUp)
         {
             TaskCompletionSource made = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            TaskCompletionSource waiting = Interlocked.CompareExchange(ref room, made, null) ?? made;
+            TaskCompletionSource waiting = Interlocked.CompareExchange(ref capacityFreed, made, null) ?? made;
             if (IsUsedUp) // recheck: a release before the waiter was registered sends no signal
             {
                 await waiting.Task.WaitAsync(cancellationToken);

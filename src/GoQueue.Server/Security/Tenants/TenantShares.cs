@@ -15,7 +15,7 @@ internal sealed class TenantShares(WritingTenants writing, Func<string, bool> te
     /// <summary>The in-flight limit per tenant under contention: one typical batch per CPU.</summary>
     public static long Bytes { get; } = 65_536L * Environment.ProcessorCount;
 
-    public bool IsCrowded => writing.AreSeveral;
+    public bool IsContended => writing.AreSeveral;
 
     public TenantShare Of(string tenant) => shares.GetOrAdd(tenant, static (_, all) => new TenantShare(all), this);
 }

@@ -101,7 +101,7 @@ public sealed class VirtualDisk(int seed = 0)
         }
     }
 
-    internal void CheckRoom(long more, string path)
+    internal void CheckCapacity(long more, string path)
     {
         if (more > 0 && ((Capacity < long.MaxValue && UsedBytes + more > Capacity) || (FullVolume is { } full && path.Contains(full, StringComparison.Ordinal))))
         {

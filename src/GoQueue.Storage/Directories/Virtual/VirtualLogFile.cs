@@ -35,7 +35,7 @@ internal sealed class VirtualLogFile(VirtualDisk disk, VirtualFileNode node, str
         {
             bool isLast = Begin();
             disk.CountWrite(path);
-            disk.CheckRoom(position + data.Length - node.Length, path);
+            disk.CheckCapacity(position + data.Length - node.Length, path);
             node.Write(position, data);
             End(isLast);
         }
@@ -59,7 +59,7 @@ internal sealed class VirtualLogFile(VirtualDisk disk, VirtualFileNode node, str
         lock (disk.Gate)
         {
             bool isLast = Begin();
-            disk.CheckRoom(length - node.Length, path);
+            disk.CheckCapacity(length - node.Length, path);
             node.SetLength(Math.Max(length, node.Length));
             End(isLast);
         }
@@ -80,7 +80,7 @@ internal sealed class VirtualLogFile(VirtualDisk disk, VirtualFileNode node, str
         lock (disk.Gate)
         {
             bool isLast = Begin();
-            disk.CheckRoom(length - node.Length, path);
+            disk.CheckCapacity(length - node.Length, path);
             node.SetLength(length);
             End(isLast);
         }

@@ -18,8 +18,8 @@ internal sealed class GroupCallTarget : IFuzzTarget
         Bytes(new GroupCall.Leave(Group, 7, 3).Encode()),
         Bytes(new GroupCall.Round(Group, 7, 3, new RoundStep.Offer(Group.Value, "connect", [new RoundPart("eager", [1, 2])], TimeSpan.FromMinutes(1))).Encode()),
         Bytes(new GroupCall.Round(Group, 7, 3, new RoundStep.Sync(4, [new RoundPart("m-3", [1]) { Partitions = [new(new TopicId(Group.Value), new PartitionIndex(4))] }])).Encode()),
-        Bytes(new GroupAnswer(3, 1000).Encode()),
-        Bytes(new GroupAnswer(3, 1000) { News = new RoundNews(RoundOutcome.Done) { Generation = 4, Protocol = "eager", Leader = "m-3", Parts = [new RoundPart("m-3", [1, 2])] } }.Encode()),
+        Bytes(new GroupCallResponse(3, 1000).Encode()),
+        Bytes(new GroupCallResponse(3, 1000) { Round = new AssignmentRoundResponse(RoundOutcome.Done) { Generation = 4, Protocol = "eager", Leader = "m-3", Parts = [new RoundPart("m-3", [1, 2])] } }.Encode()),
     ];
 
     public void Run(ReadOnlySpan<byte> input)
@@ -29,7 +29,7 @@ internal sealed class GroupCallTarget : IFuzzTarget
             Invariant.Check(input.SequenceEqual(Bytes(call.Encode())), "a call is written back the same");
         }
 
-        if (GroupAnswer.Decode(input).TryGet(out GroupAnswer answer, out _))
+        if (GroupCallResponse.Decode(input).TryGet(out GroupCallResponse answer, out _))
         {
             Invariant.Check(input.SequenceEqual(Bytes(answer.Encode())), "an answer is written back the same");
         }

@@ -70,7 +70,7 @@ internal sealed class Http2FramesTarget : IFuzzTarget
         {
             for (int at = 0; at < sent.Length;)
             {
-                Memory<byte> room = reader.GetRoom();
+                Memory<byte> room = reader.GetMemory();
                 Invariant.Check(!room.IsEmpty, "there is always room for more");
                 int count = Math.Min(Math.Min(pieceBytes, room.Length), sent.Length - at);
                 sent.AsMemory(at, count).CopyTo(room);
@@ -112,7 +112,7 @@ internal sealed class Http2FramesTarget : IFuzzTarget
 
         public void Take(FrameHeader frame, ReadOnlySpan<byte> payload) => Add(frame + Convert.ToHexString(payload));
 
-        public Memory<byte> GetRoom() => room;
+        public Memory<byte> GetMemory() => room;
 
         public void Advance(int count) => seen.Append(Convert.ToHexString(room, 0, count));
 

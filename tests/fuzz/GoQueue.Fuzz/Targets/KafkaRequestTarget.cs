@@ -15,7 +15,7 @@ internal sealed class KafkaRequestTarget : IFuzzTarget
     public void Run(ReadOnlySpan<byte> input)
     {
         Frame frame = Frame.Read(new ReadOnlySequence<byte>(input.ToArray()));
-        GoQueue.Core.Invariant.Check(frame.Request is null != (frame.Refusal is null), "a request is read or refused");
+        GoQueue.Core.Invariant.Check(frame.Request is null != (frame.RejectionReason is null), "a request is read or refused");
         if (frame.Request is ProduceRequest produce)
         {
             foreach (ProducedBatch batch in produce.Batches)

@@ -118,7 +118,7 @@ internal static class SeedCommands
                 new TransactionChange.Register(Txn(1000), [new(Id(1), new(0)), new(Id(1), new(2))]),
                 new TransactionChange.Register(Txn(1001), [new(Id(1), new(1))]),
                 new TransactionChange.End(Txn(1000), TransactionEnd.Committed),
-                new TransactionChange.Hear(Txn(1001)),
+                new TransactionChange.RecordHeartbeat(Txn(1001)),
                 new TransactionChange.Expire(Txn(1002)),
             ],
             new UnixMillis(7)),

@@ -28,7 +28,7 @@ internal sealed class PeerFrameTarget : IFuzzTarget
         Check(bytes);
         BinaryPrimitives.WriteUInt32BigEndian(bytes[ChecksumAt..], Crc32C.Compute(bytes[..ChecksumAt]));
         Check(bytes);
-        Error refusal = RefusalPayload.Read(input);
+        Error refusal = PeerErrorPayload.Read(input);
         Invariant.Check(refusal.Code != ErrorCode.None, "a refusal refuses");
     }
 
@@ -66,8 +66,8 @@ internal sealed class PeerGreetingTarget : IFuzzTarget
     [
         Greeting.Write(new Hello(1, 1, HelloPurpose.Link, PeerChannel.Bulk, 99, Identity, new NodeId("n2"))),
         Greeting.Write(new Hello(1, 3, HelloPurpose.Probe, PeerChannel.Control, 0, Identity with { ClusterId = null, Host = string.Empty }, null)),
-        Greeting.Write(new Welcome(1, Identity, RefusalReason.None, string.Empty)),
-        Greeting.Write(new Welcome(0, null, RefusalReason.WrongCluster, "this is another cluster")),
+        Greeting.Write(new Welcome(1, Identity, HandshakeRejectionReason.None, string.Empty)),
+        Greeting.Write(new Welcome(0, null, HandshakeRejectionReason.WrongCluster, "this is another cluster")),
     ];
 
     public void Run(ReadOnlySpan<byte> input)

@@ -39,7 +39,7 @@ internal sealed class PendingFileTarget : IFuzzTarget
         BinaryPrimitives.WriteInt64BigEndian(file.AsSpan(32), listAt);
         BinaryPrimitives.WriteInt32BigEndian(file.AsSpan(40), 1);
         file.AsSpan(44, 8).Clear(); // no filter
-        uint place = FramedFile.Place(SeedLog.Identity, Name1);
+        uint place = FramedFile.ChecksumSeed(SeedLog.Identity, Name1);
         BinaryPrimitives.WriteUInt32BigEndian(file.AsSpan(4), Crc32C.Append(Crc32C.Append(Crc32C.Append(place, file.AsSpan(0, 4)), file.AsSpan(8, PendingLayout.HeaderSize - 8)), list));
         return file;
     }

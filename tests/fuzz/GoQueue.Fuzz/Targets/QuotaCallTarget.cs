@@ -11,7 +11,7 @@ internal sealed class QuotaCallTarget : IFuzzTarget
 
     public string Name => "quota-call";
 
-    public IEnumerable<byte[]> Seeds { get; } = [Bytes(Example.Write()), Bytes(QuotaCall.WriteAnswer([5, 6]))];
+    public IEnumerable<byte[]> Seeds { get; } = [Bytes(Example.Write()), Bytes(QuotaCall.WriteResponse([5, 6]))];
 
     public void Run(ReadOnlySpan<byte> input)
     {
@@ -20,9 +20,9 @@ internal sealed class QuotaCallTarget : IFuzzTarget
             Invariant.Check(input.SequenceEqual(Bytes(call.Write())), "a call is written back the same");
         }
 
-        if (Example.ReadAnswer(input) is { } numbers)
+        if (Example.ReadResponse(input) is { } numbers)
         {
-            Invariant.Check(input.SequenceEqual(Bytes(QuotaCall.WriteAnswer(numbers))), "an answer is written back the same");
+            Invariant.Check(input.SequenceEqual(Bytes(QuotaCall.WriteResponse(numbers))), "an answer is written back the same");
         }
     }
 

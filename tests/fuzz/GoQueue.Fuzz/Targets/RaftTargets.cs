@@ -23,24 +23,24 @@ internal sealed class RaftMessageTarget : IFuzzTarget
     [
         Write(new RaftMessage.PreVote(2, 3, 1)),
         Write(new RaftMessage.Vote(2, 3, 1, true)),
-        Write(new RaftMessage.VoteAnswer(2, true)),
+        Write(new RaftMessage.VoteReply(2, true)),
         Write(new RaftMessage.Append(1, 2, 1, 2, [new(3, 1, RaftEntryKind.Command, new byte[] { 1, 2, 3 }), new(4, 1, RaftEntryKind.Configuration, Configuration.ToBytes())])),
         Write(new RaftMessage.AppendAccepted(1, 2, true)),
         Write(new RaftMessage.AppendRejected(1, 2, 1, 1)),
         Write(new RaftMessage.Heartbeat(1, 4, 2)),
-        Write(new RaftMessage.HeartbeatAnswer(1, 4, true)),
+        Write(new RaftMessage.HeartbeatAck(1, 4, true)),
         Write(new RaftMessage.SnapshotChunk(1, 9, 1, 3, Crc32C.Compute([1, 2, 3]), 0, Crc32C.Compute([1, 2, 3]), new byte[] { 1, 2, 3 })),
-        Write(new RaftMessage.SnapshotAnswer(1, 9, 3, 0, true)),
+        Write(new RaftMessage.SnapshotAck(1, 9, 3, 0, true)),
         Write(new RaftMessage.TimeoutNow(1)),
         PeerCalls.WriteAdmin(new QuorumRequest.Change(new MembershipChange.AddLearner(Members[0]))).Span.ToArray(),
-        PeerCalls.WriteAnswer(new Error(ErrorCode.Timeout, "late")).Span.ToArray(),
+        PeerCalls.WriteResponse(new Error(ErrorCode.Timeout, "late")).Span.ToArray(),
     ];
 
     public void Run(ReadOnlySpan<byte> input)
     {
         _ = PeerCalls.ReadProposals(input);
         _ = PeerCalls.ReadAdmin(input);
-        _ = PeerCalls.ReadAnswer(input);
+        _ = PeerCalls.ReadResponse(input);
         if (RaftMessageCodec.TryRead(input, out Guid to) is not { } message)
         {
             return;

@@ -63,7 +63,7 @@ internal sealed class ScheduleRecordTarget : IFuzzTarget
             ScheduleRecords.Moved(first, new UnixMillis(200), now),
             ScheduleRecords.Cancelled(first with { DueAt = new UnixMillis(200) }, now),
             ScheduleRecords.Created("s", "rule"u8, schedule.DueAt, message, now),
-            ScheduleRecords.WentOn([new NextRun(schedule, new UnixMillis(500), new UnixMillis(500))], now),
+            ScheduleRecords.RunAdvanced([new NextRun(schedule, new UnixMillis(500), new UnixMillis(500))], now),
             ScheduleRecords.Deleted(schedule.Id, now),
         ];
         List<byte> rows = [];
@@ -91,12 +91,12 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
 
     public IEnumerable<byte[]> Seeds { get; } =
     [
-        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())]).Body.ToArray(),
-        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], knownPartitions: 3).Body.ToArray(),
-        ScheduleOrder.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], producer: "ann"u8).Body.ToArray(),
-        new ScheduleQuestion(new Offset(7), 10, "key"u8.ToArray()).ToOperation().Body.ToArray(),
-        new RecurringOrder("daily", new ScheduleRule { Cron = "0 9 * * MON-FRI", TimeZone = "Europe/Berlin" }, Message()).ToOperation().Body.ToArray(),
-        DelayDescription.Reply(3, 4, new LatenessCounts()).Body.ToArray(),
+        ScheduleOperation.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())]).Body.ToArray(),
+        ScheduleOperation.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], knownPartitions: 3).Body.ToArray(),
+        ScheduleOperation.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], producer: "ann"u8).Body.ToArray(),
+        new ScheduleQuery(new Offset(7), 10, "key"u8.ToArray()).ToOperation().Body.ToArray(),
+        new RecurringOperation("daily", new ScheduleRule { Cron = "0 9 * * MON-FRI", TimeZone = "Europe/Berlin" }, Message()).ToOperation().Body.ToArray(),
+        DelayDescription.Reply(3, 4, new LatenessHistogram()).Body.ToArray(),
         .. new[] { "0 9 * * MON-FRI", "*/5 1,2-4 L * 5#3 ?", "@daily", "0 0 30 2 *", "@daily\0é" }.Select(Encoding.Latin1.GetBytes),
     ];
 
@@ -110,20 +110,20 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
 
     public void Run(ReadOnlySpan<byte> input)
     {
-        if (ScheduleOrder.Read(input.ToArray(), out int known, out byte[] producer) is { } order)
+        if (ScheduleOperation.Read(input.ToArray(), out int known, out byte[] producer) is { } order)
         {
-            Invariant.Check(input.SequenceEqual(ScheduleOrder.Write(new PooledBytes(0), order, known, producer).Body.Span), "an order is written back the same");
+            Invariant.Check(input.SequenceEqual(ScheduleOperation.Write(new PooledBytes(0), order, known, producer).Body.Span), "an order is written back the same");
         }
 
-        if (ScheduleQuestion.Read(input) is { } question)
+        if (ScheduleQuery.Read(input) is { } question)
         {
             Invariant.Check(input.SequenceEqual(question.ToOperation().Body.Span), "a question is written back the same");
         }
 
-        RecurringOrder.Read(input);
-        RecurringQuestion.ReadReply(input, new PartitionIndex(0));
-        ScheduleQuestion.ReadReply(input);
-        DelayDescription.Read(input, new LatenessCounts());
+        RecurringOperation.Read(input);
+        RecurringQuery.ReadReply(input, new PartitionIndex(0));
+        ScheduleQuery.ReadReply(input);
+        DelayDescription.Read(input, new LatenessHistogram());
 
         string text = Encoding.Latin1.GetString(input[..Math.Min(input.Length, 200)]);
         foreach (ScheduleRule rule in new[] { new ScheduleRule { Cron = text }, new ScheduleRule { Cron = "0 9 * * *", TimeZone = text }, ScheduleRules.Read(input) })

@@ -21,8 +21,8 @@ internal sealed class SchemaTextTarget : IFuzzTarget
         SchemaSource source = new((SchemaType)(1 + (input[0] % 3)), Encoding.UTF8.GetString(input[1..]), []);
         if (SchemaParser.Parse(source).TryGet(out SchemaDocument? schema, out Error error))
         {
-            Invariant.Check(schema.WhyCannotRead(schema).Count == 0 || schema.Type == SchemaType.Json, "a schema reads its own data");
-            schema.WhyNot("{}"u8, isFramed: true);
+            Invariant.Check(schema.CheckCompatibility(schema).Count == 0 || schema.Type == SchemaType.Json, "a schema reads its own data");
+            schema.Validate("{}"u8, isFramed: true);
         }
         else
         {
@@ -44,7 +44,7 @@ internal sealed class SchemaPayloadTarget : IFuzzTarget
     {
         foreach (SchemaDocument schema in Schemas)
         {
-            if (schema.WhyNot(input, isFramed: true) is { } check)
+            if (schema.Validate(input, isFramed: true) is { } check)
             {
                 Invariant.Check(check.Reason.Length > 0 && check.Path.Length > 0, "what does not fit is named");
             }

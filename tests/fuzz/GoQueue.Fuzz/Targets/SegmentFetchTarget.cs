@@ -6,7 +6,7 @@ namespace GoQueue.Fuzz.Targets;
 /// <summary>Manifests and parts of shipped segments: refused, or canonical; a part is taken only when its bytes are those that were summed.</summary>
 internal sealed class SegmentFetchTarget : IFuzzTarget
 {
-    private static readonly SegmentAsker Asker = new(new TopicPartition(new TopicId(new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(3)), new LeaderEpoch(1), new BrokerEpoch(9));
+    private static readonly SegmentRequester Asker = new(new TopicPartition(new TopicId(new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(3)), new LeaderEpoch(1), new BrokerEpoch(9));
     private static readonly SegmentManifest Manifest = new(new Offset(100), new Offset(250), 4096, 0x12345678);
 
     public string Name => "segment-fetch";
@@ -22,7 +22,7 @@ internal sealed class SegmentFetchTarget : IFuzzTarget
     public void Run(ReadOnlySpan<byte> input)
     {
         byte kind = SegmentFetchCodec.KindOf(input);
-        if (SegmentFetchCodec.DecodeManifestRequest(input).TryGet(out (SegmentAsker Asker, Offset BaseOffset) first, out _))
+        if (SegmentFetchCodec.DecodeManifestRequest(input).TryGet(out (SegmentRequester Asker, Offset BaseOffset) first, out _))
         {
             Invariant.Check(SegmentFetchCodec.IsManifest(kind), "a manifest request says so in its kind");
             Check(input, SegmentFetchCodec.EncodeManifestRequest(first.Asker, first.BaseOffset));
@@ -33,7 +33,7 @@ internal sealed class SegmentFetchTarget : IFuzzTarget
             Check(input, SegmentFetchCodec.EncodeManifest(manifest));
         }
 
-        if (SegmentFetchCodec.DecodePartRequest(input).TryGet(out (SegmentAsker Asker, SegmentManifest Segment, long Position, int MaxBytes) part, out _))
+        if (SegmentFetchCodec.DecodePartRequest(input).TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) part, out _))
         {
             Invariant.Check(SegmentFetchCodec.IsPart(kind), "a part request says so in its kind");
             Check(input, SegmentFetchCodec.EncodePartRequest(part.Asker, part.Segment, part.Position, part.MaxBytes));

@@ -13,7 +13,7 @@ namespace GoQueue.Fuzz.Targets;
 /// <summary>The small files of a partition log, as given and with the checksum made right: refused, or sane.</summary>
 internal sealed class StorageFileTarget : IFuzzTarget
 {
-    private static readonly uint Place = FramedFile.Place(SeedLog.Identity, FlushCheckpoint.FileName);
+    private static readonly uint Place = FramedFile.ChecksumSeed(SeedLog.Identity, FlushCheckpoint.FileName);
 
     public string Name => "storage-files";
 

@@ -15,23 +15,23 @@ internal sealed class TraceTarget : IFuzzTarget
     public IEnumerable<byte[]> Seeds { get; } =
     [
         Line,
-        new TraceQuestion { Places = ["0123456789abcdef0000000000000007"], MaxLines = 10 }.Write(),
-        new TraceQuestion { TraceId = "4bf92f3577b34da6a3ce929d0e0e4736", Topic = "t", Key = "k", From = 1, Until = 2 }.Write(),
+        new TraceQuery { Places = ["0123456789abcdef0000000000000007"], MaxLines = 10 }.Write(),
+        new TraceQuery { TraceId = "4bf92f3577b34da6a3ce929d0e0e4736", Topic = "t", Key = "k", From = 1, Until = 2 }.Write(),
     ];
 
     public void Run(ReadOnlySpan<byte> input)
     {
-        if (TraceLine.Read(input) is { } step && TraceLine.TryReadPlace(input, out TraceRange place))
+        if (TraceLine.Read(input) is { } step && TraceLine.TryReadRange(input, out TraceRange place))
         {
             Invariant.Check((place.First, place.Count) == (step.Offset, step.Count), "the quick look and the whole one see the same place");
         }
 
-        new TraceFilter(new TraceQuestion { TraceId = "4bf92f3577b34da6a3ce929d0e0e4736" }).Matches(input);
-        if (TraceQuestion.Read(input) is { } question)
+        new TraceFilter(new TraceQuery { TraceId = "4bf92f3577b34da6a3ce929d0e0e4736" }).Matches(input);
+        if (TraceQuery.Read(input) is { } question)
         {
             new TraceFilter(question).Matches(Line);
         }
 
-        _ = TraceNodeAnswer.Read(input);
+        _ = TraceNodeResponse.Read(input);
     }
 }

@@ -23,7 +23,7 @@ public sealed class ToolTests
     [Fact]
     public void Without_privileges_signals_are_all_there_is_and_each_other_need_has_its_reason()
     {
-        Abilities plain = Abilities.Plain("left out by --plain");
+        MachineCapabilities plain = MachineCapabilities.Plain("left out by --plain");
         Assert.True(plain.Has(Needs.Nothing));
         foreach (Needs need in Enum.GetValues<Needs>().Where(need => need != Needs.Nothing))
         {

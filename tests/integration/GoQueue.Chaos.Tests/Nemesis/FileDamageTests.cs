@@ -10,7 +10,7 @@ public sealed class FileDamageTests : IDisposable
     private const int BatchBytes = 100;
     private readonly string data = Directory.CreateTempSubdirectory("goqueue-damage-").FullName;
 
-    public static TheoryData<string> Ways => [.. Enum.GetNames<DamageHow>()];
+    public static TheoryData<string> Ways => [.. Enum.GetNames<CorruptionMethod>()];
 
     public void Dispose() => Directory.Delete(data, recursive: true);
 
@@ -24,7 +24,7 @@ public sealed class FileDamageTests : IDisposable
             Segment($"b-{seed}", 3, 2);
             byte[] before = File.ReadAllBytes(file);
 
-            FileChange change = FileDamage.Spoil(file, data, Enum.Parse<DamageHow>(how), new Random(seed));
+            FileChange change = FileCorruption.Corrupt(file, data, Enum.Parse<CorruptionMethod>(how), new Random(seed));
 
             Assert.True(change.IsChanged, change.Words);
             Assert.NotEqual(before, File.ReadAllBytes(file));
@@ -38,8 +38,8 @@ public sealed class FileDamageTests : IDisposable
         string file = Segment("fresh", 0, 0);
 
         Assert.False(DataFiles.IsUsed(file));
-        Assert.False(FileDamage.Spoil(file, data, Enum.Parse<DamageHow>(how), new Random(1)).IsChanged);
-        Assert.False(FileDamage.Spoil(file + "-gone", data, Enum.Parse<DamageHow>(how), new Random(1)).IsChanged);
+        Assert.False(FileCorruption.Corrupt(file, data, Enum.Parse<CorruptionMethod>(how), new Random(1)).IsChanged);
+        Assert.False(FileCorruption.Corrupt(file + "-gone", data, Enum.Parse<CorruptionMethod>(how), new Random(1)).IsChanged);
     }
 
     [Fact]
@@ -50,8 +50,8 @@ public sealed class FileDamageTests : IDisposable
         string twin = Segment("one", 2, 5);
         File.Copy(twin, Path.Combine(data, "other.log"));
 
-        Assert.False(FileDamage.Spoil(zeros, data, DamageHow.Zero, new Random(1)).IsChanged);
-        Assert.False(FileDamage.Spoil(twin, data, DamageHow.Swap, new Random(1)).IsChanged);
+        Assert.False(FileCorruption.Corrupt(zeros, data, CorruptionMethod.Zero, new Random(1)).IsChanged);
+        Assert.False(FileCorruption.Corrupt(twin, data, CorruptionMethod.Swap, new Random(1)).IsChanged);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class FileDamageTests : IDisposable
         using FileStream held = new(Path.Combine(data, "node.lock"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None);
         held.WriteByte(7);
         held.Flush();
-        Assert.False(FileDamage.Spoil(state, data, DamageHow.Swap, new Random(1)).IsChanged);
+        Assert.False(FileCorruption.Corrupt(state, data, CorruptionMethod.Swap, new Random(1)).IsChanged);
     }
 
     /// <summary>A header, batches of which only size and version are right, and room behind them.</summary>

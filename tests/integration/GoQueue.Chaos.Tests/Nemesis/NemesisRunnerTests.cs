@@ -86,7 +86,7 @@ public sealed class NemesisRunnerTests
     {
         using TempFolder folder = new();
         await using Cluster cluster = Cluster.Empty(string.Empty, folder.Path);
-        Ground[] grounds = [.. Enumerable.Range(1, 3).Select(number => new Ground(cluster.NewNode($"n{number}"), null, null, null))];
+        TestNodeResources[] grounds = [.. Enumerable.Range(1, 3).Select(number => new TestNodeResources(cluster.NewNode($"n{number}"), null, null, null))];
         TestBed bed = new(cluster, null, null, grounds, "n2", "chaos") { AddNodeAsync = static _ => throw new NotSupportedException(), SparesDamagedNode = true };
 
         Assert.Equal(["n1", "n2", "n3"], Drawn());
@@ -95,7 +95,7 @@ public sealed class NemesisRunnerTests
 
         string[] Drawn() => [.. Enumerable.Range(0, 50).Select(seed =>
         {
-            IReadOnlyList<Ground> taken = bed.Take(new Random(seed), 1);
+            IReadOnlyList<TestNodeResources> taken = bed.Take(new Random(seed), 1);
             bed.Release(taken);
             return taken[0].Node.Id;
         }).Distinct().Order(StringComparer.Ordinal)];
@@ -112,7 +112,7 @@ public sealed class NemesisRunnerTests
             TestBed bed = new(cluster, null, null, [], "n1", "chaos") { AddNodeAsync = static _ => throw new NotSupportedException() };
             long now = 0;
             HistoryList history = new(() => ++now);
-            FaultKind kind = new("deed", "a deed", Grip.Loose, (0, 0), (_, _) => deed);
+            FaultKind kind = new("deed", "a deed", FaultScope.Loose, (0, 0), (_, _) => deed);
             PlannedFault planned = new(kind, TimeSpan.Zero, TimeSpan.FromMilliseconds(10), 1);
             Window window = new([planned]) { IsFollowedByWork = false };
             await new NemesisRunner(bed, history, static _ => { }).RunAsync([.. Enumerable.Repeat(window, windows)], TimeSpan.Zero, CancellationToken.None);
@@ -144,9 +144,9 @@ public sealed class NemesisRunnerTests
 
         public override bool IsHidden => HidesIt;
 
-        public override TimeSpan EffectPatience => Patience;
+        public override TimeSpan EffectTimeout => Patience;
 
-        public override Task BeginAsync(CancellationToken cancellationToken) => NothingLeft is null ? Task.CompletedTask : throw new NothingLeftException(NothingLeft);
+        public override Task BeginAsync(CancellationToken cancellationToken) => NothingLeft is null ? Task.CompletedTask : throw new NoFaultTargetException(NothingLeft);
 
         public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Task.FromResult(++Looks >= LooksUntilSeen ? null : SeenInstead);
 

@@ -40,7 +40,7 @@ public sealed class LinkProxyTests : IAsyncDisposable
     [Fact]
     public async Task Delayed_every_byte_comes_later_each_way()
     {
-        proxy.Manners = new LinkManners { Delay = TimeSpan.FromMilliseconds(150) };
+        proxy.Behavior = new LinkBehavior { Delay = TimeSpan.FromMilliseconds(150) };
         Socket socket = await ConnectAsync();
         long began = Stopwatch.GetTimestamp();
         await SendAsync(socket, [1, 2, 3]);
@@ -52,12 +52,12 @@ public sealed class LinkProxyTests : IAsyncDisposable
     public async Task Stalled_nothing_comes_until_it_goes_on_and_then_nothing_is_missing()
     {
         Socket socket = await ConnectAsync();
-        proxy.Manners = new LinkManners { IsStalled = true };
+        proxy.Behavior = new LinkBehavior { IsStalled = true };
         await SendAsync(socket, [7]);
         Task<byte[]> reading = ReadAsync(socket, 1);
         await Eventually.TrueAsync(() => proxy.Held >= 3, "the byte is there and is held back, again and again");
         Assert.Equal((0L, false), (proxy.Bytes, reading.IsCompleted));
-        proxy.Manners = LinkManners.Plain;
+        proxy.Behavior = LinkBehavior.Plain;
         Assert.Equal([7], await reading);
     }
 
@@ -65,7 +65,7 @@ public sealed class LinkProxyTests : IAsyncDisposable
     public async Task With_lost_replies_the_request_arrives_and_the_sender_sees_a_reset()
     {
         Socket socket = await ConnectAsync();
-        proxy.Manners = new LinkManners { LoseRepliesAndReset = TimeSpan.FromMilliseconds(50) };
+        proxy.Behavior = new LinkBehavior { LoseRepliesAndReset = TimeSpan.FromMilliseconds(50) };
         await SendAsync(socket, [9]);
         await heard.Task.WaitAsync(Patience);
         await Assert.ThrowsAsync<SocketException>(async () => await ReadAsync(socket, 1));

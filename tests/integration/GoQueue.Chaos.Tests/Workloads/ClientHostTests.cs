@@ -40,7 +40,7 @@ public sealed class ClientHostTests : IAsyncDisposable
         await host.KillAsync();
 
         Assert.NotEqual(first, host.ProcessId);
-        Assert.Null(host.Mishap);
+        Assert.Null(host.UnexpectedExit);
         Assert.True(left > 0);
         Assert.Equal(left, before.Count(static next => next.Error == "CLIENT_GONE" && next.Type == EventType.Info));
         AssertIsHistory(history.Events);
@@ -72,7 +72,7 @@ public sealed class ClientHostTests : IAsyncDisposable
         host.Start();
         await SendsAsync();
         System.Diagnostics.Process.GetProcessById(host.ProcessId).Kill();
-        await Wait.UntilAsync("its end is seen", Patience, () => Task.FromResult(host.Mishap is not null), CancellationToken.None);
+        await Wait.UntilAsync("its end is seen", Patience, () => Task.FromResult(host.UnexpectedExit is not null), CancellationToken.None);
 
         Assert.Contains("exited unexpectedly", (await Assert.ThrowsAsync<HarnessException>(host.StopAsync)).Message, StringComparison.Ordinal);
         AssertIsHistory(history.Events);
@@ -97,6 +97,6 @@ public sealed class ClientHostTests : IAsyncDisposable
         Assert.Empty(open);
     }
 
-    private static ClientOrder Order(string name, IReadOnlyDictionary<int, long> positions) =>
+    private static ClientProcessConfig Order(string name, IReadOnlyDictionary<int, long> positions) =>
         new() { Name = name, Endpoints = ["127.0.0.1:1"], Addresses = [new Uri("http://127.0.0.1:1")], Groups = ["queue", "group"], Topic = "chaos", Partitions = 2, Bytes = 100, PerSecond = 50, Positions = positions };
 }

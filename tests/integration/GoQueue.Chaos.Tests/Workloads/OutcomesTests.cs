@@ -11,7 +11,7 @@ public sealed class OutcomesTests
     [Fact]
     public void Every_code_has_one_meaning_on_every_road_and_none_is_a_success()
     {
-        foreach (Road road in Enum.GetValues<Road>())
+        foreach (RequestChannel road in Enum.GetValues<RequestChannel>())
         {
             Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Contains(Outcomes.Of(road, code), (EventType[])[EventType.Fail, EventType.Info]));
         }
@@ -27,7 +27,7 @@ public sealed class OutcomesTests
     [InlineData(ErrorCode.DuplicateSequence)]
     public void What_may_have_happened_is_unknown_for_every_write(ErrorCode code)
     {
-        foreach (Road road in Enum.GetValues<Road>().Where(road => road != Road.Read))
+        foreach (RequestChannel road in Enum.GetValues<RequestChannel>().Where(road => road != RequestChannel.Read))
         {
             Assert.Equal(EventType.Info, Outcomes.Of(road, code));
         }
@@ -36,23 +36,23 @@ public sealed class OutcomesTests
     [Fact]
     public void What_a_producer_says_last_is_not_what_became_of_its_first_try()
     {
-        ErrorCode[] certain = [.. Enum.GetValues<ErrorCode>().Where(code => Outcomes.Of(Road.Producer, code) == EventType.Fail)];
+        ErrorCode[] certain = [.. Enum.GetValues<ErrorCode>().Where(code => Outcomes.Of(RequestChannel.Producer, code) == EventType.Fail)];
         Assert.Equal([ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.MessageTooLarge], certain);
     }
 
     [Fact]
-    public void A_read_that_failed_changed_nothing() => Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Equal(EventType.Fail, Outcomes.Of(Road.Read, code)));
+    public void A_read_that_failed_changed_nothing() => Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.Read, code)));
 
     [Fact]
     public void A_name_that_nobody_knows_is_no_answer_and_a_connection_that_never_was_sent_nothing()
     {
-        Assert.Equal(EventType.Info, Outcomes.Of(Road.RestPublish, "HTTP_502"));
-        Assert.Equal(EventType.Info, Outcomes.Of(Road.RestPublish, new RestAnswer(0, default)));
-        Assert.Equal(EventType.Fail, Outcomes.Of(Road.RestPublish, new RestAnswer(0, default) { IsUnsent = true }));
-        Assert.Equal(EventType.Fail, Outcomes.Of(Road.RestPublish, "NOT_ENOUGH_REPLICAS"));
+        Assert.Equal(EventType.Info, Outcomes.Of(RequestChannel.RestPublish, "HTTP_502"));
+        Assert.Equal(EventType.Info, Outcomes.Of(RequestChannel.RestPublish, new NodeRestResponse(0, default)));
+        Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.RestPublish, new NodeRestResponse(0, default) { IsUnsent = true }));
+        Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.RestPublish, "NOT_ENOUGH_REPLICAS"));
     }
 
     [Fact]
     public void A_create_that_is_told_there_is_no_such_topic_was_not_refused_by_any_rule() =>
-        Assert.Equal(EventType.Fail, Outcomes.Of(Road.RestAdmin, ErrorCode.UnknownTopic)); // so the checker sees it (M5)
+        Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.RestAdmin, ErrorCode.UnknownTopic)); // so the checker sees it (M5)
 }

@@ -19,7 +19,7 @@ public sealed class StopSafetyTests
         PartitionStatus partition = new() { Topic = "orders", MinInSync = minInSync };
         partition.Replicas.AddRange(replicas.Split(','));
         partition.InSync.AddRange(inSync.Split(','));
-        Assert.Equal(expected, StopSafety.WouldSuffer(partition, "n1"));
+        Assert.Equal(expected, StopSafety.WouldBecomeUnavailable(partition, "n1"));
     }
 
     [Theory]

@@ -8,17 +8,17 @@ public sealed class CopyTrailTests
     [Fact]
     public void A_place_is_that_of_the_first_message_that_is_there_or_behind()
     {
-        CopyTrail trail = new();
-        Assert.Equal((0, 0), (trail.Next, trail.PlaceOf(7)));
-        trail.Add(CopyTrail.RunsOf([(3, 0), (4, 1), (5, 2), (9, 3), (10, 4)]), 11); // 6 to 8 are not there any more
-        trail.Add(CopyTrail.RunsOf([(11, 6), (12, 7)]), 13); // behind the end of a transaction
+        ImportOffsetMap trail = new();
+        Assert.Equal((0, 0), (trail.Next, trail.TargetOffsetOf(7)));
+        trail.Add(ImportOffsetMap.RunsOf([(3, 0), (4, 1), (5, 2), (9, 3), (10, 4)]), 11); // 6 to 8 are not there any more
+        trail.Add(ImportOffsetMap.RunsOf([(11, 6), (12, 7)]), 13); // behind the end of a transaction
         Assert.Equal((13, 7), (trail.Next, trail.Count));
-        Assert.Equal([0, 0, 1, 2, 3, 3, 4, 6, 7, 8, 8], new long[] { 0, 3, 4, 5, 6, 9, 10, 11, 12, 13, 99 }.Select(trail.PlaceOf));
+        Assert.Equal([0, 0, 1, 2, 3, 3, 4, 6, 7, 8, 8], new long[] { 0, 3, 4, 5, 6, 9, 10, 11, 12, 13, 99 }.Select(trail.TargetOffsetOf));
     }
 
     [Fact]
     public void Runs_that_go_on_are_one()
     {
-        Assert.Equal([new CopyRun(0, 5, 3), new CopyRun(4, 8, 1)], CopyTrail.RunsOf([(0, 5), (1, 6), (2, 7), (4, 8)]));
+        Assert.Equal([new CopyRun(0, 5, 3), new CopyRun(4, 8, 1)], ImportOffsetMap.RunsOf([(0, 5), (1, 6), (2, 7), (4, 8)]));
     }
 }

@@ -189,7 +189,7 @@ public sealed class TruncationTests
     [Fact]
     public void A_trail_remembers_where_leaderships_began_and_forgets_what_lies_behind_a_position()
     {
-        EpochTrail trail = EpochTrail.Empty.With(1, 0).With(1, 5).With(3, 10).With(2, 12).With(7, 20);
+        ConsumedEpochs trail = ConsumedEpochs.Empty.With(1, 0).With(1, 5).With(3, 10).With(2, 12).With(7, 20);
         Assert.Equal((7, 3, 1, -1), (trail.LastEpoch, trail.Before(20).LastEpoch, trail.Before(10).LastEpoch, trail.Before(0).LastEpoch));
         Assert.Same(trail, trail.With(7, 30));
         Assert.Equal((25, 7), Back(trail, 7, 25)); // the same epoch, which ended earlier there
@@ -197,8 +197,8 @@ public sealed class TruncationTests
         Assert.Equal((15, 3), Back(trail, 3, 15));
         Assert.Equal((8, 3), Back(trail, 3, 8)); // it began before the reader did
         Assert.Equal((0, -1), Back(trail, 0, 4));
-        Assert.Equal((0, -1), Back(EpochTrail.Empty, -1, 0));
-        EpochTrail many = EpochTrail.Empty;
+        Assert.Equal((0, -1), Back(ConsumedEpochs.Empty, -1, 0));
+        ConsumedEpochs many = ConsumedEpochs.Empty;
         for (int epoch = 0; epoch < 100; epoch++)
         {
             many = many.With(epoch, epoch * 10);
@@ -208,9 +208,9 @@ public sealed class TruncationTests
         Assert.Equal(99, many.LastEpoch);
     }
 
-    private static (long To, int LastEpoch) Back(EpochTrail trail, int epoch, long offset)
+    private static (long To, int LastEpoch) Back(ConsumedEpochs trail, int epoch, long offset)
     {
-        (long to, EpochTrail left) = trail.Back(new Divergence(epoch, offset), 30);
+        (long to, ConsumedEpochs left) = trail.Back(new Divergence(epoch, offset), 30);
         return (to, left.LastEpoch);
     }
 

@@ -49,7 +49,7 @@ internal sealed class ScriptedPartition
         lock (gate)
         {
             ProducerDecision decision = state.Decide(new RecordBatchHeader(batch));
-            if (decision.IsRefusal)
+            if (decision.IsRejection)
             {
                 return (decision.Error, -1);
             }

@@ -90,11 +90,11 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     }
 
     /// <summary>Begins a call for answers. It is opened when the headers of the response are there.</summary>
-    public Task<Http2AnswerStream> CallAsync(CancellationToken cancellationToken = default)
+    public Task<Http2ResponseStream> CallAsync(CancellationToken cancellationToken = default)
     {
         MessageQueue messages = new(maxMessageBytes: 64 << 20);
         Http2Call call = messages.BeginOn(connection!, RequestHead.Write(new Uri("http://h:1"), "/s/m", "test")) ?? throw new InvalidOperationException("the connection takes no call");
-        return Http2AnswerStream.OpenAsync(call, messages, "request"u8.ToArray(), cancellationToken);
+        return Http2ResponseStream.OpenAsync(call, messages, "request"u8.ToArray(), cancellationToken);
     }
 
     public void Send(params byte[] bytes)

@@ -44,10 +44,10 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         await peer.WaitForAsync(0, 1, "the request is out");
         peer.Send(Frame(1, 4, 1, GoodHeaders));
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         byte[] answer = RandomBytes(30_000);
         byte[] body = Message(answer);
         peer.StopReading();
@@ -77,9 +77,9 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send(Frame(1, 5, 1, [.. GoodHeaders, .. Header("grpc-status", "9"), .. Header("goqueue-error", "NOT_LEADER")]));
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         Assert.Equal("9", answers.Response.Headers.GetValues("grpc-status").Single());
         Assert.Null(await ReadAsync(answers));
     }
@@ -89,9 +89,9 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send([.. Frame(1, 4, 1, GoodHeaders), .. Frame(0, 0, 1, Message([1, 2, 3])), .. Frame(0, 0, 1, Message(new byte[1000])[..500])]);
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         int room = 0;
         using (SharedBuffer? whole = await answers.ReadAsync(Admit, Dismiss, CancellationToken.None))
         {
@@ -118,13 +118,13 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> seen = peer.CallAsync();
-        Task<Http2AnswerStream> unseen = peer.CallAsync();
+        Task<Http2ResponseStream> seen = peer.CallAsync();
+        Task<Http2ResponseStream> unseen = peer.CallAsync();
         peer.Send([.. Frame(1, 4, 1, GoodHeaders), .. Frame(0, 0, 1, Message([1])[..3]), .. Frame(7, 0, 0, [.. Number(1), .. Number(0)])]);
         await Assert.ThrowsAnyAsync<IOException>(() => unseen);
         Assert.Null(new MessageQueue(1).BeginOn(connection, [1]));
         peer.Send([.. Frame(0, 0, 1, Message([1])[3..]), .. Frame(1, 5, 1, GoodTrailers)]);
-        await using Http2AnswerStream answers = await seen;
+        await using Http2ResponseStream answers = await seen;
         Assert.Equal([1], await ReadAsync(answers));
         Assert.Null(await ReadAsync(answers));
     }
@@ -135,12 +135,12 @@ public sealed class Http2ReceivingTests
         const int window = Http2Connection.CallWindowBytes;
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         byte[] large = RandomBytes(3 * window);
         byte[] body = Message(large);
         peer.Send(Frame(1, 4, 1, GoodHeaders));
         int sent = Pour(body, 0, window);
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         TaskCompletionSource admitted = new();
         ValueTask<SharedBuffer?> reading = answers.ReadAsync((_, _) => new ValueTask(admitted.Task), _ => { }, CancellationToken.None);
         peer.Send(Frame(6, 0, 0, new byte[8]));
@@ -173,9 +173,9 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send([.. Frame(1, 4, 1, GoodHeaders), .. Frame(0, 8, 1, [100, .. Message([1]), .. new byte[100]])]);
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         Assert.Equal([1], await ReadAsync(answers));
         await peer.WaitForAsync(8, 1, "the server gets its room back");
         Assert.Equal(Number(101), peer.Frames.Single(frame => frame is { Type: 8, Call: 1 }).Payload);
@@ -187,16 +187,16 @@ public sealed class Http2ReceivingTests
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
         using CancellationTokenSource enough = new();
-        Task<Http2AnswerStream> first = peer.CallAsync(enough.Token);
-        Task<Http2AnswerStream> second = peer.CallAsync();
+        Task<Http2ResponseStream> first = peer.CallAsync(enough.Token);
+        Task<Http2ResponseStream> second = peer.CallAsync();
         peer.Send([.. Frame(1, 4, 1, GoodHeaders), .. Frame(1, 4, 3, GoodHeaders), .. Frame(0, 0, 1, Message(new byte[50_000])[..20_000])]);
-        await using Http2AnswerStream given = await first;
+        await using Http2ResponseStream given = await first;
         ValueTask<SharedBuffer?> reading = given.ReadAsync((_, _) => default, _ => { }, enough.Token);
         await enough.CancelAsync();
         await Assert.ThrowsAsync<IOException>(async () => await reading);
         await peer.WaitForAsync(3, 1, "the server is told");
         peer.Send([.. Frame(0, 0, 1, new byte[30_000]), .. Frame(1, 5, 1, GoodTrailers), .. Frame(0, 0, 3, Message([7])), .. Frame(1, 5, 3, GoodTrailers)]);
-        await using Http2AnswerStream answers = await second;
+        await using Http2ResponseStream answers = await second;
         Assert.Equal([7], await ReadAsync(answers));
         Assert.Null(await ReadAsync(answers));
     }
@@ -222,7 +222,7 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send(Convert.FromHexString(frames.Replace(" ", "", StringComparison.Ordinal)));
         IOException failure = await Assert.ThrowsAnyAsync<IOException>(() => opening);
         Assert.True(failure is Http2Violation, $"{what}: {failure}");
@@ -234,7 +234,7 @@ public sealed class Http2ReceivingTests
     {
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send(Frame(1, 0, 1, GoodHeaders));
         for (int i = 0; i < 5; i++)
         {
@@ -257,9 +257,9 @@ public sealed class Http2ReceivingTests
     private static async Task AssertAnswersAsync(Http2Peer peer, byte[] response, byte[][]? expected = null)
     {
         using Http2Connection connection = await peer.ConnectAsync();
-        Task<Http2AnswerStream> opening = peer.CallAsync();
+        Task<Http2ResponseStream> opening = peer.CallAsync();
         peer.Send(response);
-        await using Http2AnswerStream answers = await opening;
+        await using Http2ResponseStream answers = await opening;
         foreach (byte[] answer in expected ?? Answers)
         {
             Assert.Equal(answer, await ReadAsync(answers));
@@ -296,7 +296,7 @@ public sealed class Http2ReceivingTests
         return response.ToArray();
     }
 
-    private static async Task<byte[]?> ReadAsync(Http2AnswerStream answers)
+    private static async Task<byte[]?> ReadAsync(Http2ResponseStream answers)
     {
         using SharedBuffer? message = await answers.ReadAsync((_, _) => default, _ => { }, CancellationToken.None);
         return message?.Span.ToArray();

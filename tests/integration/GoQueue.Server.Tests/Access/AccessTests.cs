@@ -21,7 +21,7 @@ public sealed class AccessTests
     public async Task Nobody_gets_in_without_a_credential_that_counts()
     {
         await using SecureNode node = await SecureNode.StartAsync();
-        string stranger = ApiKey.Draw().Reveal();
+        string stranger = ApiKey.Generate().Reveal();
 
         (await node.SendAsync(null, "GET", "/v1/topics")).IsRefused(HttpStatusCode.Unauthorized, "UNAUTHENTICATED");
         (await node.SendAsync(stranger, "GET", "/v1/topics")).IsRefused(HttpStatusCode.Unauthorized, "UNAUTHENTICATED");

@@ -32,8 +32,8 @@ public sealed class DeclarationTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private static bool IsThere(RouteEndpoint endpoint, string names) =>
         endpoint.RoutePattern.GetParameter(names) is not null
-        || (endpoint.Metadata.GetMetadata<EndpointDoc>()?.Body is { } body && NamesIn.Has(body.Type, names))
-        || (endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc && NamesIn.Has(grpc.Method.GetType().GetGenericArguments()[0], names));
+        || (endpoint.Metadata.GetMetadata<EndpointDoc>()?.Body is { } body && BodyResourceNames.Has(body.Type, names))
+        || (endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc && BodyResourceNames.Has(grpc.Method.GetType().GetGenericArguments()[0], names));
 
     private static string NameOf(RouteEndpoint endpoint) => $"{string.Join(',', endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? [])} {endpoint.RoutePattern.RawText}";
 }

@@ -23,7 +23,7 @@ public sealed class ElectionAuditTests
             Partition = new TopicPartition(topic.Id, new PartitionIndex(2)), Expected = PartitionEpoch.Zero, Leader = new NodeId("n3"), InSync = NodeList.Of(new NodeId("n3")), Election = ElectionKind.Unclean,
         };
 
-        new ElectionAudit(node.Node.Host.Services.GetRequiredService<AuditLog>(), new NodeId("n1"), metadata).Note(change);
+        new ElectionAudit(node.Node.Host.Services.GetRequiredService<AuditLog>(), new NodeId("n1"), metadata).Record(change);
 
         string? line = null;
         await GoQueue.Testing.Eventually.TrueAsync(() => (line = node.AuditLines().FirstOrDefault(static line => line.Contains("unclean", StringComparison.Ordinal))) is not null, "it is written");

@@ -11,9 +11,9 @@ public sealed class ScramTests
 {
     private const string Nonce = "fyko+d2lbbFgONRv9qkxdawL";
 
-    private static readonly ApiKey First = ApiKey.Draw();
-    private static readonly ApiKey Second = ApiKey.Draw();
-    private static readonly ApiKey Old = ApiKey.Draw();
+    private static readonly ApiKey First = ApiKey.Generate();
+    private static readonly ApiKey Second = ApiKey.Generate();
+    private static readonly ApiKey Old = ApiKey.Generate();
 
     private static readonly AccessKey[] Keys =
     [

@@ -12,7 +12,7 @@ public sealed class SecretTests
     [Fact]
     public void A_secret_is_in_no_text_but_the_one_for_its_owner()
     {
-        ApiKey key = ApiKey.Draw();
+        ApiKey key = ApiKey.Generate();
         string secret = key.Reveal()[^43..];
         object[] written = [key, key.ToStored("ada", ["admin"], "default", new UnixMillis(1), UnixMillis.None), GoQueueCredential.Of(key.Reveal()), new GoQueueClientOptions { Address = "localhost", Credential = GoQueueCredential.Of(key.Reveal()) }];
 
@@ -22,20 +22,20 @@ public sealed class SecretTests
     [Fact]
     public void What_is_kept_of_a_key_is_salted_and_fits_no_other_key()
     {
-        ApiKey key = ApiKey.Draw();
+        ApiKey key = ApiKey.Generate();
         AccessKey one = key.ToStored("ada", [], "default", new UnixMillis(1), UnixMillis.None);
         AccessKey again = key.ToStored("ada", [], "default", new UnixMillis(1), UnixMillis.None);
 
         Assert.NotEqual(one.Hash, again.Hash);
         Assert.True(key.Matches(one) && key.Matches(again));
-        Assert.False(ApiKey.Draw().Matches(one));
+        Assert.False(ApiKey.Generate().Matches(one));
     }
 
     [Fact]
     public async Task An_address_that_keeps_failing_waits_and_no_other()
     {
         Delays time = new();
-        FailureBrake brake = new(time);
+        AuthenticationThrottle brake = new(time);
         IPAddress guesser = IPAddress.Parse("10.0.0.1");
         for (int i = 0; i < 13; i++)
         {

@@ -14,7 +14,7 @@ public sealed class TenantShareTests
     {
         writing = new WritingTenants(time);
         shares = new TenantShares(writing, static tenant => tenant != "deleted");
-        writing.Note("loud");
+        writing.RecordWrite("loud");
     }
 
     [Fact]
@@ -45,11 +45,11 @@ public sealed class TenantShareTests
         loud.Enter((int)TenantShares.Bytes);
         quiet.Enter(100);
         Assert.False(loud.IsUsedUp);
-        writing.Note("quiet");
+        writing.RecordWrite("quiet");
         Assert.True(loud.IsUsedUp);
         Assert.False(quiet.IsUsedUp);
 
-        time.Pass(WritingTenants.Memory);
+        time.Pass(WritingTenants.SharedWindow);
         Assert.False(loud.IsUsedUp);
     }
 
@@ -59,7 +59,7 @@ public sealed class TenantShareTests
         TenantShare loud = shares.Of("loud");
         loud.Enter((int)TenantShares.Bytes);
         loud.Enter(100);
-        writing.Note("quiet");
+        writing.RecordWrite("quiet");
         Task[] streams = [loud.WaitAsync(CancellationToken.None).AsTask(), loud.WaitAsync(CancellationToken.None).AsTask()];
         using CancellationTokenSource gone = new();
         Task ended = loud.WaitAsync(gone.Token).AsTask();

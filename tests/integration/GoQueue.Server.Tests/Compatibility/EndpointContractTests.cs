@@ -58,7 +58,7 @@ public sealed class EndpointContractTests(NodeFixture fixture) : IClassFixture<N
         _ => null,
     };
 
-    private static string AuditOf(string method, RouteEndpoint endpoint) => AccessDoor.IsAudited(method, endpoint) ? "; audited" : "";
+    private static string AuditOf(string method, RouteEndpoint endpoint) => AccessMiddleware.IsAudited(method, endpoint) ? "; audited" : "";
 
     private static JsonNode? Sorted(JsonNode? node) => node switch
     {

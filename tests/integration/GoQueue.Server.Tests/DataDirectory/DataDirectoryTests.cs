@@ -82,7 +82,7 @@ public sealed class DataDirectoryTests : IDisposable
     public void A_second_holder_is_refused_while_the_first_one_lives()
     {
         using DataDirectoryClaim claim = Take("node-1");
-        StartRefusedException refusal = Assert.Throws<StartRefusedException>(() => Take("node-1"));
+        StartupException refusal = Assert.Throws<StartupException>(() => Take("node-1"));
         Assert.Equal(ExitCodes.DataDirectoryRefused, refusal.ExitCode);
         Assert.Contains("--data", refusal.Message, StringComparison.Ordinal);
     }
@@ -92,7 +92,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Take("node-1").Dispose();
         byte[] before = File.ReadAllBytes(IdentityFile);
-        StartRefusedException refusal = Assert.Throws<StartRefusedException>(() => Take("node-2"));
+        StartupException refusal = Assert.Throws<StartupException>(() => Take("node-2"));
         Assert.Equal(ExitCodes.DataDirectoryRefused, refusal.ExitCode);
         Assert.Contains("belongs to node 'node-1'", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(before, File.ReadAllBytes(IdentityFile));
@@ -104,7 +104,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Take("node-1").Dispose();
         File.WriteAllBytes(IdentityFile, (Identity with { LayoutVersion = DataDirectoryIdentity.CurrentLayout + 1 }).Encode());
-        Assert.Contains("newer version", Assert.Throws<StartRefusedException>(() => Take("node-1")).Message, StringComparison.Ordinal);
+        Assert.Contains("newer version", Assert.Throws<StartupException>(() => Take("node-1")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class DataDirectoryTests : IDisposable
         BinaryPrimitives.WriteUInt32BigEndian(newer.AsSpan(4), 0);
         Take("node-1").Dispose();
         File.WriteAllBytes(IdentityFile, newer);
-        Assert.Contains("newer version", Assert.Throws<StartRefusedException>(() => Take("node-1")).Message, StringComparison.Ordinal);
+        Assert.Contains("newer version", Assert.Throws<StartupException>(() => Take("node-1")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Take("node-1").Dispose();
         File.WriteAllBytes(IdentityFile, [0, 1, 2]);
-        Assert.Contains("cannot be read", Assert.Throws<StartRefusedException>(() => Take("node-1")).Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be read", Assert.Throws<StartupException>(() => Take("node-1")).Message, StringComparison.Ordinal);
         Assert.Equal(3, new FileInfo(IdentityFile).Length);
     }
 
@@ -131,7 +131,7 @@ public sealed class DataDirectoryTests : IDisposable
     public void A_directory_with_something_else_in_it_is_not_adopted()
     {
         File.WriteAllText(Path.Combine(folder.Path, "thesis.doc"), "mine");
-        Assert.Contains("'thesis.doc'", Assert.Throws<StartRefusedException>(() => Take("node-1")).Message, StringComparison.Ordinal);
+        Assert.Contains("'thesis.doc'", Assert.Throws<StartupException>(() => Take("node-1")).Message, StringComparison.Ordinal);
         Assert.Equal("mine", File.ReadAllText(Path.Combine(folder.Path, "thesis.doc")));
     }
 

@@ -128,7 +128,7 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
     /// <summary>Whether the leaders say how much is left.</summary>
     public bool LeadersAnswer { get; set; } = true;
 
-    public ValueTask<ReassignmentProgress> AskLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken) => new(progress with
+    public ValueTask<ReassignmentProgress> QueryLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken) => new(progress with
     {
         Moving = [.. progress.Moving.Select(moving => moving with { Arriving = LeadersAnswer ? [new ArrivingReplica(moving.Adding[0], 9_000, 2_000)] : null })],
     });

@@ -63,7 +63,7 @@ internal sealed class TestNode : IAsyncDisposable
     }
 
     /// <summary>Routes every request to the broker's own partitions, for a test that has replaced them.</summary>
-    public static RunningBroker WithoutForwarding(RunningBroker broker) => broker with { Routes = new HereOnly(broker.Partitions) };
+    public static RunningBroker WithoutForwarding(RunningBroker broker) => broker with { Routes = new LocalPartitionRoutes(broker.Partitions) };
 
     public static ServerOptions Options(string folder, IReadOnlyList<string> settings)
     {

@@ -26,7 +26,7 @@ public sealed class DnsTests
     [Fact]
     public void Service_records_are_read_with_their_ports()
     {
-        Assert.True(DnsMessage.TryRead(Convert.FromHexString(Answer), 0x1234, Name, out DnsAnswer? read));
+        Assert.True(DnsMessage.TryRead(Convert.FromHexString(Answer), 0x1234, Name, out DnsResponse? read));
         Assert.Equal([new ServiceRecord("n1.gq.example", 7000), new ServiceRecord("n2.gq.example", 7001)], read.Services);
         Assert.Equal([IPAddress.Loopback], read.Addresses);
     }

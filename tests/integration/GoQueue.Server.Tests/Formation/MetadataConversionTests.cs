@@ -53,5 +53,5 @@ public sealed class MetadataConversionTests : IDisposable
         }
     }
 
-    private static string Refused(string path, string engine) => Assert.Throws<StartRefusedException>(() => MetadataConversion.Run(path, engine)).Message;
+    private static string Refused(string path, string engine) => Assert.Throws<StartupException>(() => MetadataConversion.Run(path, engine)).Message;
 }

@@ -22,7 +22,7 @@ public sealed class MetadataEngineTests
             Assert.Equal("dotnext", await EngineAsync(node));
         }
 
-        StartRefusedException refused = await Assert.ThrowsAsync<StartRefusedException>(() => OpenAsync(folder.Path, "metadata.engine=builtin"));
+        StartupException refused = await Assert.ThrowsAsync<StartupException>(() => OpenAsync(folder.Path, "metadata.engine=builtin"));
         Assert.Equal(ExitCodes.DataDirectoryRefused, refused.ExitCode);
         Assert.Contains("goqueue cluster convert-metadata --to builtin", refused.Message, StringComparison.Ordinal);
 

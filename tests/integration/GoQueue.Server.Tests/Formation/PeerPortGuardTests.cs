@@ -61,7 +61,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
         ServerOptions options = TestNode.Options(folder.Path, [Auth, discovery]);
         PeerPortGuard guard = new(options, TimeProvider.System, strangers.Log);
 
-        StartRefusedException refused = Assert.Throws<StartRefusedException>(
+        StartupException refused = Assert.Throws<StartupException>(
             () => guard.Open(new PhysicalLogDirectory(folder.Path), null, isNew: true));
 
         Assert.Equal(ExitCodes.BadConfiguration, refused.ExitCode);

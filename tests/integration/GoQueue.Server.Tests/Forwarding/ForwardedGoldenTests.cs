@@ -52,13 +52,13 @@ public sealed class ForwardedGoldenTests
     [Fact]
     public void Repeats_of_a_publish()
     {
-        PublishReceipt receipt = new(default, new Offset(9), new UnixMillis(6), 3, true) { Repeats = [new RepeatedMessage(1, new Offset(5), new UnixMillis(4))] };
-        BufferSlice written = Assert.Single(ForwardedRepeats.Write(receipt)!);
+        PublishReceipt receipt = new(default, new Offset(9), new UnixMillis(6), 3, true) { Duplicates = [new DeduplicatedMessage(1, new Offset(5), new UnixMillis(4))] };
+        BufferSlice written = Assert.Single(ForwardedDuplicates.Write(receipt)!);
         using SharedBuffer owned = written.Buffer;
         Assert.Equal("01000000" + "0500000000000000" + "0400000000000000", Convert.ToHexString(written.Span));
-        Assert.Equal(receipt.Repeats, ForwardedRepeats.Read(written.Span));
-        Assert.Null(ForwardedRepeats.Write(receipt with { Repeats = null }));
-        Assert.Null(ForwardedRepeats.Read([]));
+        Assert.Equal(receipt.Duplicates, ForwardedDuplicates.Read(written.Span));
+        Assert.Null(ForwardedDuplicates.Write(receipt with { Duplicates = null }));
+        Assert.Null(ForwardedDuplicates.Read([]));
     }
 
     [Fact]

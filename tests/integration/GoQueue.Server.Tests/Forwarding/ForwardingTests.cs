@@ -237,7 +237,7 @@ public sealed class ForwardingTests
     public async Task Batches_of_one_request_keep_their_order_at_another_node()
     {
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();
-        PublishRuns runs = new(world[N2].Routes);
+        OrderedPublisher runs = new(world[N2].Routes);
         const int Count = 20;
         Task<PublishReceipt>[] answers = [.. Enumerable.Range(0, Count).Select(i => runs.PublishAsync(Publish($"{i}"), isLast: i == Count - 1))];
         PublishReceipt[] receipts = await Task.WhenAll(answers);

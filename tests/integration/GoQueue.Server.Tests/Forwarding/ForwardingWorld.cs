@@ -76,7 +76,7 @@ internal sealed class ForwardingWorld : IAsyncDisposable
     {
         state.Image.TryGetPartition(Partition, out PartitionImage? now);
         PartitionChange change = new() { Partition = Partition, Expected = now!.PartitionEpoch, Leader = leader, InSync = now.InSync };
-        Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Refusals);
+        Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Rejections);
     }
 
     public void ShowAll()

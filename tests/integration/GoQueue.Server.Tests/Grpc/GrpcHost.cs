@@ -72,7 +72,7 @@ internal sealed class GrpcHost : IAsyncDisposable
         ServerServices.Add(builder.Services, TestNode.Options("unused", []) with { Grpc = limits }, NodeClocks.System);
         builder.Services.AddSingleton<RecentLog>();
         builder.Services.AddSingleton<ITopicRequests>(broker);
-        builder.Services.AddSingleton<IPartitionRoutes>(new HereOnly(broker));
+        builder.Services.AddSingleton<IPartitionRoutes>(new LocalPartitionRoutes(broker));
         builder.Services.AddSingleton<IProducerRequests>(broker);
         builder.Services.AddSingleton<Func<IDeletedTopicRequests>>(static () => throw new InvalidOperationException("nothing is kept here"));
         builder.Services.AddSingleton<Func<IGroupRequests>>(static () => throw new InvalidOperationException("there are no groups here"));

@@ -114,7 +114,7 @@ public sealed class GrpcMetadataTests
     {
         state.Image.TryGetPartition(partition, out PartitionImage? now);
         PartitionChange change = new() { Partition = partition, Expected = now!.PartitionEpoch, Leader = new NodeId(leader), InSync = now.InSync };
-        Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Refusals);
+        Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Rejections);
     }
 
     private MetadataOutcome Apply(MetadataCommand command)

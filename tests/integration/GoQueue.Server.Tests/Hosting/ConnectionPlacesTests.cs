@@ -11,7 +11,7 @@ public sealed class ConnectionPlacesTests
     [Fact]
     public async Task A_place_is_held_until_the_handler_ends()
     {
-        ConnectionPlaces places = Places(1);
+        ConnectionLimiter places = Places(1);
         TaskCompletionSource handler = new();
         Task admitted = places.AdmitAsync(new DefaultConnectionContext(), _ => handler.Task);
         Assert.Equal(1, places.Taken);
@@ -30,7 +30,7 @@ public sealed class ConnectionPlacesTests
     [Fact]
     public async Task The_close_of_the_socket_gives_the_place_back_once_though_the_handler_ends_later()
     {
-        ConnectionPlaces places = Places(1);
+        ConnectionLimiter places = Places(1);
         using CancellationTokenSource closed = new();
         TaskCompletionSource handler = new();
         Task admitted = places.AdmitAsync(new DefaultConnectionContext { ConnectionClosed = closed.Token }, _ => handler.Task);
@@ -44,7 +44,7 @@ public sealed class ConnectionPlacesTests
     [Fact]
     public async Task A_connection_that_the_web_server_lost_gives_its_place_back_to_the_garbage_collector()
     {
-        ConnectionPlaces places = Places(10);
+        ConnectionLimiter places = Places(10);
         Lose(places);
         await GoQueue.Testing.Eventually.TrueAsync(
             () =>
@@ -57,7 +57,7 @@ public sealed class ConnectionPlacesTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Lose(ConnectionPlaces places)
+    private static void Lose(ConnectionLimiter places)
     {
         for (int i = 0; i < 10; i++)
         {
@@ -67,5 +67,5 @@ public sealed class ConnectionPlacesTests
         Assert.Equal(10, places.Taken);
     }
 
-    private static ConnectionPlaces Places(int max) => new(new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, TimeProvider.System), max);
+    private static ConnectionLimiter Places(int max) => new(new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, TimeProvider.System), max);
 }

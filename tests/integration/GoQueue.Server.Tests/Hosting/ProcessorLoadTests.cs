@@ -17,7 +17,7 @@ public sealed class ProcessorLoadTests
     {
         TestClock time = new();
         Queue<string?> lines = new(["cpu  1000 0 100 5000 100 0 0 0 0 0", second]);
-        ProcessorLoad load = new(time, lines.Dequeue);
+        CpuLoad load = new(time, lines.Dequeue);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.False(load.IsBusy());
 

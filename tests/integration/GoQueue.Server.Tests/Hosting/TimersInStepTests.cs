@@ -11,5 +11,5 @@ public sealed class TimersInStepTests
     [InlineData(99, 7050, 99)]
     [InlineData(-1, 7050, -1)]
     public void A_long_wait_ends_with_the_last_full_step_in_it_and_others_stay_as_they_are(int waitMillis, long nowMillis, int expectedMillis) =>
-        Assert.Equal(TimeSpan.FromMilliseconds(expectedMillis), TimersInStep.Shortened(TimeSpan.FromMilliseconds(waitMillis), nowMillis));
+        Assert.Equal(TimeSpan.FromMilliseconds(expectedMillis), CoalescingTimeProvider.Shortened(TimeSpan.FromMilliseconds(waitMillis), nowMillis));
 }

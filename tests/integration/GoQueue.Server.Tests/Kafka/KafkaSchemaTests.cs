@@ -52,7 +52,7 @@ public sealed class KafkaSchemaTests
         where T : IMessage<T>
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-        using Answer answer = new(7, version, api.IsFlexible(version), hasPlainHeader: true);
+        using ResponseWriter answer = new(7, version, api.IsFlexible(version), hasPlainHeader: true);
         message.Write(answer);
         await using ITimer patience = TimeProvider.System.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         await answer.SendAsync(pipe.Writer, patience, Timeout.InfiniteTimeSpan, CancellationToken.None);

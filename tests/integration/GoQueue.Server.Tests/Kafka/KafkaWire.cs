@@ -52,7 +52,7 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
         where TRequest : IMessage<TRequest>
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-        using Answer body = new(7, version, isFlexible: true, hasPlainHeader: true);
+        using ResponseWriter body = new(7, version, isFlexible: true, hasPlainHeader: true);
         message.Write(body);
         await using ITimer patience = TimeProvider.System.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         await body.SendAsync(pipe.Writer, patience, Timeout.InfiniteTimeSpan, CancellationToken.None);

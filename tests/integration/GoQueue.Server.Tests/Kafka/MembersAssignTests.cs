@@ -15,7 +15,7 @@ public sealed class MembersAssignTests
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
-        byte[] subscription = Answer.Pack(new Subscription { Topics = ["later"], Data = [1, 2, 3] });
+        byte[] subscription = ResponseWriter.Pack(new Subscription { Topics = ["later"], Data = [1, 2, 3] });
 
         JoinGroupResponse drawn = await JoinAsync(string.Empty);
         JoinGroupResponse joined = await JoinAsync(drawn.MemberId);
@@ -25,7 +25,7 @@ public sealed class MembersAssignTests
         Assert.Equal(subscription, Assert.Single(joined.Members).Metadata);
 
         await node.CreateTopicAsync("later", partitions: 2);
-        byte[] share = Answer.Pack(new Assignment { Topics = [new Assignment.Topic { Name = "later", Partitions = [1] }], Data = [4, 5] });
+        byte[] share = ResponseWriter.Pack(new Assignment { Topics = [new Assignment.Topic { Name = "later", Partitions = [1] }], Data = [4, 5] });
         SyncGroupResponse synced = await client.AskAsync<SyncGroupRequest, SyncGroupResponse>(ApiKey.SyncGroup, 5, new SyncGroupRequest
         {
             Group = Group,

@@ -23,10 +23,10 @@ public sealed class RecordedFrameTests
         Assert.All(Frames, static frame =>
         {
             Frame read = Read(frame.Bytes);
-            Assert.True(read.Refusal is null, read.Refusal);
+            Assert.True(read.RejectionReason is null, read.RejectionReason);
             Assert.Equal((frame.Key, frame.Version, 0L), (read.Header.Key, read.Header.Version, read.Unread));
             Release(read);
-            Assert.NotNull(Read(frame.Bytes[..^1]).Refusal);
+            Assert.NotNull(Read(frame.Bytes[..^1]).RejectionReason);
         });
     }
 
@@ -48,7 +48,7 @@ public sealed class RecordedFrameTests
         Assert.Equal(("py-group", "range", 10_000), (join.Group, join.Offers[0].Name, join.SessionMillis));
         Assert.Equal(["py"], join.ReadSubscription()!.Value.Topics);
 
-        ShareRequest share = Find<ShareFetchRequest>("rdkafka", ApiKey.ShareFetch).Understood;
+        ShareRequest share = Find<ShareFetchRequest>("rdkafka", ApiKey.ShareFetch).Normalized;
         Assert.Equal(("workers", 1, 500), (share.Group, share.Epoch, share.Fetch!.MaxMessages));
         Assert.All(share.Partitions.SelectMany(static one => one.Acknowledged), static one => Assert.True(one.IsValid));
         Assert.Equal(-1, Find<ShareAcknowledgeRequest>("rdkafka", ApiKey.ShareAcknowledge).Epoch);

@@ -27,8 +27,8 @@ public sealed class SharedNodeTests
         await Eventually.TrueAsync(
             () =>
             {
-                writing.Note("one");
-                writing.Note("another");
+                writing.RecordWrite("one");
+                writing.RecordWrite("another");
                 last = last.IsCompletedSuccessfully ? ProduceAsync(client) : last;
                 return share.IsWaitedFor;
             },

@@ -11,7 +11,7 @@ public sealed class LogLevelTests
     public void A_logger_that_is_in_use_follows_a_change_of_the_level()
     {
         LoggingOptions options = new() { Format = LogFormat.Text, Level = LogLevel.Information };
-        using KeepingLoggerFactory logging = ServerLogging.Create(options);
+        using RecordingLoggerFactory logging = ServerLogging.Create(options);
         ILogger own = logging.CreateLogger("GoQueue.Broker");
         ILogger framework = logging.CreateLogger("Microsoft.AspNetCore.Routing");
         Assert.Equal((false, true, false), (own.IsEnabled(LogLevel.Debug), own.IsEnabled(LogLevel.Information), framework.IsEnabled(LogLevel.Information)));

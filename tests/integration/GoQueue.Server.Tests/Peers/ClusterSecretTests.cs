@@ -68,7 +68,7 @@ public sealed class ClusterSecretTests : IDisposable
         await using PeerWire second = await ConnectAsync(listener);
         await ExchangeAsync(second, hello);
         Assert.True(Greeting.TryReadWelcome(await ExchangeAsync(second, response), out Welcome? refusal));
-        Assert.Equal((RefusalReason.Unauthenticated, null), (refusal.Reason, refusal.Sender));
+        Assert.Equal((HandshakeRejectionReason.Unauthenticated, null), (refusal.Reason, refusal.Sender));
     }
 
     [Fact]

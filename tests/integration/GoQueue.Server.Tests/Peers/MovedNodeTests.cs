@@ -40,7 +40,7 @@ public sealed class MovedNodeTests : IAsyncDisposable
         (PeerTransport a, PeerTransport b, Func<NodeId, PeerLinkState?> links) = await PairAsync();
         a.SetPeers([Old(b)]);
         TestClock time = new();
-        MovedNodes moved = new(new KnowsAll(a, b), a, time);
+        PeerRediscovery moved = new(new KnowsAll(a, b), a, time);
         Assert.Equal(PeerNodes.AddressOf(a), await moved.FindSelfAsync(CancellationToken.None));
         using CancellationTokenSource stop = new();
         Task running = moved.RunAsync(stop.Token);

@@ -27,17 +27,17 @@ public sealed class PeerFrameTests
         const string Identity = "0000000000000000" + "00112233445566778899AABBCCDDEEFF" + "1B58" + "026E31" + "0470726F64" + "0A6E312E6578616D706C65";
         string hello = Convert.ToHexString(Greeting.Write(new Hello(1, 1, HelloPurpose.Link, PeerChannel.Bulk, 0x1122, Sender, new NodeId("n2"))));
         Assert.Equal("47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32", hello);
-        string welcome = Convert.ToHexString(Greeting.Write(new Welcome(1, Sender, RefusalReason.None, string.Empty)));
+        string welcome = Convert.ToHexString(Greeting.Write(new Welcome(1, Sender, HandshakeRejectionReason.None, string.Empty)));
         Assert.Equal("47515052" + "0001" + "0000" + "0000002D" + "0A76A612" + Identity, welcome);
-        string refusal = Convert.ToHexString(Greeting.Write(new Welcome(0, null, RefusalReason.WrongCluster, "no")));
+        string refusal = Convert.ToHexString(Greeting.Write(new Welcome(0, null, HandshakeRejectionReason.WrongCluster, "no")));
         Assert.Equal("47515052" + "0000" + "0003" + "00000004" + "D7748B3B" + "00026E6F", refusal);
 
         Assert.True(Greeting.TryReadHello(Convert.FromHexString(hello), out Hello? readHello, out _, out _));
         Assert.Equal(new Hello(1, 1, HelloPurpose.Link, PeerChannel.Bulk, 0x1122, Sender, new NodeId("n2")), readHello);
         Assert.True(Greeting.TryReadWelcome(Convert.FromHexString(welcome), out Welcome? readWelcome));
-        Assert.Equal(new Welcome(1, Sender, RefusalReason.None, string.Empty), readWelcome);
+        Assert.Equal(new Welcome(1, Sender, HandshakeRejectionReason.None, string.Empty), readWelcome);
         Assert.True(Greeting.TryReadWelcome(Convert.FromHexString(refusal), out Welcome? readRefusal));
-        Assert.Equal(new Welcome(0, null, RefusalReason.WrongCluster, "no"), readRefusal);
+        Assert.Equal(new Welcome(0, null, HandshakeRejectionReason.WrongCluster, "no"), readRefusal);
     }
 
     [Fact]
@@ -113,11 +113,11 @@ public sealed class PeerFrameTests
     [Fact]
     public void A_refusal_keeps_its_code_and_an_unknown_code_is_an_internal_error()
     {
-        using SharedBuffer known = RefusalPayload.Write(new Error(ErrorCode.NotLeader, "über"));
-        Assert.Equal(new Error(ErrorCode.NotLeader, "über"), RefusalPayload.Read(known.Span));
+        using SharedBuffer known = PeerErrorPayload.Write(new Error(ErrorCode.NotLeader, "über"));
+        Assert.Equal(new Error(ErrorCode.NotLeader, "über"), PeerErrorPayload.Read(known.Span));
         foreach (byte[] odd in new byte[][] { [], [1, 2], [0, 0, 0, 0], [0x7F, 0, 0, 0, (byte)'x'] })
         {
-            Assert.Equal(ErrorCode.Internal, RefusalPayload.Read(odd).Code);
+            Assert.Equal(ErrorCode.Internal, PeerErrorPayload.Read(odd).Code);
         }
     }
 }

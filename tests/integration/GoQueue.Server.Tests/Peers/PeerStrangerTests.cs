@@ -58,7 +58,7 @@ public sealed class PeerStrangerTests
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
         Welcome answer = await GreetAsync(node, Greeting.Write(new Hello((ushort)lowest, (ushort)highest, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self)));
-        Assert.Equal(RefusalReason.VersionNotSupported, answer.Reason);
+        Assert.Equal(HandshakeRejectionReason.VersionNotSupported, answer.Reason);
         Assert.Contains($"{words} of the peer protocol, and the listener supports version 2; upgrade the older node", answer.Detail, StringComparison.Ordinal);
         Assert.Single(nodes.Log.About(words));
     }
@@ -69,7 +69,7 @@ public sealed class PeerStrangerTests
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
         Welcome answer = await GreetAsync(node, Greeting.Write(new Hello(1, 9, HelloPurpose.Probe, PeerChannel.Control, 1, Stranger, null)));
-        Assert.Equal((Greeting.Version, RefusalReason.None), (answer.Version, answer.Reason));
+        Assert.Equal((Greeting.Version, HandshakeRejectionReason.None), (answer.Version, answer.Reason));
     }
 
     /// <summary>Byte for byte what a program of version 1 said and says: a version bump must not change how versions are told.</summary>
@@ -80,7 +80,7 @@ public sealed class PeerStrangerTests
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
         Welcome answer = await GreetAsync(node, Convert.FromHexString("47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32"));
-        Assert.Equal(RefusalReason.VersionNotSupported, answer.Reason);
+        Assert.Equal(HandshakeRejectionReason.VersionNotSupported, answer.Reason);
 
         using Socket old = new(SocketType.Stream, ProtocolType.Tcp);
         old.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -98,7 +98,7 @@ public sealed class PeerStrangerTests
         PeerTransport node = await nodes.StartAsync("a");
         byte[] hello = Greeting.Write(new Hello(Greeting.Version, Greeting.Version, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self));
         hello[20] ^= 1;
-        Assert.Equal(RefusalReason.Malformed, (await GreetAsync(node, hello)).Reason);
+        Assert.Equal(HandshakeRejectionReason.Malformed, (await GreetAsync(node, hello)).Reason);
     }
 
     [Fact]

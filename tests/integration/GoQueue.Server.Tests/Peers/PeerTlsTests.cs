@@ -93,17 +93,17 @@ public sealed class PeerTlsTests : IDisposable
         RecordedLog log = new();
 
         File.WriteAllText(Path.Combine(folder.Path, "first", "tls.key"), File.ReadAllText(Path.Combine(Secret(renewed, "second"), "tls.key")));
-        tls.Source.Look(log);
+        tls.Source.Reload(log);
         Assert.Null(tls.Source.Problem); // the certificate may be about to follow
-        tls.Source.Look(log);
-        tls.Source.Look(log);
+        tls.Source.Reload(log);
+        tls.Source.Reload(log);
         Assert.NotNull(tls.Source.Problem);
         Assert.Single(log.About("keeps the current certificate"));
 
         File.Delete(mounted);
         Directory.CreateSymbolicLink(mounted, "second");
-        tls.Source.Look(log);
-        tls.Source.Look(log);
+        tls.Source.Reload(log);
+        tls.Source.Reload(log);
         Assert.Null(tls.Source.Problem);
         Assert.Single(log.About("Reloaded the certificate"));
         await using PeerNodes nodes = new();
@@ -114,8 +114,8 @@ public sealed class PeerTlsTests : IDisposable
 
         File.Delete(files[2]);
         File.WriteAllText(files[2], old.Certificate.ExportCertificatePem()); // an authority that did not make the certificate
-        tls.Source.Look(log);
-        tls.Source.Look(log);
+        tls.Source.Reload(log);
+        tls.Source.Reload(log);
         Assert.Contains("does not chain to a trusted CA", tls.Source.Problem, StringComparison.Ordinal);
         Assert.True((await a.ProbeAsync("127.0.0.1", b.Endpoint.Port, CancellationToken.None)).IsOk);
     }
@@ -172,5 +172,5 @@ public sealed class PeerTlsTests : IDisposable
 
     private static string Refusal(string certificate, string key, string trusted) => Assert.Throws<CertificateException>(() => Load(certificate, key, trusted)).Message;
 
-    private static PeerTls Load(string certificate, string key, string trusted) => PeerTls.Load(new CertificateNames("peer-tls", certificate, key, null, trusted));
+    private static PeerTls Load(string certificate, string key, string trusted) => PeerTls.Load(new CertificatePaths("peer-tls", certificate, key, null, trusted));
 }

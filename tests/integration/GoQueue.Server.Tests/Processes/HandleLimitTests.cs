@@ -82,7 +82,7 @@ public sealed class HandleLimitTests : IDisposable
     [InlineData(64, 10_000)]
     public void Connections_and_files_leave_a_reserve(int limit, int wanted)
     {
-        HandleShares shares = HandleShares.Of(limit, wanted);
+        FileDescriptorBudget shares = FileDescriptorBudget.Of(limit, wanted);
         Assert.InRange(shares.Connections, 1, wanted);
         Assert.InRange(shares.Files, 1, int.MaxValue);
         Assert.True((long)shares.Connections + (2L * shares.Files) <= limit - Math.Min(350, limit / 2), shares.ToString());
@@ -92,7 +92,7 @@ public sealed class HandleLimitTests : IDisposable
     [InlineData("Max processes  1 1 processes\nMax open files            1024                 524288               files     \n", 1024)]
     [InlineData("Max open files            unlimited            unlimited            files     \n", int.MaxValue)]
     [InlineData("", int.MaxValue)]
-    public void The_limit_is_read_from_the_words_of_the_kernel(string limits, int expected) => Assert.Equal(expected, HandleShares.Read(limits));
+    public void The_limit_is_read_from_the_words_of_the_kernel(string limits, int expected) => Assert.Equal(expected, FileDescriptorBudget.Read(limits));
 
     private static Socket BeginToConnect(IPEndPoint address)
     {

@@ -32,9 +32,9 @@ public sealed class MovedMessagesTests(NodeFixture fixture) : IClassFixture<Node
         using SharedBuffer batch = builder.Build();
         PublishRequest request = new(new TopicPartition(before.Id, new PartitionIndex(0)), batch, Acks.All) { KnownPartitions = before.Partitions.Count };
         PublishReceipt refused = await broker.PublishAsync(request with { Batch = batch.Retain() });
-        Assert.True(MovedMessages.Concerns(request, refused), refused.Error.ToString());
+        Assert.True(MessageRerouter.NeedsRerouting(request, refused), refused.Error.ToString());
 
-        PublishReceipt moved = await new MovedMessages(broker, broker, TimeProvider.System).PublishAsync(request, null);
+        PublishReceipt moved = await new MessageRerouter(broker, broker, TimeProvider.System).PublishAsync(request, null);
 
         Assert.True(moved.IsOk, moved.Error.ToString());
         for (int i = 0; i < Messages; i++)

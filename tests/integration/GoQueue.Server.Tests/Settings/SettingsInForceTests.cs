@@ -35,7 +35,7 @@ public sealed class SettingsInForceTests
     {
         EffectiveConfiguration given = Load(["--log-level", "warning"]).Values;
 
-        SettingsInForce now = SettingsInForce.Of(given, [new(null, "log-level", "error"), new(null, "http.idle-timeout", "1m"), new(Self, "log-level", "debug"), new(new NodeId("n2"), "log-level", "trace")], Self);
+        EffectiveSettings now = EffectiveSettings.Of(given, [new(null, "log-level", "error"), new(null, "http.idle-timeout", "1m"), new(Self, "log-level", "debug"), new(new NodeId("n2"), "log-level", "trace")], Self);
 
         Assert.Empty(now.Problems);
         Assert.Equal(["information", "warning", "error", "debug"], now.Values.GivenFor(OptionCatalog.LogLevel).Select(value => value.Text));
@@ -47,7 +47,7 @@ public sealed class SettingsInForceTests
     [Fact]
     public void Two_settings_that_only_fit_together_are_taken_together()
     {
-        SettingsInForce now = SettingsInForce.Of(Load([]).Values, [new(null, "groups.heartbeat-interval", "20s"), new(null, "groups.session-timeout", "1m"), new(null, "log-level", "debug")], Self);
+        EffectiveSettings now = EffectiveSettings.Of(Load([]).Values, [new(null, "groups.heartbeat-interval", "20s"), new(null, "groups.session-timeout", "1m"), new(null, "log-level", "debug")], Self);
 
         Assert.Empty(now.Problems);
         Assert.Equal(TimeSpan.FromSeconds(20), now.Values.Get(OptionCatalog.GroupsHeartbeat));
@@ -56,7 +56,7 @@ public sealed class SettingsInForceTests
     [Fact]
     public void What_does_not_fit_or_is_not_known_is_left_out_and_told_and_the_rest_holds()
     {
-        SettingsInForce now = SettingsInForce.Of(
+        EffectiveSettings now = EffectiveSettings.Of(
             Load(["--set", "http.body-memory=20MiB"]).Values,
             [new(null, "http.max-body-bytes", "64MiB"), new(null, "log-level", "debug"), new(null, "of.tomorrow", "1"), new(null, "http-port", "1"), new(null, "http.max-connections", "many")],
             Self);

@@ -202,8 +202,8 @@ public sealed class ListenerTlsTests : IDisposable
     /// <summary>A change counts once two looks have found the same.</summary>
     private static void LookTwice(CertificateSource source, RecordedLog log)
     {
-        source.Look(log);
-        source.Look(log);
+        source.Reload(log);
+        source.Reload(log);
     }
 
     private HttpClient Client(SslProtocols version) => new(new SocketsHttpHandler { SslOptions = Trusting(version) });

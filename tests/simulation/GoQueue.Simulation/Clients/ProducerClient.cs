@@ -180,7 +180,7 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
             StoredMessage seen = answer.Value.Find(0);
-            World.Unless(seen.IsRepeat && seen.Offset == offset, "U3", $"{Process.Name} was told that its message at {offset} of {partition} is {(seen.IsRepeat ? "a repeat of" : "new, at")} {seen.Offset}");
+            World.Unless(seen.IsDuplicate && seen.Offset == offset, "U3", $"{Process.Name} was told that its message at {offset} of {partition} is {(seen.IsDuplicate ? "a repeat of" : "new, at")} {seen.Offset}");
         }
     }
 

@@ -127,7 +127,7 @@ internal sealed class RaftMember
 
     public bool TryPropose(int commands)
     {
-        if (Core is not { RefusesProposals: null } core || Process!.IsPaused)
+        if (Core is not { ProposalError: null } core || Process!.IsPaused)
         {
             return false;
         }
@@ -215,7 +215,7 @@ internal sealed class RaftMember
                 }
 
                 break;
-            case RaftEffect.ReadRefused refused:
+            case RaftEffect.ReadRejected refused:
                 readsAskedAt.Remove(refused.Ticket);
                 break;
             case RaftEffect.InstallSnapshot install:
@@ -268,7 +268,7 @@ internal sealed class RaftMember
 
     private void Send(MemberId to, RaftMessage message)
     {
-        if (message is RaftMessage.VoteAnswer { IsGranted: true } answer)
+        if (message is RaftMessage.VoteReply { IsGranted: true } answer)
         {
             world.Checker.Votes(Id, answer.Term, to);
         }

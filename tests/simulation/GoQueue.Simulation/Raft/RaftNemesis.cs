@@ -164,7 +164,7 @@ internal sealed class RaftNemesis
     private void LoseDisk()
     {
         RefreshDamage();
-        if (!mix.Administration || world.Members.Any(member => member.IsDamaged) || world.Leader is not { Core: { HasDecidedInTerm: true } core })
+        if (!mix.Administration || world.Members.Any(member => member.IsDamaged) || world.Leader is not { Core: { HasCommittedInTerm: true } core })
         {
             return;
         }

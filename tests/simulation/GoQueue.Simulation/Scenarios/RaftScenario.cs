@@ -51,7 +51,7 @@ internal static class RaftScenario
     /// <summary>One leader, and every member of its configuration that is there under that incarnation knows the same to be decided.</summary>
     private static bool IsQuiet(RaftWorld world)
     {
-        if (world.Leader is not { Core: { HasDecidedInTerm: true } leader })
+        if (world.Leader is not { Core: { HasCommittedInTerm: true } leader })
         {
             return false;
         }

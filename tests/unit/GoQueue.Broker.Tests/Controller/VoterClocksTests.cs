@@ -15,7 +15,7 @@ public sealed class VoterClocksTests
     [Fact]
     public void DL6_one_wrong_clock_of_three_counts_neither_ahead_nor_behind()
     {
-        Assert.Equal(ClockAnswer.None, Hear(1, Time + Hour, seconds: 0));
+        Assert.Equal(ClockResponse.None, Hear(1, Time + Hour, seconds: 0));
         Assert.Equal(Time + 1000, Hear(2, Time + 1000, seconds: 1).Value);
         Assert.Equal(Time + 2000, Hear(3, Time + 2000 - Hour, seconds: 2).Value);
         Assert.Equal(Time + 3000, Hear(1, Time + 3000 + Hour, seconds: 3).Value);
@@ -26,38 +26,38 @@ public sealed class VoterClocksTests
     {
         Hear(1, Time, seconds: 0);
         Assert.Equal(Time, Hear(2, Time, seconds: 0).Value);
-        Assert.Equal(ClockAnswer.None, Hear(1, Time + Hour, seconds: 1, term: 2));
+        Assert.Equal(ClockResponse.None, Hear(1, Time + Hour, seconds: 1, term: 2));
         Assert.Equal(Time + Hour, Hear(2, Time + Hour, seconds: 1, term: 2).Value);
     }
 
     [Fact]
     public void DL6_nodes_without_a_vote_ask_and_are_not_counted()
     {
-        Assert.Equal(ClockAnswer.None, Hear(4, Time + Hour, seconds: 0));
-        Assert.Equal(ClockAnswer.None, Hear(1, Time, seconds: 0));
+        Assert.Equal(ClockResponse.None, Hear(4, Time + Hour, seconds: 0));
+        Assert.Equal(ClockResponse.None, Hear(1, Time, seconds: 0));
         Hear(2, Time, seconds: 0);
         Assert.Equal(Time, Hear(4, Time + Hour, seconds: 0).Value);
     }
 
     [Fact]
     public void DL6_a_single_voter_goes_by_its_own_clock() =>
-        Assert.Equal(ClockAnswer.Own, clocks.Hear(new NodeId("n1"), new UnixMillis(Time), Quorum(1, voters: 1), TimeSpan.Zero));
+        Assert.Equal(ClockResponse.Own, clocks.Report(new NodeId("n1"), new UnixMillis(Time), Quorum(1, voters: 1), TimeSpan.Zero));
 
     [Fact]
     public void DL6_a_clock_that_is_far_off_is_corrected_and_goes_on()
     {
         AgreedTime agreed = new();
         Assert.False(agreed.IsKnown);
-        ClockAnswer.None.TellTo(agreed, TimeSpan.Zero);
+        ClockResponse.None.ApplyTo(agreed, TimeSpan.Zero);
         Assert.False(agreed.IsKnown);
         Assert.Equal(At(Hour), agreed.Correct(At(Hour), TimeSpan.Zero));
 
-        ClockAnswer.Of(new UnixMillis(Time)).TellTo(agreed, TimeSpan.FromSeconds(50));
+        ClockResponse.Of(new UnixMillis(Time)).ApplyTo(agreed, TimeSpan.FromSeconds(50));
         Assert.Equal(At(10_000), agreed.Correct(At(Hour), TimeSpan.FromSeconds(60)));
         Assert.Equal(At(10_000), agreed.Correct(At(-Hour), TimeSpan.FromSeconds(60)));
         Assert.Equal(At(14_999), agreed.Correct(At(14_999), TimeSpan.FromSeconds(60)));
 
-        ClockAnswer.Own.TellTo(agreed, TimeSpan.FromSeconds(60));
+        ClockResponse.Own.ApplyTo(agreed, TimeSpan.FromSeconds(60));
         Assert.Equal(At(Hour), agreed.Correct(At(Hour), TimeSpan.FromSeconds(60)));
 
         static UnixMillis At(long millis) => new(Time + millis);
@@ -69,15 +69,15 @@ public sealed class VoterClocksTests
         Heartbeat beat = new(new BrokerEpoch(7), 9, true, new UnixMillis(Time));
         using SharedBuffer sent = beat.Encode();
         Assert.Equal(beat, Heartbeat.Decode(sent.Span).Value);
-        HeartbeatAnswer answer = new(true, ClockAnswer.Own);
+        ControllerHeartbeatReply answer = new(true, ClockResponse.Own);
         using SharedBuffer answered = answer.Encode();
-        Assert.Equal(answer, HeartbeatAnswer.Decode(answered.Span).Value);
+        Assert.Equal(answer, ControllerHeartbeatReply.Decode(answered.Span).Value);
         sent.Span[18] = 0xFF;
         Assert.Equal(ErrorCode.MalformedRequest, Heartbeat.Decode(sent.Span).Error.Code);
     }
 
-    private ClockAnswer Hear(int node, long clock, int seconds, long term = 1) =>
-        clocks.Hear(new NodeId($"n{node}"), new UnixMillis(clock), Quorum(term, voters: 3), TimeSpan.FromSeconds(seconds));
+    private ClockResponse Hear(int node, long clock, int seconds, long term = 1) =>
+        clocks.Report(new NodeId($"n{node}"), new UnixMillis(clock), Quorum(term, voters: 3), TimeSpan.FromSeconds(seconds));
 
     private static QuorumStatus Quorum(long term, int voters) => new()
     {

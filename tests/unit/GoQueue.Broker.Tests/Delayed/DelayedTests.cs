@@ -297,9 +297,9 @@ public sealed class DelayedTests
         {
             partition = await broker.CreateAsync("orders");
             first = await broker.Delayed.ScheduleAsync(partition, [WithId(broker, 15_000, "a"), WithId(broker, 20_000, "b"), WithId(broker, 20_000, "a")]);
-            Assert.Equal([false, false, true], Enumerable.Range(0, 3).Select(i => first.Find(i).IsRepeat));
+            Assert.Equal([false, false, true], Enumerable.Range(0, 3).Select(i => first.Find(i).IsDuplicate));
             Assert.Equal(first.Find(0).Offset, first.Find(2).Offset);
-            Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=now"))).Find(0).IsRepeat);
+            Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=now"))).Find(0).IsDuplicate);
             PublishReceipt mixed = await broker.Delayed.ScheduleAsync(partition, [WithId(broker, 15_000, "b"), WithId(broker, 30_000, "c")]);
             Assert.Equal(first.Find(1).Offset, mixed.Find(0).Offset);
             Assert.Equal(ErrorCode.None, (await broker.Delayed.CancelAsync(partition, mixed.Find(1).Offset, default)).Code);
@@ -308,12 +308,12 @@ public sealed class DelayedTests
         await using TestBroker again = TestBroker.Open(disk);
         again.Time.Advance(TimeSpan.FromSeconds(60));
         await Eventually.TrueAsync(async () => (await ReadAsync(again, partition)).Count == 2, "both are delivered, once each");
-        Assert.Equal(first.Find(0) with { IsRepeat = true }, (await again.Delayed.ScheduleAsync(partition, [WithId(again, 5, "a")])).Find(0));
+        Assert.Equal(first.Find(0) with { IsDuplicate = true }, (await again.Delayed.ScheduleAsync(partition, [WithId(again, 5, "a")])).Find(0));
 
         DelayedMessage keyed = WithId(again, 5_000, "d", "k");
         PublishReceipt one = await again.Delayed.ScheduleAsync(partition, [keyed]);
         PublishReceipt two = await again.Delayed.ScheduleAsync(partition, [WithId(again, 5_000, "e", "k")]);
-        Assert.Equal(one.Find(0) with { IsRepeat = true }, (await again.Delayed.ScheduleAsync(partition, [keyed])).Find(0));
+        Assert.Equal(one.Find(0) with { IsDuplicate = true }, (await again.Delayed.ScheduleAsync(partition, [keyed])).Find(0));
         Assert.Equal(two.Find(0).Offset, Assert.Single((await ListAsync(again, partition)).Messages).Offset);
         Assert.Equal(ErrorCode.InvalidArgument, (await again.Delayed.ScheduleAsync(partition, [keyed, WithId(again, 5, "f")])).Error.Code);
     }

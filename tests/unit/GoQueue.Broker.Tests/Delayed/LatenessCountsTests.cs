@@ -11,10 +11,10 @@ public sealed class LatenessCountsTests
     {
         Random random = new(7);
         long[] values = [.. Enumerable.Range(0, 3000).Select(_ => (long)Math.Exp(random.NextDouble() * 20))];
-        LatenessCounts all = new();
+        LatenessHistogram all = new();
         foreach (long[] part in values.Chunk(1000))
         {
-            LatenessCounts counts = new();
+            LatenessHistogram counts = new();
             Array.ForEach(part, counts.Add);
             ArrayBufferWriter<byte> written = new();
             counts.Write(written);
@@ -31,6 +31,6 @@ public sealed class LatenessCountsTests
         }
 
         Assert.Equal(values[^1], all.Max);
-        Assert.Equal(0, new LatenessCounts().Percentile(0.99));
+        Assert.Equal(0, new LatenessHistogram().Percentile(0.99));
     }
 }

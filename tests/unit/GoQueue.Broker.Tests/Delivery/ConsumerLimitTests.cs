@@ -93,19 +93,19 @@ public sealed class ConsumerLimitTests
         await using TestCluster cluster = await StartAsync();
         FakeTimeProvider time = new();
         ScriptedLeaseCounts leaders = new();
-        ConsumerRooms limits = new(leaders, cluster.Metadata, time);
+        ConsumerLeaseLimits limits = new(leaders, cluster.Metadata, time);
         GroupId group = new(Guid.NewGuid());
 
         leaders.Reply = Task.FromResult(OperationReply.Refused(ErrorCode.OutcomeUnknown, "no response"));
         Assert.False((await limits.EnterAsync(group, "worker", 30))!.IsFull);
 
         // Each of the three leaders has leased ten messages through another node.
-        leaders.Reply = Task.FromResult(LeasedQuestion.Reply(10));
+        leaders.Reply = Task.FromResult(LeasedQuery.Reply(10));
         Assert.True((await limits.EnterAsync(group, "worker", 30))!.IsFull);
 
         // A leader that still does not respond delays the poll only briefly, and its last count stays.
         leaders.Reply = new TaskCompletionSource<OperationReply>().Task;
-        Task<ConsumerRoom?> entering = limits.EnterAsync(group, "worker", 30).AsTask();
+        Task<ConsumerLeaseLimit?> entering = limits.EnterAsync(group, "worker", 30).AsTask();
         time.Advance(TimeSpan.FromMilliseconds(50));
         Assert.True((await entering.WaitAsync(TimeSpan.FromSeconds(30)))!.IsFull);
     }

@@ -12,16 +12,16 @@ public sealed class ConsumerRoomTests
     [Fact]
     public void A_full_consumer_does_not_listen_to_a_leader_whose_number_is_old()
     {
-        ConsumerRoom room = new();
-        room.Use(10, [], 0);
-        room.Told(One, 4, 0);
-        room.Told(Other, 6, 0);
-        Assert.Equal((true, 4, 6), (room.IsFull, room.LeftTo(One), room.LeftTo(Other)));
+        ConsumerLeaseLimit room = new();
+        room.BeginPoll(10, [], 0);
+        room.UpdateCount(One, 4, 0);
+        room.UpdateCount(Other, 6, 0);
+        Assert.Equal((true, 4, 6), (room.IsFull, room.WakeThresholdFor(One), room.WakeThresholdFor(Other)));
 
-        room.NotTold(Other);
-        Assert.Equal((4, 0), (room.LeftTo(One), room.LeftTo(Other)));
+        room.MarkUnresponsive(Other);
+        Assert.Equal((4, 0), (room.WakeThresholdFor(One), room.WakeThresholdFor(Other)));
 
-        room.Told(One, 3, 0);
-        Assert.Equal((false, 7), (room.IsFull, room.LeftTo(Other)));
+        room.UpdateCount(One, 3, 0);
+        Assert.Equal((false, 7), (room.IsFull, room.WakeThresholdFor(Other)));
     }
 }

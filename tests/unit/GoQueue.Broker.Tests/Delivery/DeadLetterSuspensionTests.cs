@@ -7,13 +7,13 @@ public sealed class DeadLetterSuspensionTests
     [Fact]
     public void Dead_lettering_stays_suspended_after_billions_of_failures()
     {
-        Outage breaker = new();
-        Assert.True(breaker.MayEnd(Outage.Threshold));
+        DeadLetterCircuitBreaker breaker = new();
+        Assert.True(breaker.TryAcquire(DeadLetterCircuitBreaker.Threshold));
 
-        Assert.False(breaker.MayEnd(int.MaxValue));
-        Assert.False(breaker.MayEnd(1));
+        Assert.False(breaker.TryAcquire(int.MaxValue));
+        Assert.False(breaker.TryAcquire(1));
 
-        breaker.Worked();
-        Assert.True(breaker.MayEnd(1));
+        breaker.Reset();
+        Assert.True(breaker.TryAcquire(1));
     }
 }

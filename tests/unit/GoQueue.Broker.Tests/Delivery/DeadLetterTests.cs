@@ -159,7 +159,7 @@ public sealed class DeadLetterTests
         TopicPartition partition = await broker.CreateAsync("orders");
         TopicImage topic = broker.Topics.Describe("orders").Value;
         DeadLetters letters = new(null!, broker.Topics, broker.Transactions, () => broker.Partitions, broker.Time);
-        GivenUp atTheEnd = new(new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default), "billing", "rejected", static _ => default);
+        DeadLetterRun atTheEnd = new(new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default), "billing", "rejected", static _ => default);
 
         Error copied = await letters.CopyAsync(broker.LoopOf(partition), topic, topic, atTheEnd, default);
 

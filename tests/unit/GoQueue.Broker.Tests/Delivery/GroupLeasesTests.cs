@@ -28,7 +28,7 @@ public sealed class GroupLeasesTests
         GroupLeases leases = new(Offset.Zero, 0, []) { Counted = (consumer, change) => counted += consumer == "a" ? change : 0 };
         leases.Add(7, Run(0, 10), "a", Soon);
 
-        Assert.Equal(Run(3, 2) with { History = new History(1, 0) }, leases.Take(7, new Offset(3), 2, TimeSpan.Zero).Value);
+        Assert.Equal(Run(3, 2) with { History = new DeliveryAttempts(1, 0) }, leases.Take(7, new Offset(3), 2, TimeSpan.Zero).Value);
         Assert.Equal(ErrorCode.UnknownReceipt, leases.Take(7, new Offset(3), 2, TimeSpan.Zero).Error.Code);
         Assert.Equal(ErrorCode.UnknownReceipt, leases.Take(7, new Offset(2), 2, TimeSpan.Zero).Error.Code);
         Assert.Equal(ErrorCode.UnknownReceipt, leases.Take(8, new Offset(0), 1, TimeSpan.Zero).Error.Code);
@@ -90,7 +90,7 @@ public sealed class GroupLeasesTests
         }
 
         Assert.Equal([new Offset(0), new Offset(2)], expired.Order());
-        Assert.Equal(new History(1, 0), leases.Take(7, new Offset(1), 1, Soon).Value.History);
+        Assert.Equal(new DeliveryAttempts(1, 0), leases.Take(7, new Offset(1), 1, Soon).Value.History);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class GroupLeasesTests
     {
         GroupLeases leases = new(new Offset(10), 3, []);
         leases.Add(1, Run(0, 4), "a", TimeSpan.MaxValue);
-        Assert.Equal([Run(0, 4) with { History = new History(1, 0) }], leases.Reassign(5));
+        Assert.Equal([Run(0, 4) with { History = new DeliveryAttempts(1, 0) }], leases.Reassign(5));
         Assert.Equal(5, leases.Epoch);
         Assert.Equal(ErrorCode.LeaseExpired, leases.Take(1, new Offset(0), 1, TimeSpan.Zero).Error.Code);
     }

@@ -27,7 +27,7 @@ public sealed class HandoverTests
         LeaseRequest poll = new(group, 1, GroupStart.Earliest, 10, 1 << 20, 10, LeaseRequest.Forever, "first");
         (await delivery.LeaseAsync(poll)).Dispose();
 
-        Task<Error> commit = delivery.CommitAsync(new PositionOrder(group, 1, new Offset(2), IsReset: false), null).AsTask();
+        Task<Error> commit = delivery.CommitAsync(new PositionOperation(group, 1, new Offset(2), IsReset: false), null).AsTask();
         Task<OperationReply> next = delivery.LeaseAsync(poll with { Epoch = 2, Consumer = "second" }).AsTask();
         await held.AnswerAsync(1);
         await held.AnswerAsync(0);

@@ -24,7 +24,7 @@ public sealed class StaleEpochTests
         control.Partition = broker.LoopOf(partition);
         DeliveryTable table = broker.Leader.Deliveries;
         LeaseRequest poll = new(new GroupId(Guid.NewGuid()), 0, GroupStart.Earliest, 10, 1 << 20, 10, TimeSpan.FromHours(1), "worker");
-        PositionOrder reset = new(poll.Group, 0, Offset.Zero, IsReset: true);
+        PositionOperation reset = new(poll.Group, 0, Offset.Zero, IsReset: true);
         if (isReset)
         {
             (await table.CommitAsync(control.Partition, reset, null)).Dispose(); // creates the group's offset

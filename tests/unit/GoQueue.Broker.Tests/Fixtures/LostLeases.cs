@@ -12,7 +12,7 @@ internal sealed class LostLeases(IPartitionRoutes partitions, TopicPartition at,
     private bool hasHappened;
     private PartitionOperation? underWay;
 
-    public IPartitionRequests Here => partitions.Here;
+    public IPartitionRequests Local => partitions.Local;
 
     public bool LeadsHere(TopicPartition partition) => partitions.LeadsHere(partition);
 

@@ -9,7 +9,7 @@ internal sealed class ScriptedLeaseCounts : IPartitionRoutes
 {
     public Task<OperationReply> Reply { get; set; } = Task.FromResult(OperationReply.Of(default));
 
-    public IPartitionRequests Here => this;
+    public IPartitionRequests Local => this;
 
     public bool LeadsHere(TopicPartition partition) => false;
 

@@ -230,7 +230,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         MetadataOutcome registered = await cluster.DecideAsync(new RegisterBrokerCommand(Id, new Guid(Id.Value[1], 0, 0, 0, 0, 0, 0, 0, 0, 0, 7), new BrokerEndpoints(none, none, none), null, lastClean));
         BrokerEpoch epoch = Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch;
         registration.Value = epoch;
-        environment.Agreed.GoByOwn(); // no controller compares clocks here
+        environment.Agreed.UseLocalClock(); // no controller compares clocks here
         await cluster.DecideAsync(new AlterBrokerCommand(Id, epoch, BrokerChange.Unfence));
         lastClean = BrokerEpoch.None;
     }

@@ -24,18 +24,18 @@ public sealed class AssignmentRoundTests : IDisposable
         TopicPartition[] orders = Partitions(nodes.Create("orders", 2), 2);
         (Member ann, Member bob) = (Join(1), Join(2));
 
-        Task<Result<RoundNews>> first = Offer(ann, "new", "old");
+        Task<Result<AssignmentRoundResponse>> first = Offer(ann, "new", "old");
         nodes.Context.For(TimeSpan.FromSeconds(2));
         Assert.False(first.IsCompleted);
-        RoundNews follower = Await(Offer(bob, "old"));
-        RoundNews leader = Await(first);
+        AssignmentRoundResponse follower = Await(Offer(bob, "old"));
+        AssignmentRoundResponse leader = Await(first);
 
         Assert.Equal(("old", ann.Id, leader.Generation), (follower.Protocol, follower.Leader, follower.Generation));
         Assert.Empty(follower.Parts);
         Assert.Equal([(ann.Id, $"old of {ann.Id}"), (bob.Id, $"old of {bob.Id}")], leader.Parts.Select(Read));
 
-        Task<Result<RoundNews>> asking = Say(bob, new RoundStep.Sync(leader.Generation, [Share(bob, "only the leader's counts", orders)]));
-        RoundNews own = Await(Say(ann, new RoundStep.Sync(leader.Generation, [Share(ann, "a", orders[0]), Share(bob, "b", orders[1])])));
+        Task<Result<AssignmentRoundResponse>> asking = Say(bob, new RoundStep.Sync(leader.Generation, [Share(bob, "only the leader's counts", orders)]));
+        AssignmentRoundResponse own = Await(Say(ann, new RoundStep.Sync(leader.Generation, [Share(ann, "a", orders[0]), Share(bob, "b", orders[1])])));
 
         Assert.Equal([(ann.Id, "a"), (bob.Id, "b")], own.Parts.Concat(Await(asking).Parts).Select(Read));
         Assert.Equal([ann.Id, bob.Id], orders.Select(OwnerOf));
@@ -84,7 +84,7 @@ public sealed class AssignmentRoundTests : IDisposable
     public void A_member_that_keeps_the_others_waiting_is_out(bool hasOffered)
     {
         (Member ann, Member bob) = (Join(1), Join(2));
-        Task<Result<RoundNews>> waiting = Offer(bob, "p");
+        Task<Result<AssignmentRoundResponse>> waiting = Offer(bob, "p");
         if (hasOffered)
         {
             Await(Offer(ann, "p")); // and never assigns
@@ -137,7 +137,7 @@ public sealed class AssignmentRoundTests : IDisposable
         Member ann = Join(1);
         nodes.Decide(new AlterGroupCommand(nodes.Group(Group).Id, GroupChange.Pause, new UnixMillis(1)));
 
-        Task<Result<RoundNews>> offered = Offer(ann, "p");
+        Task<Result<AssignmentRoundResponse>> offered = Offer(ann, "p");
         nodes.Context.For(2 * Patience);
         Assert.False(offered.IsCompleted);
 
@@ -163,15 +163,15 @@ public sealed class AssignmentRoundTests : IDisposable
         return generation;
     }
 
-    private Task<Result<RoundNews>> Offer(Member member, params string[] protocols) => Say(member, new RoundStep.Offer(
+    private Task<Result<AssignmentRoundResponse>> Offer(Member member, params string[] protocols) => Say(member, new RoundStep.Offer(
         new Guid(++tickets, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3), "connect", Array.ConvertAll(protocols, name => new RoundPart(name, Encoding.UTF8.GetBytes($"{name} of {member.Id}"))), Patience));
 
     private RoundOutcome Check(Member member, int generation) => Await(Say(member, new RoundStep.Check(generation))).Outcome;
 
     /// <summary>Again and again while it has to wait.</summary>
-    private Task<Result<RoundNews>> Say(Member member, RoundStep step) => nodes.Context.Run(async () =>
+    private Task<Result<AssignmentRoundResponse>> Say(Member member, RoundStep step) => nodes.Context.Run(async () =>
     {
-        Result<RoundNews> told;
+        Result<AssignmentRoundResponse> told;
         do
         {
             told = await nodes[member.Node].StepAsync(Group, member.Id, step, CancellationToken.None);
@@ -180,9 +180,9 @@ public sealed class AssignmentRoundTests : IDisposable
         return told;
     });
 
-    private Result<RoundNews> Outcome(Task<Result<RoundNews>> said) => nodes.Context.Await(() => new ValueTask<Result<RoundNews>>(said));
+    private Result<AssignmentRoundResponse> Outcome(Task<Result<AssignmentRoundResponse>> said) => nodes.Context.Await(() => new ValueTask<Result<AssignmentRoundResponse>>(said));
 
-    private RoundNews Await(Task<Result<RoundNews>> said) => GroupNodes.Ok(Outcome(said));
+    private AssignmentRoundResponse Await(Task<Result<AssignmentRoundResponse>> said) => GroupNodes.Ok(Outcome(said));
 
     private string OwnerOf(TopicPartition partition) => new MemberId(nodes.Group(Group).Id, nodes.Group(Group).OwnerOf(partition).Member).ToString();
 

@@ -56,9 +56,9 @@ public sealed class GroupCallTests
     [Fact]
     public void An_answer_reads_back()
     {
-        GroupAnswer answer = new(3, 1 << 20);
+        GroupCallResponse answer = new(3, 1 << 20);
 
-        Assert.Equal(answer, GroupAnswer.Decode(answer.Encode().Span).Value);
-        Assert.Equal(ErrorCode.Internal, GroupAnswer.Decode([1, 2, 3]).Error.Code);
+        Assert.Equal(answer, GroupCallResponse.Decode(answer.Encode().Span).Value);
+        Assert.Equal(ErrorCode.Internal, GroupCallResponse.Decode([1, 2, 3]).Error.Code);
     }
 }

@@ -24,8 +24,8 @@ public sealed class MessageIdFailoverTests
         await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk, "it leads");
 
         PublishReceipt repeat = await cluster.Leader.PublishAsync(Batches.WithIds("b=2", "c=3"));
-        Assert.Equal(first.Find(1) with { IsRepeat = true }, repeat.Find(0));
-        Assert.False(repeat.Find(1).IsRepeat);
+        Assert.Equal(first.Find(1) with { IsDuplicate = true }, repeat.Find(0));
+        Assert.False(repeat.Find(1).IsDuplicate);
     }
 
     /// <summary>Goal: an id counts only where its message is. Method: the leader appends one that no follower gets, and dies.</summary>
@@ -43,7 +43,7 @@ public sealed class MessageIdFailoverTests
 
         StoredMessage again = (await cluster.Leader.PublishAsync(Batches.WithIds("b=2"))).Find(0);
 
-        Assert.False(again.IsRepeat);
+        Assert.False(again.IsDuplicate);
         cluster.Network.Mend(new NodeId(old));
         Assert.NotEqual(ErrorCode.None, (await lost).Error.Code);
         await cluster[old].CrashAsync();
@@ -51,7 +51,7 @@ public sealed class MessageIdFailoverTests
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync(old);
         await Eventually.TrueAsync(() => cluster[old].Offsets(cluster.Partition).IsOk, "it leads again, without what it had to give up");
-        Assert.Equal(again with { IsRepeat = true }, (await cluster[old].PublishAsync(Batches.WithIds("b=2"))).Find(0));
+        Assert.Equal(again with { IsDuplicate = true }, (await cluster[old].PublishAsync(Batches.WithIds("b=2"))).Find(0));
     }
 
     /// <summary>Goal: a replica that begins anew knows the ids whose messages are gone. Method: more than fit into the memory, segments that are retired, or compacted, and a new disk.</summary>
@@ -72,7 +72,7 @@ public sealed class MessageIdFailoverTests
             Assert.True(receipt.IsOk, receipt.Error.ToString());
             for (int delta = 0; delta < 5000; delta++)
             {
-                stored[i + delta] = receipt.Find(delta) with { IsRepeat = true };
+                stored[i + delta] = receipt.Find(delta) with { IsDuplicate = true };
             }
         }
 

@@ -24,8 +24,8 @@ public sealed class MessageIdTests
 
         PublishReceipt repeat = await broker.PublishAsync(partition, Batches.WithIds("a=1"));
 
-        Assert.False(first.Find(0).IsRepeat);
-        Assert.Equal(first.Find(0) with { IsRepeat = true }, repeat.Find(0));
+        Assert.False(first.Find(0).IsDuplicate);
+        Assert.Equal(first.Find(0) with { IsDuplicate = true }, repeat.Find(0));
         Assert.True(repeat is { IsOk: true, Replicas: 1, Flushed: true });
         Assert.Equal(["1", "2"], await ValuesAsync(broker, partition));
     }
@@ -39,9 +39,9 @@ public sealed class MessageIdTests
 
         PublishReceipt second = await broker.PublishAsync(partition, Batches.WithIds("c=3", "b=2", "=4", "c=3", "=4"));
 
-        Assert.Equal([false, true, false, true, false], Enumerable.Range(0, 5).Select(i => second.Find(i).IsRepeat));
+        Assert.Equal([false, true, false, true, false], Enumerable.Range(0, 5).Select(i => second.Find(i).IsDuplicate));
         Assert.Equal(first.Find(1).Offset, second.Find(1).Offset);
-        Assert.Equal(second.Find(0) with { IsRepeat = true }, second.Find(3));
+        Assert.Equal(second.Find(0) with { IsDuplicate = true }, second.Find(3));
         Assert.Equal(["1", "2", "3", "4", "4"], await ValuesAsync(broker, partition));
         List<string> records = await broker.ReadAllAsync(partition);
         Assert.Equal($"{second.Find(4).Offset}=4", records[^1]);
@@ -56,7 +56,7 @@ public sealed class MessageIdTests
         Task<PublishReceipt> first = broker.PublishAsync(partition, Batches.WithIds("a=1"));
         Task<PublishReceipt> repeat = broker.PublishAsync(partition, Batches.WithIds("a=1"));
         broker.Turns.Release();
-        Assert.Equal((await first).Find(0) with { IsRepeat = true }, (await repeat).Find(0));
+        Assert.Equal((await first).Find(0) with { IsDuplicate = true }, (await repeat).Find(0));
         Assert.Equal(["1"], await ValuesAsync(broker, partition));
     }
 
@@ -73,7 +73,7 @@ public sealed class MessageIdTests
         broker.Turns.Release();
         Assert.Equal(ErrorCode.OutOfOrderSequence, (await refused).Error.Code);
         Assert.True((await first).IsOk, (await first).Error.ToString());
-        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsRepeat);
+        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsDuplicate);
     }
 
     /// <summary>An idempotent producer that sends its batch again hears the same; the next batch of it fits, although all its messages were repeats.</summary>
@@ -88,8 +88,8 @@ public sealed class MessageIdTests
         Assert.Equal(first.Find(0).Offset, mixed.Find(0).Offset);
         Assert.Equal([mixed.Find(0), mixed.Find(1)], [again.Find(0), again.Find(1)]);
 
-        Assert.True((await broker.PublishAsync(partition, Batches.WithIds(Producer, 0, 2, "a=1", "b=2"))).Find(1).IsRepeat);
-        Assert.False((await broker.PublishAsync(partition, Batches.WithIds(Producer, 0, 4, "d=4"))).Find(0).IsRepeat);
+        Assert.True((await broker.PublishAsync(partition, Batches.WithIds(Producer, 0, 2, "a=1", "b=2"))).Find(1).IsDuplicate);
+        Assert.False((await broker.PublishAsync(partition, Batches.WithIds(Producer, 0, 4, "d=4"))).Find(0).IsDuplicate);
         Assert.Equal(["1", "2", "3", "4"], await ValuesAsync(broker, partition));
     }
 
@@ -104,7 +104,7 @@ public sealed class MessageIdTests
         TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { DeduplicationWindowMillis = window });
         await broker.PublishAsync(partition, Batches.WithIds("a=1"));
         broker.Time.Advance(TimeSpan.FromSeconds(secondsLater));
-        Assert.Equal(isRepeat, (await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsRepeat);
+        Assert.Equal(isRepeat, (await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsDuplicate);
     }
 
     [Fact]
@@ -119,11 +119,11 @@ public sealed class MessageIdTests
         before.Disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker crashed = TestBroker.Open(before.Disk);
-        Assert.Equal(a with { IsRepeat = true }, (await crashed.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0));
-        Assert.Equal(b with { IsRepeat = true }, (await crashed.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0));
+        Assert.Equal(a with { IsDuplicate = true }, (await crashed.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0));
+        Assert.Equal(b with { IsDuplicate = true }, (await crashed.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0));
         await crashed.DisposeAsync();
         await using TestBroker stopped = TestBroker.Open(crashed.Disk);
-        Assert.Equal(a with { IsRepeat = true }, (await stopped.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0));
+        Assert.Equal(a with { IsDuplicate = true }, (await stopped.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0));
     }
 
     /// <summary>Goal: a repeat of an id that is not in memory any more is found in the files, and a new one is not taken for it.</summary>
@@ -135,7 +135,7 @@ public sealed class MessageIdTests
         string[] all = [.. Enumerable.Range(0, 140_000).Select(static i => $"id-{i}=x")];
         foreach (string[] part in all.Chunk(5000))
         {
-            Assert.Null((await before.PublishAsync(partition, Batches.WithIds(part))).Repeats);
+            Assert.Null((await before.PublishAsync(partition, Batches.WithIds(part))).Duplicates);
             before.Time.Advance(TimeSpan.FromSeconds(15));
         }
 
@@ -147,8 +147,8 @@ public sealed class MessageIdTests
         async Task CheckAsync(TestBroker broker)
         {
             PublishReceipt repeated = await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 2003 == 0)]));
-            Assert.Equal(Enumerable.Range(0, 70), repeated.Repeats!.Select(static repeat => repeat.Index));
-            Assert.Equal(repeated.Repeats!.Select(static repeat => repeat.Offset).Order(), repeated.Repeats!.Select(static repeat => repeat.Offset));
+            Assert.Equal(Enumerable.Range(0, 70), repeated.Duplicates!.Select(static repeat => repeat.Index));
+            Assert.Equal(repeated.Duplicates!.Select(static repeat => repeat.Offset).Order(), repeated.Duplicates!.Select(static repeat => repeat.Offset));
         }
     }
 
@@ -171,7 +171,7 @@ public sealed class MessageIdTests
         killed.Disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(killed.Disk);
-        Assert.Equal(60, (await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 1000 == 0)]))).Repeats!.Length);
+        Assert.Equal(60, (await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 1000 == 0)]))).Duplicates!.Length);
 
         static IEnumerable<long> Snapshots(ILogDirectory folder) => folder.List().SelectMany(entry => entry.IsDirectory ? Snapshots(folder.Subdirectory(entry.Name))
             : entry.Name.EndsWith(".state", StringComparison.Ordinal) ? [long.Parse(entry.Name.Split('.')[0], System.Globalization.CultureInfo.InvariantCulture)] : []);
@@ -187,8 +187,8 @@ public sealed class MessageIdTests
         PublishReceipt refused = await broker.PublishAsync(partition, Batches.WithIds($"b={new string('x', 500_000)}"));
         Assert.Equal(ErrorCode.DiskFull, refused.Error.Code);
         broker.Disk.Capacity = long.MaxValue;
-        Assert.False((await broker.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0).IsRepeat);
-        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsRepeat);
+        Assert.False((await broker.PublishAsync(partition, Batches.WithIds("b=2"))).Find(0).IsDuplicate);
+        Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsDuplicate);
     }
 
     [Fact]

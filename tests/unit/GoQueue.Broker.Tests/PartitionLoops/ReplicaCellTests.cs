@@ -13,13 +13,13 @@ public sealed class ReplicaCellTests
     private static readonly NodeId N2 = new("n2");
     private static readonly NodeId N3 = new("n3");
     private static readonly TimeSpan Now = TimeSpan.FromHours(1);
-    private readonly ReplicaCell cell;
+    private readonly SynchronizedReplica cell;
 
     public ReplicaCellTests()
     {
         PartitionReplica replica = new(N1, new ReplicaOptions { MaxLag = TimeSpan.FromSeconds(10) });
         replica.Open(Offset.Zero, Offset.Zero, Offset.Zero);
-        cell = new ReplicaCell(new TopicPartition(new TopicId(Guid.Empty), new PartitionIndex(0)), replica, new OneEpoch(), static end => end);
+        cell = new SynchronizedReplica(new TopicPartition(new TopicId(Guid.Empty), new PartitionIndex(0)), replica, new OneEpoch(), static end => end);
     }
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class ReplicaCellTests
         cell.Lead(View(1, N1), Offset.Zero, Now);
         Task<PublishReceipt> waiting = Append(1, Acks.All);
         Assert.Equal(ReplicaEffects.None, cell.Tick(Now));
-        Assert.Null(cell.WhyTooFewReplicas(Now));
+        Assert.Null(cell.CheckEnoughReplicas(Now));
         TimeSpan later = Now + TimeSpan.FromSeconds(11);
         Assert.Equal(ReplicaEffects.HasProposal, cell.Tick(later));
         Assert.Equal(ErrorCode.NotEnoughReplicasAfterAppend, (await waiting).Error.Code);
-        Assert.NotNull(cell.WhyTooFewReplicas(later));
+        Assert.NotNull(cell.CheckEnoughReplicas(later));
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class ReplicaCellTests
     {
         cell.Lead(View(1, N1), Offset.Zero, Now);
         Task<PublishReceipt> waiting = Append(1, Acks.All);
-        Assert.Equal(ErrorCode.None, cell.Status.WhyNotLeading.Code);
+        Assert.Equal(ErrorCode.None, cell.Status.NotLeaderError.Code);
         cell.Follow(View(2, N2), new Offset(1), Now, out FollowerStep step);
         Assert.Equal((ErrorCode.OutcomeUnknown, FollowerMove.Append), ((await waiting).Error.Code, step.Move));
-        Assert.Contains("n2 leads it as of epoch 2", cell.Status.WhyNotLeading.Detail, StringComparison.Ordinal);
+        Assert.Contains("n2 leads it as of epoch 2", cell.Status.NotLeaderError.Detail, StringComparison.Ordinal);
         Assert.Equal((LeaderEpoch.None, new LeaderEpoch(2)), (cell.Status.LeadingEpoch, cell.Status.FollowedEpoch));
     }
 
@@ -66,10 +66,10 @@ public sealed class ReplicaCellTests
     {
         cell.Follow(View(1, N2), Offset.Zero, Now, out _);
         Assert.Null(cell.NextFetch(N3, Offset.Zero, isStuck: false, isDamaged: false));
-        cell.BeginCut();
-        Assert.True(cell.Status.IsBeingCut);
+        cell.BeginTruncation();
+        Assert.True(cell.Status.IsTruncating);
         Assert.Null(cell.NextFetch(N2, Offset.Zero, isStuck: false, isDamaged: false));
-        cell.EndCut(Offset.Zero);
+        cell.EndTruncation(Offset.Zero);
         Assert.Equal(Offset.Zero, cell.NextFetch(N2, Offset.Zero, isStuck: false, isDamaged: false)!.Value.FetchOffset);
     }
 
@@ -80,7 +80,7 @@ public sealed class ReplicaCellTests
     {
         PublishOperation operation = PublishOperation.Rent(Batches.Of("a"), acks);
         operation.WaitsFor = new Offset(end);
-        Task<PublishReceipt> answer = operation.Answer().AsTask();
+        Task<PublishReceipt> answer = operation.AsValueTask().AsTask();
         List<PublishOperation> ordered = [operation];
         cell.Appended(new Offset(end), ordered, Now);
         Assert.Empty(ordered);

@@ -9,17 +9,17 @@ public sealed class WritingTenantsTests
     {
         StoppedTime time = new();
         WritingTenants writing = new(time);
-        Assert.Equal(int.MaxValue, writing.Note("loud"));
-        Assert.Equal(int.MaxValue, writing.Note("loud"));
+        Assert.Equal(int.MaxValue, writing.RecordWrite("loud"));
+        Assert.Equal(int.MaxValue, writing.RecordWrite("loud"));
         Assert.False(writing.AreSeveral);
 
-        Assert.Equal(WritingTenants.PieceBytes, writing.Note("quiet"));
-        Assert.Equal(WritingTenants.PieceBytes, writing.Note("loud"));
+        Assert.Equal(WritingTenants.PieceBytes, writing.RecordWrite("quiet"));
+        Assert.Equal(WritingTenants.PieceBytes, writing.RecordWrite("loud"));
         Assert.True(writing.AreSeveral);
 
-        time.Now += WritingTenants.Memory.Ticks;
+        time.Now += WritingTenants.SharedWindow.Ticks;
         Assert.False(writing.AreSeveral);
-        Assert.Equal(int.MaxValue, writing.Note("loud"));
+        Assert.Equal(int.MaxValue, writing.RecordWrite("loud"));
     }
 
     private sealed class StoppedTime : TimeProvider

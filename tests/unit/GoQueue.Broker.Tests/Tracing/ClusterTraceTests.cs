@@ -20,7 +20,7 @@ public sealed class ClusterTraceTests
         Worker worker = new(cluster["n3"].Broker.Api.Groups, "billing", "orders");
         await worker.AckAsync(await worker.PollAsync(wait: TimeSpan.FromSeconds(30)));
 
-        TraceAnswer found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None);
+        TraceQueryResult found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None);
         await Eventually.TrueAsync(
             async () => (found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None)).Messages.Sum(static one => one.Events.Count) == 5, "all steps are recorded");
 

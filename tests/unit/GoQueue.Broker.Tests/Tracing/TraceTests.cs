@@ -28,7 +28,7 @@ public sealed class TraceTests
 
         Assert.Equal("Received Stored Replicated Leased Acked", trace.Steps());
         Assert.Equal((Traced.TraceId, Traced.Parent(), "k", MessageStatus.Acked), (trace.TraceId, trace.TraceParent, trace.Key, trace.Status));
-        Assert.Equal((new TracePlace("orders", new PartitionIndex(0), new Offset(1)), TimeSpan.FromMilliseconds(12)), (trace.Place, trace.Duration));
+        Assert.Equal((new TraceLocation("orders", new PartitionIndex(0), new Offset(1)), TimeSpan.FromMilliseconds(12)), (trace.Place, trace.Duration));
         Assert.Equal(("n1", "billing", "c7", 1), (trace.Events[^1].Node, trace.Events[^1].Group, trace.Events[^1].Consumer, trace.Events[^1].Attempt));
 
         MessageTrace other = Assert.Single(await broker.Traces.SearchAsync(new TraceSearch { Topic = "orders", Partition = new PartitionIndex(0), Offset = Offset.Zero, Limit = 1 }));
@@ -83,7 +83,7 @@ public sealed class TraceTests
         {
             for (int i = 0; i < 1000; i++)
             {
-                isWanted |= TraceNotes.Wants(settings, new Offset(i), 1, failures: 0);
+                isWanted |= TraceBuffer.Wants(settings, new Offset(i), 1, failures: 0);
             }
         }));
         Assert.False(isWanted);

@@ -94,7 +94,7 @@ public sealed class LingeringTests
 
         Assert.Equal([1, 4, 5], metadata.Changes.Take(3));
 
-        Task HearAsync(int count) => Task.WhenAll([.. open.Take(count).Select(one => log.ApplyAsync(new TransactionChange.Hear(new(one.Producer.Id, one.Producer.Epoch))))]);
+        Task HearAsync(int count) => Task.WhenAll([.. open.Take(count).Select(one => log.ApplyAsync(new TransactionChange.RecordHeartbeat(new(one.Producer.Id, one.Producer.Epoch))))]);
     }
 
     /// <summary>So many transactions with one message each in one partition.</summary>

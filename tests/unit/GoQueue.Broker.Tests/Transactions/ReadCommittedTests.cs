@@ -143,7 +143,7 @@ public sealed class ReadCommittedTests
 
     private static async Task EndAsync(TestBroker broker, TopicPartition partition, ProducerIdentity transaction, bool isCommit)
     {
-        EndOrder order = new(transaction with { Epoch = (short)(transaction.Epoch + 1) }, isCommit);
+        EndOperation order = new(transaction with { Epoch = (short)(transaction.Epoch + 1) }, isCommit);
         using OperationReply reply = await broker.Partitions.OperateAsync(partition, order.ToOperation(), CancellationToken.None);
         Assert.Equal(default, reply.Error);
     }

@@ -127,13 +127,13 @@ internal class TracedCore : IRaftCore
 
     public RaftConfiguration Configuration => core.Configuration;
 
-    public bool HasDecidedInTerm => core.HasDecidedInTerm;
+    public bool HasCommittedInTerm => core.HasCommittedInTerm;
 
     public TimeSpan LeaseUntil => core.LeaseUntil;
 
     public MemberId? TransferTarget => core.TransferTarget;
 
-    public virtual Error? RefusesProposals => core.RefusesProposals;
+    public virtual Error? ProposalError => core.ProposalError;
 
     public RaftConfiguration ConfigurationAt(long index) => core.ConfigurationAt(index);
 

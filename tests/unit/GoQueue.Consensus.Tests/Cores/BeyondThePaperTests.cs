@@ -35,7 +35,7 @@ public sealed class BeyondThePaperTests
         world.Timeout("n1");
         MemberId impostor = new(world[2].Id.Node, new Guid(99, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1));
         world.Drop();
-        world[1].Step(new RaftInput.Received(impostor, new RaftMessage.PreVoteAnswer(1, true)));
+        world[1].Step(new RaftInput.Received(impostor, new RaftMessage.PreVoteReply(1, true)));
         Assert.Equal(RaftRole.PreCandidate, world[1].Core.Role);
 
         world.Elect(1);

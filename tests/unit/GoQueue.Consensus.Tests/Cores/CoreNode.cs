@@ -129,7 +129,7 @@ internal sealed class CoreNode
                 Reads.Add($"{ready.Ticket}@{ready.Index}");
                 world.Say($"{Id} read {ready.Ticket} ready at {ready.Index}");
                 break;
-            case RaftEffect.ReadRefused refused:
+            case RaftEffect.ReadRejected refused:
                 Reads.Add($"{refused.Ticket} refused");
                 world.Say($"{Id} read {refused.Ticket} refused");
                 break;

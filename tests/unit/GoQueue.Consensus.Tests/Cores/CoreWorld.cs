@@ -142,16 +142,16 @@ internal sealed class CoreWorld
     private static string Text(RaftMessage message) => message switch
     {
         RaftMessage.PreVote m => $"prevote? term {m.Term} last {m.LastIndex}/{m.LastTerm}",
-        RaftMessage.PreVoteAnswer m => $"prevote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
+        RaftMessage.PreVoteReply m => $"prevote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
         RaftMessage.Vote m => $"vote? term {m.Term} last {m.LastIndex}/{m.LastTerm}{(m.IsTransfer ? " transfer" : string.Empty)}",
-        RaftMessage.VoteAnswer m => $"vote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
+        RaftMessage.VoteReply m => $"vote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
         RaftMessage.Append m => $"append term {m.Term} after {m.PreviousIndex}/{m.PreviousTerm} commit {m.Commit} [{string.Join(' ', m.Entries.Select(Text))}]",
         RaftMessage.AppendAccepted m => $"accepted term {m.Term} match {m.Match}{(m.IsCounted ? string.Empty : " uncounted")}",
         RaftMessage.AppendRejected m => $"rejected term {m.Term} after {m.PreviousIndex} hint {m.HintIndex}/{m.HintTerm}",
         RaftMessage.Heartbeat m => $"heartbeat term {m.Term} round {m.Round} commit {m.Commit}",
-        RaftMessage.HeartbeatAnswer m => $"alive term {m.Term} round {m.Round}{(m.IsCounted ? string.Empty : " uncounted")}",
+        RaftMessage.HeartbeatAck m => $"alive term {m.Term} round {m.Round}{(m.IsCounted ? string.Empty : " uncounted")}",
         RaftMessage.SnapshotChunk m => $"snapshot term {m.Term} of {m.Index}/{m.IndexTerm} at {m.Position} of {m.TotalBytes}, {m.Data.Length} bytes",
-        RaftMessage.SnapshotAnswer m => $"snapshot answer term {m.Term} of {m.Index} next {m.NextPosition} match {m.Match}",
+        RaftMessage.SnapshotAck m => $"snapshot answer term {m.Term} of {m.Index} next {m.NextPosition} match {m.Match}",
         RaftMessage.TimeoutNow m => $"timeout now term {m.Term}",
         _ => message.ToString(),
     };

@@ -14,7 +14,7 @@ public sealed class PaperTests
         CoreNode leader = world.Elect(1);
         long term = leader.Core.Term;
 
-        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.HeartbeatAnswer(term + 1, 0, true)));
+        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.HeartbeatAck(term + 1, 0, true)));
         Assert.Equal((RaftRole.Follower, term + 1), (leader.Core.Role, leader.Core.Term));
 
         world.Tell();
@@ -125,7 +125,7 @@ public sealed class PaperTests
         world[1].IsFlushHeld = true;
         world.Advance(TimeSpan.FromSeconds(1));
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteAnswer or RaftMessage.Vote or RaftMessage.VoteAnswer);
+        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
         Assert.Equal(RaftRole.Leader, world[1].Core.Role);
         world.Drop();
         long old = before + 1;
@@ -180,7 +180,7 @@ public sealed class PaperTests
     {
         CoreWorld world = new(3);
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteAnswer or RaftMessage.Vote or RaftMessage.VoteAnswer);
+        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
         MembershipChange.AddLearner four = new(CoreWorld.Member(4));
         Assert.Equal(ErrorCode.MetadataUnavailable, world[1].Core.Check(four)?.Code);
 
@@ -224,10 +224,10 @@ public sealed class PaperTests
     {
         CoreWorld world = new(3);
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteAnswer or RaftMessage.Vote or RaftMessage.VoteAnswer);
+        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
         CoreNode leader = world[1];
         leader.Step(new RaftInput.Read([1]));
-        world.Deliver((_, _, message) => message is RaftMessage.Heartbeat or RaftMessage.HeartbeatAnswer { Round: > 0 });
+        world.Deliver((_, _, message) => message is RaftMessage.Heartbeat or RaftMessage.HeartbeatAck { Round: > 0 });
         Assert.Empty(leader.Reads);
 
         world.Deliver();

@@ -14,20 +14,20 @@ public sealed class FollowCallTests
     [Fact]
     public void A_question_is_what_the_table_says()
     {
-        FollowQuestion question = new(Commit: 5, Verified: 7, Term: -1, IsCounted: true, SnapshotIndex: 4, SnapshotHeld: 3);
+        FollowLogRequest question = new(Commit: 5, Verified: 7, Term: -1, IsCounted: true, SnapshotIndex: 4, SnapshotHeld: 3);
         using SharedBuffer bytes = question.Write();
 
         Assert.Equal("01" + "0000000000000005" + "0000000000000007" + "FFFFFFFFFFFFFFFF" + "01" + "0000000000000004" + "0000000000000003", Convert.ToHexString(bytes.Span));
-        Assert.Equal(question, FollowQuestion.Read(bytes.Span));
+        Assert.Equal(question, FollowLogRequest.Read(bytes.Span));
     }
 
     [Fact]
     public void An_answer_is_read_as_it_was_written_and_damage_is_refused()
     {
-        FollowAnswer answer = new(3, Leader, 9, 6, [new LogItem(2, RaftEntryKind.Command, new byte[] { 1, 2 }), new LogItem(3, RaftEntryKind.NoOp, default)], new SnapshotPiece(4, 9, 3, new byte[] { 7 }));
+        FollowLogResponse answer = new(3, Leader, 9, 6, [new LogItem(2, RaftEntryKind.Command, new byte[] { 1, 2 }), new LogItem(3, RaftEntryKind.NoOp, default)], new SnapshotPiece(4, 9, 3, new byte[] { 7 }));
         using SharedBuffer bytes = answer.Write();
 
-        FollowAnswer? read = FollowAnswer.Read(bytes.Span);
+        FollowLogResponse? read = FollowLogResponse.Read(bytes.Span);
 
         Assert.NotNull(read);
         Assert.Equal((3L, Leader, 9L, 6L), (read.Term, read.Leader!.Value, read.Commit, read.Start));
@@ -36,7 +36,7 @@ public sealed class FollowCallTests
         Assert.Equal([7], read.Snapshot.Data.ToArray());
         for (int length = 0; length < bytes.Length; length++)
         {
-            Assert.Null(FollowAnswer.Read(bytes.Span[..length]));
+            Assert.Null(FollowLogResponse.Read(bytes.Span[..length]));
         }
 
         Random random = new(1);
@@ -45,7 +45,7 @@ public sealed class FollowCallTests
         {
             bytes.Span.CopyTo(damaged);
             damaged[random.Next(damaged.Length)] = (byte)random.Next(256);
-            _ = FollowAnswer.Read(damaged); // whatever it answers, it ends and takes no memory beyond the bytes
+            _ = FollowLogResponse.Read(damaged); // whatever it answers, it ends and takes no memory beyond the bytes
         }
     }
 

@@ -38,11 +38,11 @@ public sealed class LostLeadTests
 
     private sealed class Hesitant(IRaftEngine engine, RaftStart start, Action whenAboutToPropose) : TracedEngine(engine, start, new CommitTrace(3), seed: 1)
     {
-        public override Error? RefusesProposals
+        public override Error? ProposalError
         {
             get
             {
-                Error? refused = base.RefusesProposals;
+                Error? refused = base.ProposalError;
                 if (refused is null)
                 {
                     whenAboutToPropose();

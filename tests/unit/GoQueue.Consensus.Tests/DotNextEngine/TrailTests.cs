@@ -23,10 +23,10 @@ public sealed class TrailTests
     [InlineData(typeof(IAuditTrail<IRaftLogEntry>))]
     public void Only_the_storage_of_members_is_left_to_the_base_class(Type port)
     {
-        InterfaceMapping map = typeof(DotNextTrail).GetInterfaceMap(port);
+        InterfaceMapping map = typeof(DotNextLogAdapter).GetInterfaceMap(port);
 
         string[] inherited = [.. map.InterfaceMethods.Zip(map.TargetMethods)
-            .Where(pair => !pair.First.IsStatic && pair.Second?.DeclaringType != typeof(DotNextTrail))
+            .Where(pair => !pair.First.IsStatic && pair.Second?.DeclaringType != typeof(DotNextLogAdapter))
             .Select(pair => pair.First.Name)
             .Where(name => name is not ("get_ConfigurationStorage" or "set_ConfigurationStorage"))];
 

@@ -219,7 +219,7 @@ public sealed class FormationMachineTests
         FormationMachine machine = new(Options(index, [], null), null, NewId);
         foreach (PeerAddress address in List)
         {
-            machine.Know(address);
+            machine.AddAddress(address);
         }
 
         return machine;

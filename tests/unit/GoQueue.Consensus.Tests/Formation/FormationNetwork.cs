@@ -57,7 +57,7 @@ internal sealed class FormationNetwork
     public void Find(NodeId id, NodeId other)
     {
         nodes[id].Known.Add(other);
-        nodes[id].Machine.Know(new PeerAddress(other, other.Value, 7000));
+        nodes[id].Machine.AddAddress(new PeerAddress(other, other.Value, 7000));
     }
 
     public void Ask(NodeId from, NodeId to) => Send(from, to, wantsAnswer: true);
@@ -177,7 +177,7 @@ internal sealed class FormationNetwork
         node.Machine = new FormationMachine(optionsOf(node.Id) with { Incarnation = node.Incarnation }, read, NewId);
         foreach (NodeId other in node.Known)
         {
-            node.Machine.Know(new PeerAddress(other, other.Value, 7000));
+            node.Machine.AddAddress(new PeerAddress(other, other.Value, 7000));
         }
     }
 

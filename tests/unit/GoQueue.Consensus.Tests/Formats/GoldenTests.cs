@@ -129,10 +129,10 @@ public sealed class GoldenTests
         }
 
         Error refused = new(ErrorCode.NotController, "n1 leads, not n2");
-        Assert.Equal(Golden("answer-ok"), PeerCalls.WriteAnswer(42L).Span.ToArray());
-        Assert.Equal(42, PeerCalls.ReadAnswer(Golden("answer-ok")).Value);
-        Assert.Equal(Golden("answer-refused"), PeerCalls.WriteAnswer(refused).Span.ToArray());
-        Assert.Equal(refused, PeerCalls.ReadAnswer(Golden("answer-refused")).Error);
+        Assert.Equal(Golden("answer-ok"), PeerCalls.WriteResponse(42L).Span.ToArray());
+        Assert.Equal(42, PeerCalls.ReadResponse(Golden("answer-ok")).Value);
+        Assert.Equal(Golden("answer-refused"), PeerCalls.WriteResponse(refused).Span.ToArray());
+        Assert.Equal(refused, PeerCalls.ReadResponse(Golden("answer-refused")).Error);
     }
 
     internal static SortedDictionary<string, RaftMessage> Messages()
@@ -148,17 +148,17 @@ public sealed class GoldenTests
         return new(StringComparer.Ordinal)
         {
             ["message-01-prevote"] = new RaftMessage.PreVote(6, 41, 5),
-            ["message-02-prevote-answer"] = new RaftMessage.PreVoteAnswer(6, true),
+            ["message-02-prevote-answer"] = new RaftMessage.PreVoteReply(6, true),
             ["message-03-vote"] = new RaftMessage.Vote(6, 41, 5, true),
-            ["message-04-vote-answer"] = new RaftMessage.VoteAnswer(6, false),
+            ["message-04-vote-answer"] = new RaftMessage.VoteReply(6, false),
             ["message-05-append"] = new RaftMessage.Append(6, 41, 5, 40, entries),
             ["message-06-accepted"] = new RaftMessage.AppendAccepted(6, 44, true),
             ["message-07-rejected"] = new RaftMessage.AppendRejected(6, 41, 30, 4),
             ["message-08-heartbeat"] = new RaftMessage.Heartbeat(6, 77, 40),
-            ["message-09-heartbeat-answer"] = new RaftMessage.HeartbeatAnswer(6, 77, false),
+            ["message-09-heartbeat-answer"] = new RaftMessage.HeartbeatAck(6, 77, false),
             ["message-10-snapshot-chunk"] =
                 new RaftMessage.SnapshotChunk(6, 42, 5, snapshot.Bytes.Length, snapshot.Checksum, 0, Crc32C.Compute(piece.Span), piece),
-            ["message-11-snapshot-answer"] = new RaftMessage.SnapshotAnswer(6, 42, 16, 0, true),
+            ["message-11-snapshot-answer"] = new RaftMessage.SnapshotAck(6, 42, 16, 0, true),
             ["message-12-timeout-now"] = new RaftMessage.TimeoutNow(6),
         };
     }

@@ -105,9 +105,9 @@ public sealed class HostileBytesTests
         leader.Step(new RaftInput.Read([1]));
         world.Drop();
         leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.AppendAccepted(leader.Core.Term, 1000, true)));
-        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.HeartbeatAnswer(leader.Core.Term, 1000, true)));
+        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.HeartbeatAck(leader.Core.Term, 1000, true)));
         leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.AppendRejected(leader.Core.Term, 0, 1000, 1000)));
-        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.SnapshotAnswer(leader.Core.Term, 5, 7, 5, true)));
+        leader.Step(new RaftInput.Received(world[2].Id, new RaftMessage.SnapshotAck(leader.Core.Term, 5, 7, 5, true)));
 
         Assert.Equal(1, leader.Core.Commit);
         Assert.Empty(leader.Reads);

@@ -343,7 +343,7 @@ public sealed class ElectionTests
 
         MetadataOutcome.PartitionsAltered altered = cluster.Apply<MetadataOutcome.PartitionsAltered>(new AlterPartitionsCommand([stale, fresh]));
 
-        Assert.Equal((1, ErrorCode.PreconditionFailed), (altered.Applied, Assert.Single(altered.Refusals).Reason.Code));
+        Assert.Equal((1, ErrorCode.PreconditionFailed), (altered.Applied, Assert.Single(altered.Rejections).Reason.Code));
         Assert.Equal((Node(0), Node(1)), (cluster.Partition().Leader, cluster.Partition(index: 1).Leader));
     }
 

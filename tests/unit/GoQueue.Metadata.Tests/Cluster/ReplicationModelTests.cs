@@ -68,7 +68,7 @@ public sealed class ReplicationModelTests
                 foreach (PartitionImage after in cluster.Topic().Partitions)
                 {
                     PartitionImage old = before[after.Index.Value];
-                    Assert.Null(after.FindFault());
+                    Assert.Null(after.CheckConsistency());
                     Assert.True(after.LeaderEpoch >= old.LeaderEpoch && after.PartitionEpoch >= old.PartitionEpoch, "M2");
                     Assert.True(after.Leader == old.Leader || after.LeaderEpoch > old.LeaderEpoch, "M1");
                     Assert.True(ReferenceEquals(after, old) || after.PartitionEpoch > old.PartitionEpoch, "a change has a new partition epoch");

@@ -96,7 +96,7 @@ internal sealed class TestCluster
             foreach (AlterPartitionsCommand command in ControllerPolicy.Batches(changes))
             {
                 MetadataOutcome.PartitionsAltered altered = Apply<MetadataOutcome.PartitionsAltered>(command);
-                Assert.Empty(altered.Refusals);
+                Assert.Empty(altered.Rejections);
                 total += altered.Applied;
             }
         }
@@ -146,6 +146,6 @@ internal sealed class TestCluster
     public Error? Decide(PartitionChange change)
     {
         MetadataOutcome.PartitionsAltered altered = Apply<MetadataOutcome.PartitionsAltered>(new AlterPartitionsCommand([change]));
-        return altered.Refusals is [PartitionRefusal refusal, ..] ? refusal.Reason : null;
+        return altered.Rejections is [PartitionRejection refusal, ..] ? refusal.Reason : null;
     }
 }

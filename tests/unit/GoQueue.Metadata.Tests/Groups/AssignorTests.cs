@@ -25,7 +25,7 @@ public sealed class AssignorTests
 
         // Whatever the balanced answer is, members above the larger share have to give, and those below the smaller have to get.
         int[] had = [.. Enumerable.Range(0, members).Select(member => before.Sum(topic => topic.Count(holding => holding.Member == member)))];
-        int free = before.Sum(topic => topic.Count(holding => holding.Member == Subscriptions.Nobody));
+        int free = before.Sum(topic => topic.Count(holding => holding.Member == Subscriptions.Unassigned));
         int mustGive = had.Sum(count => Math.Max(0, count - loads.Max()));
         int mustGet = had.Sum(count => Math.Max(0, loads.Min() - count)) - free;
         Assert.Equal(Math.Max(mustGive, Math.Max(0, mustGet)), Moved(before, target));
@@ -46,7 +46,7 @@ public sealed class AssignorTests
             {
                 bool isRead = Enumerable.Range(0, subscriptions.Length).Any(member => some.Reads(member, topic));
                 Assert.Equal(before[topic].Length, target[topic].Length);
-                Assert.All(target[topic], owner => Assert.True(isRead ? some.Reads(owner, topic) : owner == Subscriptions.Nobody));
+                Assert.All(target[topic], owner => Assert.True(isRead ? some.Reads(owner, topic) : owner == Subscriptions.Unassigned));
             }
 
             Assert.Equal(target, Assignors.Assign(assignor, some, Holdings(target)));
@@ -88,7 +88,7 @@ public sealed class AssignorTests
         Assert.Equal([[0, 0], [0, 0, 0]], Assignors.Assign(Assignor.Single, three, [Free(2), Free(3)]));
         Assert.Equal([[1, 1], [1, 1, 1]], Assignors.Assign(Assignor.Single, three, [[new(1, false), new(0, true)], Free(3)])); // who has it keeps it
         Assert.Equal([[0, 0], [2, 2, 2]], Assignors.Assign(Assignor.Single, three, [Free(2), [new(2, false), .. Free(2)]]));
-        Assert.Equal([[Subscriptions.Nobody, Subscriptions.Nobody]], Assignors.Assign(Assignor.Single, Subscribe(["b"], "a"), [Free(2)]));
+        Assert.Equal([[Subscriptions.Unassigned, Subscriptions.Unassigned]], Assignors.Assign(Assignor.Single, Subscribe(["b"], "a"), [Free(2)]));
     }
 
     [Fact]
@@ -103,12 +103,12 @@ public sealed class AssignorTests
 
     private static Subscriptions Subscribe(string[] members, params string[] topics) => new([.. members.Select((names, i) => Member(Group(1), i + 1, names.Split(' ')))], topics);
 
-    private static Holding Random(Random random, int members) => random.Next(4) == 0 ? new(Subscriptions.Nobody, false) : new(random.Next(members), random.Next(3) == 0);
+    private static Holding Random(Random random, int members) => random.Next(4) == 0 ? new(Subscriptions.Unassigned, false) : new(random.Next(members), random.Next(3) == 0);
 
-    private static Holding[] Free(int count) => [.. Enumerable.Repeat(new Holding(Subscriptions.Nobody, false), count)];
+    private static Holding[] Free(int count) => [.. Enumerable.Repeat(new Holding(Subscriptions.Unassigned, false), count)];
 
     private static Holding[][] Holdings(int[][] target) => [.. target.Select(topic => topic.Select(owner => new Holding(owner, false)).ToArray())];
 
     private static int Moved(Holding[][] before, int[][] after) =>
-        before.Zip(after).Sum(topic => topic.First.Zip(topic.Second).Count(each => each.First.Member != Subscriptions.Nobody && each.First.Member != each.Second));
+        before.Zip(after).Sum(topic => topic.First.Zip(topic.Second).Count(each => each.First.Member != Subscriptions.Unassigned && each.First.Member != each.Second));
 }

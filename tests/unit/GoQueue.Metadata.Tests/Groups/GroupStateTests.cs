@@ -41,7 +41,7 @@ public sealed class GroupStateTests
         Rebalance([], [Member(Billing, 1, "a"), Member(Billing, 2, "a")], new OwnerChange(0, 1), new OwnerChange(1, 2));
         Rebalance([1], []);
 
-        Assert.Equal((true, 2), (Owner(0).IsNobody, Owner(1).Member));
+        Assert.Equal((true, 2), (Owner(0).IsUnassigned, Owner(1).Member));
         Assert.True(Now.IsRebalancing);
         Assert.Equal(ErrorCode.FencedMember, Now.FindMember(new MemberId(Billing, 1).ToString()).Error.Code);
 

@@ -106,7 +106,7 @@ internal sealed class ModelNode(NodeId id, ReplicaOptions options)
     /// <summary>The log ends at its new end; what was promised of the rest is void.</summary>
     public void WasCut()
     {
-        Replica.LogWasCut(new Offset(Log.End));
+        Replica.LogWasTruncated(new Offset(Log.End));
         Start = (Replica.PromisedStart, Replica.LogStart);
     }
 }

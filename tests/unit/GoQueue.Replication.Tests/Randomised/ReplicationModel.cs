@@ -266,7 +266,7 @@ internal sealed partial class ReplicationModel
         FetchVerdict verdict = leader.Replica.Fetched(follower.Id, brokerEpoch, position, Offset.Zero, leader.Log, now);
         int from = (int)position.FetchOffset.Value;
         List<(int Epoch, int Value)> data = verdict.IsServed ? leader.Log.Slice(from, BatchLimit) : [];
-        FetchAnswer answer = new(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leader.Replica.HighWatermark, Offset.Zero)
+        PartitionFetchResponse answer = new(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leader.Replica.HighWatermark, Offset.Zero)
         {
             PromisedStart = leader.Replica.PromisedStart,
             LogStart = leader.Replica.LogStart,
@@ -274,14 +274,14 @@ internal sealed partial class ReplicationModel
         Send(() => Answer(follower, asking, answer, data));
     }
 
-    private void Answer(ModelNode follower, PartitionReplica asking, FetchAnswer answer, List<(int Epoch, int Value)> data)
+    private void Answer(ModelNode follower, PartitionReplica asking, PartitionFetchResponse answer, List<(int Epoch, int Value)> data)
     {
         if (!follower.IsUp || !ReferenceEquals(follower.Replica, asking))
         {
             return; // a connection of an earlier life
         }
 
-        FollowerStep step = follower.Replica.Answered(answer, Offset.Zero, follower.Log);
+        FollowerStep step = follower.Replica.HandleFetchResponse(answer, Offset.Zero, follower.Log);
         if (step.Move == FollowerMove.Truncate)
         {
             Truncations++;

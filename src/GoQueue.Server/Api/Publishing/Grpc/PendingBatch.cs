@@ -20,7 +20,7 @@ internal sealed class PendingBatch
     private SharedBuffer? batch;
     private int knownPartitions;
     private PublishStreamCall? stream;
-    private ValueTaskAwaiter<PublishReceipt> answer;
+    private ValueTaskAwaiter<PublishReceipt> awaiter;
 
     public PendingBatch()
     {
@@ -41,7 +41,7 @@ internal sealed class PendingBatch
 
     public TopicPartition Partition { get; set; }
 
-    public PublishLine Line { get; set; } = null!;
+    public PendingBatchQueue Queue { get; set; } = null!;
 
     /// <summary>The producer ID of a transactional batch; otherwise none.</summary>
     public ProducerId Transaction =>
@@ -62,7 +62,7 @@ internal sealed class PendingBatch
     public LeaderHint? Leader { get; set; }
 
     /// <summary>Set under the stream's lock, after the receipt.</summary>
-    public bool IsAnswered { get; set; }
+    public bool IsCompleted { get; set; }
 
     public PendingBatch? Next { get; set; }
 
@@ -107,26 +107,26 @@ internal sealed class PendingBatch
         Leader = null;
         ThrottledMillis = 0;
         Exceeded = null;
-        IsAnswered = false;
+        IsCompleted = false;
     }
 
     private void WaitFor(ValueTask<PublishReceipt> task)
     {
-        answer = task.GetAwaiter();
-        if (answer.IsCompleted)
+        awaiter = task.GetAwaiter();
+        if (awaiter.IsCompleted)
         {
             Complete();
         }
         else
         {
-            answer.UnsafeOnCompleted(completed);
+            awaiter.UnsafeOnCompleted(completed);
         }
     }
 
     private void Complete()
     {
-        ValueTaskAwaiter<PublishReceipt> done = answer;
-        answer = default;
+        ValueTaskAwaiter<PublishReceipt> done = awaiter;
+        awaiter = default;
         PublishReceipt receipt;
         try
         {
@@ -138,6 +138,6 @@ internal sealed class PendingBatch
             receipt = PublishReceipt.Refused(ErrorCode.Internal, "internal server error; see the server log");
         }
 
-        stream!.Answer(this, receipt);
+        stream!.Complete(this, receipt);
     }
 }

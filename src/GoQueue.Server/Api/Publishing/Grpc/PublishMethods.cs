@@ -18,14 +18,14 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// Implements <c>Publish</c> and <c>PublishStream</c>. One pooled object is both request and response, and returns to its pool after the
 /// response is written.
 /// </summary>
-internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRefusal count, TimeProvider time)
+internal sealed class PublishMethods(ITopicRequests topics, Authorizer authorizer, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRejectedPublish count, TimeProvider time)
 {
     private const int PooledPublishes = 64;
     private const int PooledBatches = 1024;
 
     private readonly ObjectPool<UnaryPublish> publishes = new DefaultObjectPool<UnaryPublish>(new DefaultPooledObjectPolicy<UnaryPublish>(), PooledPublishes);
     private readonly ObjectPool<PendingBatch> batches = new DefaultObjectPool<PendingBatch>(new DefaultPooledObjectPolicy<PendingBatch>(), PooledBatches);
-    private readonly MovedMessages moved = new(partitions, metadata, time);
+    private readonly MessageRerouter moved = new(partitions, metadata, time);
     private uint spread;
 
     public ServerServiceDefinition Publish => ServerServiceDefinition.CreateBuilder()
@@ -53,9 +53,9 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
     {
         try
         {
-            if (publish.Prepare(topics, gate.IsOn ? new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } refusal)
+            if (publish.Prepare(topics, authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } rejection)
             {
-                throw Refusal.Of(refusal);
+                throw GrpcErrors.Of(rejection);
             }
 
             for (int i = 0; i < publish.TooLarge; i++)
@@ -65,13 +65,13 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
 
             if (quotas.IsOn && await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.PublishRate, publish.RequestBytes) is { } exceeded)
             {
-                throw Refusal.Of(exceeded);
+                throw GrpcErrors.Of(exceeded);
             }
 
             bool hasDeadline = call.Deadline != DateTime.MaxValue;
             publish.Send(partitions, mayBeLeft: hasDeadline);
             await publish.ReceiveAsync(moved, hasDeadline ? call.CancellationToken : CancellationToken.None);
-            return PublishResponseWriter.CommonRefusal(publish) is { } common ? throw Refusal.Of(common, isRecognised: false) : publish;
+            return PublishResponseWriter.CommonError(publish) is { } common ? throw GrpcErrors.Of(common, isRecognised: false) : publish;
         }
         catch
         {
@@ -91,7 +91,7 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
         PendingBatch batch = batches.Get();
         return batch.TryRead(message.PayloadAsReadOnlySequence())
             ? batch
-            : throw Refusal.Of(ErrorCode.MalformedRequest, "the request is not a valid PublishStreamRequest");
+            : throw GrpcErrors.Of(ErrorCode.MalformedRequest, "the request is not a valid PublishStreamRequest");
     }
 
     private void WriteBatch(PendingBatch batch, SerializationContext message)
@@ -101,7 +101,7 @@ internal sealed class PublishMethods(ITopicRequests topics, AccessGate gate, IPa
         batches.Return(batch);
     }
 
-    private Task PublishStreamAsync(IAsyncStreamReader<PendingBatch> requests, IServerStreamWriter<PendingBatch> answers, ServerCallContext call) =>
-        new PublishStreamCall(new AnswerStream<PendingBatch>(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(gate, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
+    private Task PublishStreamAsync(IAsyncStreamReader<PendingBatch> requests, IServerStreamWriter<PendingBatch> responses, ServerCallContext call) =>
+        new PublishStreamCall(new GrpcResponseStream<PendingBatch>(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
             .RunAsync(requests, call.CancellationToken);
 }

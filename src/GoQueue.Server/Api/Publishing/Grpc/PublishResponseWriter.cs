@@ -11,7 +11,7 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 internal static class PublishResponseWriter
 {
     /// <summary>Returns the error if all messages failed with the same code, which fails the whole call. Otherwise returns null.</summary>
-    public static Error? CommonRefusal(UnaryPublish publish)
+    public static Error? CommonError(UnaryPublish publish)
     {
         Error first = ResultOf(publish, publish.Messages[0]).Error;
         if (first.Code == ErrorCode.None)
@@ -56,20 +56,20 @@ internal static class PublishResponseWriter
 
     private static Result ResultOf(UnaryPublish publish, in PublishedMessage message)
     {
-        if (message.Refusal.Code != ErrorCode.None)
+        if (message.Rejection.Code != ErrorCode.None)
         {
-            return new Result(message.Partition, Offset.None.Value, 0, message.Refusal, IsRepeat: false);
+            return new Result(message.Partition, Offset.None.Value, 0, message.Rejection, IsRepeat: false);
         }
 
         ref readonly PublishReceipt receipt = ref publish.Batches[message.Batch].Receipt;
         StoredMessage stored = receipt.Find(message.Delta);
-        bool isDatedByOthers = stored.IsRepeat || publish.IsDatedByLeader;
+        bool isDatedByOthers = stored.IsDuplicate || publish.UsesAppendTime;
         return new Result(
             stored.MovedTo?.Value ?? message.Partition,
             receipt.IsOk ? stored.Offset.Value : Offset.None.Value,
             !receipt.IsOk ? 0 : isDatedByOthers && !stored.Timestamp.IsNone ? stored.Timestamp.Value : message.TimestampMillis,
             receipt.Error,
-            stored.IsRepeat);
+            stored.IsDuplicate);
     }
 
     private static int SizeOf(in Result result)

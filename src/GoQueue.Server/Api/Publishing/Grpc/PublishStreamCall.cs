@@ -22,18 +22,18 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// is aborted, its response is dropped and the broker may still store it. If reading ends for any other reason, all accepted batches get
 /// responses first.
 /// </remarks>
-internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITopicRequests topics, StreamAccess access, IPartitionRoutes partitions, QuotaGate quotas, HttpContext http, GrpcLimits limits)
+internal sealed class PublishStreamCall(GrpcResponseStream<PendingBatch> responses, ITopicRequests topics, StreamAccess access, IPartitionRoutes partitions, QuotaGate quotas, HttpContext http, GrpcLimits limits)
 {
     private readonly Lock gate = new();
     private readonly StreamTopics streamTopics = new(topics, access);
-    private readonly PublishLine refusals = new();
+    private readonly PendingBatchQueue rejected = new();
     private readonly TenantShare share = quotas.ShareOf(http);
-    private readonly AsyncSignal answersCame = new();
-    private readonly AsyncSignal roomCame = new();
+    private readonly AsyncSignal responsesReady = new();
+    private readonly AsyncSignal capacityFreed = new();
     private readonly List<PendingBatch> sending = [];
 
     // Written under gate:
-    private readonly List<PublishLine> readyLines = [];
+    private readonly List<PendingBatchQueue> readyQueues = [];
     private CancellationTokenSource? ending; // null once the call is over
     private ExceptionDispatchInfo? failure;
     private long inFlightBytes;
@@ -45,7 +45,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
     /// <param name="cancellationToken">Cancelled when the client no longer waits for responses.</param>
     public async Task RunAsync(IAsyncStreamReader<PendingBatch> requests, CancellationToken cancellationToken)
     {
-        await answers.StartAsync([]);
+        await responses.StartAsync([]);
         using CancellationTokenSource own = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using CancellationTokenRegistration wake = own.Token.UnsafeRegister(static self => ((PublishStreamCall)self!).WakeBoth(), this);
         ending = own;
@@ -61,7 +61,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
                 hasReadAll = true;
             }
 
-            answersCame.Set();
+            responsesReady.Set();
             await writer;
             lock (gate)
             {
@@ -73,23 +73,23 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
     }
 
     /// <summary>Completes a batch. Thread-safe, and may be called from within <c>PublishAsync</c>.</summary>
-    public void Answer(PendingBatch batch, in PublishReceipt receipt)
+    public void Complete(PendingBatch batch, in PublishReceipt receipt)
     {
         share.Leave(batch.Bytes);
         lock (gate)
         {
             batch.Receipt = receipt;
-            batch.IsAnswered = true;
-            if (!batch.Line.HasAnswer || batch.Line.IsReady)
+            batch.IsCompleted = true;
+            if (!batch.Queue.IsHeadCompleted || batch.Queue.IsReady)
             {
                 return; // an earlier batch is pending, or the queue is already in the ready list
             }
 
-            batch.Line.IsReady = true;
-            readyLines.Add(batch.Line);
+            batch.Queue.IsReady = true;
+            readyQueues.Add(batch.Queue);
         }
 
-        answersCame.Set();
+        responsesReady.Set();
     }
 
     /// <summary>
@@ -111,7 +111,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
             PendingBatch request = requests.Current;
             if (quotas.IsOn)
             {
-                await HoldBackAsync(request, cancellationToken);
+                await ThrottleAsync(request, cancellationToken);
             }
 
             Take(request);
@@ -122,13 +122,13 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
 
             while (isFull && !cancellationToken.IsCancellationRequested)
             {
-                await roomCame.WaitAsync();
+                await capacityFreed.WaitAsync();
             }
         }
     }
 
     /// <summary>Applies quota delays. The stream is not read meanwhile, so flow control blocks the client.</summary>
-    private async ValueTask HoldBackAsync(PendingBatch request, CancellationToken cancellationToken)
+    private async ValueTask ThrottleAsync(PendingBatch request, CancellationToken cancellationToken)
     {
         Result<int> requests = await quotas.WaitAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
         Result<int> bytes = requests.IsOk ? await quotas.WaitAsync(http, QuotaResource.PublishRate, request.Bytes, cancellationToken) : requests;
@@ -139,33 +139,33 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
     /// <summary>Validates and submits a request. An invalid request gets its own error response.</summary>
     private void Take(PendingBatch request)
     {
-        Error? refusal = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target) ?? access.RefuseTransaction(request.Transaction) ?? request.Exceeded;
+        Error? rejection = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target) ?? access.AuthorizeTransaction(request.Transaction) ?? request.Exceeded;
         if (!WireAcks.TryParse(request.RequestedAcks, out Acks acks))
         {
-            refusal ??= new Error(ErrorCode.InvalidArgument, $"acks {request.RequestedAcks}: use NONE (1), LEADER (2) or ALL (3)");
+            rejection ??= new Error(ErrorCode.InvalidArgument, $"acks {request.RequestedAcks}: use NONE (1), LEADER (2) or ALL (3)");
         }
 
         request.Acks = acks;
         request.Partition = target.Partition;
-        request.Line = target.Line ?? refusals;
+        request.Queue = target.Queue ?? rejected;
         share.Enter(request.Bytes);
         lock (gate)
         {
-            request.Line.Add(request);
+            request.Queue.Add(request);
             inFlightBytes += request.Bytes;
             inFlightBatches++;
             isFull = IsAtBound();
         }
 
-        if (refusal is { } error)
+        if (rejection is { } error)
         {
-            Answer(request, PublishReceipt.Refused(error.Code, access.Leave(error).Detail));
+            Complete(request, PublishReceipt.Refused(error.Code, access.ToExternal(error).Detail));
             return;
         }
 
         try
         {
-            request.Publish(this, partitions.Here);
+            request.Publish(this, partitions.Local);
         }
         catch (Exception thrown)
         {
@@ -182,12 +182,12 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
             bool isLast = false;
             while (!isLast && !cancellationToken.IsCancellationRequested)
             {
-                await answersCame.WaitAsync();
-                isLast = TakeAnswers();
+                await responsesReady.WaitAsync();
+                isLast = TakeCompleted();
                 if (sending.Count > 0)
                 {
                     Send();
-                    await answers.FlushAsync();
+                    await responses.FlushAsync();
                 }
             }
         }
@@ -198,20 +198,20 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
     }
 
     /// <summary>Moves completed batches into <c>sending</c>. Returns true if they are the last ones.</summary>
-    private bool TakeAnswers()
+    private bool TakeCompleted()
     {
         lock (gate)
         {
-            foreach (PublishLine line in readyLines)
+            foreach (PendingBatchQueue queue in readyQueues)
             {
-                line.IsReady = false;
-                while (line.Take() is { } batch)
+                queue.IsReady = false;
+                while (queue.Take() is { } batch)
                 {
                     sending.Add(batch);
                 }
             }
 
-            readyLines.Clear();
+            readyQueues.Clear();
             return hasReadAll && inFlightBatches == sending.Count;
         }
     }
@@ -224,7 +224,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         {
             bytes += batch.Bytes;
             batch.Leader = batch.Receipt.Error.Code == ErrorCode.NotLeader ? partitions.LeaderOf(batch.Partition) : null;
-            answers.Write(batch); // also returns the batch to its pool
+            responses.Write(batch); // also returns the batch to its pool
         }
 
         lock (gate)
@@ -237,7 +237,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
         sending.Clear();
         if (!isFull)
         {
-            roomCame.Set();
+            capacityFreed.Set();
         }
     }
 
@@ -245,7 +245,7 @@ internal sealed class PublishStreamCall(AnswerStream<PendingBatch> answers, ITop
 
     private void WakeBoth()
     {
-        answersCame.Set();
-        roomCame.Set();
+        responsesReady.Set();
+        capacityFreed.Set();
     }
 }

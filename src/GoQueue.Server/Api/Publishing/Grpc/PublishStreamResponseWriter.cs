@@ -23,7 +23,7 @@ internal static class PublishStreamResponseWriter
         int size = WireSize.UInt64(batch.CorrelationId) + WireSize.Int64(receipt.BaseOffset.Value) + WireSize.Int64((int)receipt.Error.Code)
             + (detailSize == 0 ? 0 : WireSize.Bytes(detailSize)) + WireSize.Int64(timestamp)
             + (receipt.IsOk ? WireDurability.FieldSize(batch.Acks, receipt.Replicas, receipt.Flushed) : 0) + (hint.IsEmpty ? 0 : WireSize.Bytes(hint.Length)) + WireSize.Int64(batch.ThrottledMillis);
-        foreach (RepeatedMessage repeat in receipt.Repeats ?? [])
+        foreach (DeduplicatedMessage repeat in receipt.Duplicates ?? [])
         {
             size += WireSize.Bytes(SizeOf(repeat));
         }
@@ -46,7 +46,7 @@ internal static class PublishStreamResponseWriter
             writer.Bytes(7, hint);
         }
 
-        foreach (RepeatedMessage repeat in receipt.Repeats ?? [])
+        foreach (DeduplicatedMessage repeat in receipt.Duplicates ?? [])
         {
             writer.BytesPrefix(8, SizeOf(repeat));
             writer.Int64(1, repeat.Index);
@@ -60,7 +60,7 @@ internal static class PublishStreamResponseWriter
         message.Complete();
     }
 
-    private static int SizeOf(in RepeatedMessage repeat) => WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
+    private static int SizeOf(in DeduplicatedMessage repeat) => WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
 
     private static byte[] Encode(in LeaderHint leader) =>
         new V1.PartitionLeader { Node = leader.Node.Value, Endpoint = leader.Grpc?.ToString() ?? string.Empty, LeaderEpoch = leader.Epoch.Value }.ToByteArray();

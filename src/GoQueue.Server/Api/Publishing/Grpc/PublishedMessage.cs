@@ -25,7 +25,7 @@ internal struct PublishedMessage
     public int Delta;
 
     /// <summary>Set when the message never got into a batch.</summary>
-    public Error Refusal;
+    public Error Rejection;
 
     public readonly PriorityLane PriorityLane => (PriorityLane)Lane;
 }

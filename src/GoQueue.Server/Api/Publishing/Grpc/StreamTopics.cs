@@ -35,7 +35,7 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
             return new Error(ErrorCode.InvalidArgument, "the first request of a stream must specify a topic");
         }
 
-        if (access.Refuse(current.Name, ref current.Decided) is { } denied)
+        if (access.Authorize(current.Name, ref current.Decided) is { } denied)
         {
             return denied;
         }
@@ -50,7 +50,7 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
             return PartitionLookup.Unknown(image, partition);
         }
 
-        target = new StreamTarget(new TopicPartition(image.Id, new PartitionIndex(partition)), current.LineOf(image, partition));
+        target = new StreamTarget(new TopicPartition(image.Id, new PartitionIndex(partition)), current.QueueOf(image, partition));
         return null;
     }
 
@@ -69,7 +69,7 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
         }
 
         string said = name.ToString();
-        StreamTopic added = new(access.Enter(said), utf8.ToArray());
+        StreamTopic added = new(access.ToInternal(said), utf8.ToArray());
         byName.Add(said, added);
         return added;
     }
@@ -82,27 +82,27 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
         public AccessPolicy? Decided;
 
         private TopicImage? image;
-        private PublishLine?[] lines = [];
+        private PendingBatchQueue?[] lines = [];
 
         public string Name => name;
 
         public byte[] Utf8 => utf8;
 
-        public PublishLine LineOf(TopicImage now, int partition)
+        public PendingBatchQueue QueueOf(TopicImage now, int partition)
         {
             if (!ReferenceEquals(image, now))
             {
                 // A re-created topic has new partitions. An altered topic keeps its queues.
-                PublishLine?[] kept = image?.Id == now.Id ? lines : [];
-                lines = new PublishLine?[now.Partitions.Count];
+                PendingBatchQueue?[] kept = image?.Id == now.Id ? lines : [];
+                lines = new PendingBatchQueue?[now.Partitions.Count];
                 kept.AsSpan(0, Math.Min(kept.Length, lines.Length)).CopyTo(lines);
                 image = now;
             }
 
-            return lines[partition] ??= new PublishLine();
+            return lines[partition] ??= new PendingBatchQueue();
         }
     }
 }
 
 /// <summary>The destination of a streamed batch.</summary>
-internal readonly record struct StreamTarget(TopicPartition Partition, PublishLine Line);
+internal readonly record struct StreamTarget(TopicPartition Partition, PendingBatchQueue Queue);

@@ -80,9 +80,9 @@ internal sealed class UnaryPublish : IDisposable
         }
 
         Acks = acks;
-        string name = access?.Enter(request.Topic) ?? request.Topic;
+        string name = access?.ToInternal(request.Topic) ?? request.Topic;
         AccessPolicy? decided = null;
-        if ((access?.Refuse(name, ref decided) ?? access?.RefuseTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied)
+        if ((access?.Authorize(name, ref decided) ?? access?.AuthorizeTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied)
         {
             return denied;
         }
@@ -97,14 +97,14 @@ internal sealed class UnaryPublish : IDisposable
             return PartitionLookup.Unknown(topic, asked);
         }
 
-        IsDatedByLeader = topic.Settings.TimestampType == TimestampType.Append;
+        UsesAppendTime = topic.Settings.TimestampType == TimestampType.Append;
         int keyless = (int)(keylessPartition % (uint)topic.Partitions.Count);
         Pack(topic, Order(topic, keyless, now), now);
         return null;
     }
 
     /// <summary>Whether the leader replaces message timestamps with the append time.</summary>
-    public bool IsDatedByLeader { get; private set; }
+    public bool UsesAppendTime { get; private set; }
 
     /// <summary>Submits all batches in order.</summary>
     /// <param name="mayBeLeft">
@@ -113,7 +113,7 @@ internal sealed class UnaryPublish : IDisposable
     public void Send(IPartitionRoutes partitions, bool mayBeLeft)
     {
         Span<PublishedBatch> all = CollectionsMarshal.AsSpan(batches);
-        PublishRuns? runs = null;
+        OrderedPublisher? publisher = null;
         for (int i = 0; i < all.Length; i++)
         {
             ref PublishedBatch batch = ref all[i];
@@ -121,20 +121,20 @@ internal sealed class UnaryPublish : IDisposable
             bool isLast = i + 1 == all.Length || all[i + 1].Partition != batch.Partition; // batches are sorted by partition
             bool isOnly = isLast && (i == 0 || all[i - 1].Partition != batch.Partition);
             PublishRequest request = new(batch.Partition, bytes, Acks) { KnownPartitions = batch.KnownPartitions };
-            ValueTask<PublishReceipt> answer = isOnly ? partitions.PublishAsync(request) : new((runs ??= new PublishRuns(partitions)).PublishAsync(request, isLast));
-            batch.Answer = mayBeLeft && !answer.IsCompleted ? new ValueTask<PublishReceipt>(answer.AsTask()) : answer;
+            ValueTask<PublishReceipt> response = isOnly ? partitions.PublishAsync(request) : new((publisher ??= new OrderedPublisher(partitions)).PublishAsync(request, isLast));
+            batch.Completion = mayBeLeft && !response.IsCompleted ? new ValueTask<PublishReceipt>(response.AsTask()) : response;
         }
     }
 
     /// <summary>Waits for the results. Cancellation does not stop the submitted batches.</summary>
-    public async ValueTask ReceiveAsync(MovedMessages moved, CancellationToken cancellationToken)
+    public async ValueTask ReceiveAsync(MessageRerouter moved, CancellationToken cancellationToken)
     {
         for (int i = 0; i < batches.Count; i++)
         {
-            ValueTask<PublishReceipt> answer = batches[i].Answer;
-            PublishReceipt receipt = answer.IsCompletedSuccessfully || !cancellationToken.CanBeCanceled ? await answer : await answer.AsTask().WaitAsync(cancellationToken);
+            ValueTask<PublishReceipt> response = batches[i].Completion;
+            PublishReceipt receipt = response.IsCompletedSuccessfully || !cancellationToken.CanBeCanceled ? await response : await response.AsTask().WaitAsync(cancellationToken);
             PublishRequest request = new(batches[i].Partition, batches[i].Bytes!, Acks) { KnownPartitions = batches[i].KnownPartitions };
-            receipt = MovedMessages.Concerns(request, receipt) ? await moved.PublishAsync(request, receipt.Repeats) : receipt;
+            receipt = MessageRerouter.NeedsRerouting(request, receipt) ? await moved.PublishAsync(request, receipt.Duplicates) : receipt;
             CollectionsMarshal.AsSpan(batches)[i].Receipt = receipt;
         }
     }
@@ -180,7 +180,7 @@ internal sealed class UnaryPublish : IDisposable
             message.KnownPartitions = request.Partition is null ? topic.Partitions.Count : 0;
             if (mayRepeat) // includes messages without an ID, to preserve order
             {
-                (PartitionIndex first, message.KnownPartitions) = EarlierPlaces.FirstOf(topic, new PartitionIndex(message.Partition), window, now);
+                (PartitionIndex first, message.KnownPartitions) = PreSplitPartitions.FirstOf(topic, new PartitionIndex(message.Partition), window, now);
                 message.Partition = first.Value;
             }
 
@@ -210,8 +210,8 @@ internal sealed class UnaryPublish : IDisposable
         foreach (long entry in ordered)
         {
             ref PublishedMessage message = ref messages[(int)(entry & uint.MaxValue)];
-            message.Refusal = Check(message);
-            if (message.Refusal.Code != ErrorCode.None)
+            message.Rejection = Check(message);
+            if (message.Rejection.Code != ErrorCode.None)
             {
                 continue;
             }
@@ -240,7 +240,7 @@ internal sealed class UnaryPublish : IDisposable
                 if (!TryAppend(ref message, maxBytes))
                 {
                     TooLarge++;
-                    message.Refusal = new Error(ErrorCode.MessageTooLarge,
+                    message.Rejection = new Error(ErrorCode.MessageTooLarge,
                         $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}");
                 }
             }
@@ -302,6 +302,6 @@ internal struct PublishedBatch
     /// <summary>This call's reference to the batch. The broker holds its own.</summary>
     public SharedBuffer? Bytes;
 
-    public ValueTask<PublishReceipt> Answer;
+    public ValueTask<PublishReceipt> Completion;
     public PublishReceipt Receipt;
 }

@@ -13,14 +13,14 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// Packs the messages of one batch request into record batches. A partition gets a new batch when the priority changes or the batch is
 /// full, so the partition stores its messages in request order. If any message is invalid, nothing is published.
 /// </summary>
-internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
+internal sealed class BatchAssembly(TopicImage topic, PartitionChooser chooser, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
 {
     /// <summary>The size limit for the delayed messages in one log record. The last message may exceed it.</summary>
     private const long MaxDelayedBytes = 256 << 10;
 
     private readonly Dictionary<(int Partition, int? Known), OpenBatch> open = [];
     private readonly List<SealedBatch> batches = [];
-    private readonly List<(int Batch, int Delta, UnixMillis? DeliverAt)> places = [];
+    private readonly List<(int Batch, int Delta, UnixMillis? DeliverAt)> positions = [];
     private readonly Dictionary<(int Partition, int Known), OpenDelays> openDelays = [];
     private int keylessPartition = keyless ?? -1;
     private UnixMillis delaysFrom;
@@ -35,7 +35,7 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     public int KnownPartitions => isPinned || producer is not null ? 0 : topic.Partitions.Count;
 
     /// <summary>For each message: its batch, its index in that batch, and its delivery time if delayed.</summary>
-    public IReadOnlyList<(int Batch, int Delta, UnixMillis? DeliverAt)> Places => places;
+    public IReadOnlyList<(int Batch, int Delta, UnixMillis? DeliverAt)> Positions => positions;
 
     /// <summary>Reads <c>{"messages":[...]}</c>.</summary>
     /// <param name="body">The JSON.</param>
@@ -56,12 +56,12 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
                 StrictJson.CheckEscapes(ref reader);
                 if (!reader.ValueTextEquals("messages"u8))
                 {
-                    throw RequestRefusedException.Malformed("the body has an unknown field; the only valid field is messages");
+                    throw RequestRejectedException.Malformed("the body has an unknown field; the only valid field is messages");
                 }
 
                 if (seen)
                 {
-                    throw RequestRefusedException.Malformed("the field messages appears twice in the body");
+                    throw RequestRejectedException.Malformed("the field messages appears twice in the body");
                 }
 
                 seen = true;
@@ -70,17 +70,17 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
             }
 
             StrictJson.ExpectEnd(ref reader);
-            if (places.Count == 0)
+            if (positions.Count == 0)
             {
-                throw RequestRefusedException.Malformed("the body has no messages");
+                throw RequestRejectedException.Malformed("the body has no messages");
             }
 
             SealAll();
             return null;
         }
-        catch (RequestRefusedException refused)
+        catch (RequestRejectedException refused)
         {
-            return places.Count == 0 ? refused.Error : refused.Error with { Detail = $"message {places.Count} of the request: {refused.Error.Detail}" };
+            return positions.Count == 0 ? refused.Error : refused.Error with { Detail = $"message {positions.Count} of the request: {refused.Error.Detail}" };
         }
         catch (JsonException malformed)
         {
@@ -117,15 +117,15 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
         StrictJson.Expect(ref reader, JsonTokenType.StartArray, "messages");
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
-            if (places.Count == maxMessages)
+            if (positions.Count == maxMessages)
             {
-                throw RequestRefusedException.Malformed($"the request has more than {maxMessages} messages (http.max-batch-messages)");
+                throw RequestRejectedException.Malformed($"the request has more than {maxMessages} messages (http.max-batch-messages)");
             }
 
             ParsedMessage message = parser.Read(ref reader, body);
             if (idempotencyKey is not null)
             {
-                IdempotencyKey.Apply(idempotencyKey, places.Count, ref message, body, parser.Arena);
+                IdempotencyKey.Apply(idempotencyKey, positions.Count, ref message, body, parser.Arena);
             }
 
             Place(message, body, parser, now);
@@ -135,16 +135,16 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
     private void Place(in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
     {
         // All keyless messages of a request go to one partition, which produces fewer and larger batches.
-        keylessPartition = keylessPartition < 0 ? spread.Next(topic) : keylessPartition;
-        (int Partition, int? Known) target = (spread.Choose(topic, message, body, parser.Arena, keylessPartition), null);
+        keylessPartition = keylessPartition < 0 ? chooser.Next(topic) : keylessPartition;
+        (int Partition, int? Known) target = (chooser.Choose(topic, message, body, parser.Arena, keylessPartition), null);
         if (message.DeliverAt(delaysFrom) is { } deliverAt)
         {
-            PlaceLater(target.Partition, deliverAt, message, body, parser, now);
+            PlaceDelayed(target.Partition, deliverAt, message, body, parser, now);
             return;
         }
 
         if (message.Partition is null && producer is null
-            && EarlierPlaces.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
+            && PreSplitPartitions.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
         {
             target = (first.Value, known); // includes messages without an ID, to preserve order
         }
@@ -175,13 +175,13 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
             }
         }
 
-        places.Add((batch.Index, batch.Builder.Count - 1, null));
+        positions.Add((batch.Index, batch.Builder.Count - 1, null));
     }
 
     /// <summary>Adds a delayed message as a single-record batch. The delayed messages of a partition are submitted together.</summary>
-    private void PlaceLater(int partition, UnixMillis deliverAt, in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
+    private void PlaceDelayed(int partition, UnixMillis deliverAt, in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
     {
-        IdHash id = DelayedIds.Of(message, body, parser.Arena, topic, producer, places.Count);
+        IdHash id = DelayedIds.Of(message, body, parser.Arena, topic, producer, positions.Count);
         (int Partition, int Known) target = (partition, message.Partition is null ? topic.Partitions.Count : 0);
         bool isAlone = message.ScheduleKey is not null && !id.IsNone; // a duplicate must not replace a message
         if (isAlone || !openDelays.TryGetValue(target, out OpenDelays delays) || delays.Messages.Sum(static one => (long)one.Batch.Length) > MaxDelayedBytes)
@@ -203,10 +203,10 @@ internal sealed class BatchAssembly(TopicImage topic, KeylessSpread spread, int 
 
         using SharedBuffer batch = single.Build();
         delays.Messages.Add(new DelayedMessage(deliverAt, batch.Span.ToArray()) { Id = id });
-        places.Add((delays.Index, delays.Messages.Count - 1, deliverAt));
+        positions.Add((delays.Index, delays.Messages.Count - 1, deliverAt));
     }
 
-    private RequestRefusedException TooLarge() =>
+    private RequestRejectedException TooLarge() =>
         new(ErrorCode.MessageTooLarge, $"it exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
 
     /// <summary>Opens a batch and reserves its position in the publish order. Sealing fills in the bytes.</summary>

@@ -18,7 +18,7 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// <c>POST /v1/topics/{topic}/batch</c>: publishes many messages, with one result each. Returns 200 if all were stored, 207 if some were,
 /// and the first error if none was.
 /// </summary>
-internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
+internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, PartitionChooser chooser, ObjectPool<PublishScratch> scratches)
 {
     public async Task HandleAsync(HttpContext context)
     {
@@ -28,7 +28,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             return;
         }
 
-        using BatchAssembly assembly = new(topic, spread, rest.Limits.MaxBatchMessages, publish.KeylessOf(topic), publish.IdempotencyKey, publish.Producer);
+        using BatchAssembly assembly = new(topic, chooser, rest.Limits.MaxBatchMessages, publish.KeylessOf(topic), publish.IdempotencyKey, publish.Producer);
         using (RequestBody? body = await rest.ReadJsonAsync(context))
         {
             if (body is null)
@@ -36,9 +36,9 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
                 return;
             }
 
-            if (Assemble(assembly, body.Span) is { } refusal)
+            if (Assemble(assembly, body.Span) is { } rejection)
             {
-                await Problem.WriteAsync(context, refusal);
+                await Problem.WriteAsync(context, rejection);
                 return;
             }
         }
@@ -53,8 +53,8 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         await JsonReply.SendAsync(
             context,
             Array.TrueForAll(receipts, receipt => receipt.IsOk) ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
-            (Topic: context.Shown(topic.Name), Assembly: assembly, Receipts: receipts, Publish: publish),
-            static (json, in answer) => Write(json, answer.Topic, answer.Assembly, answer.Receipts, answer.Publish));
+            (Topic: context.ToExternal(topic.Name), Assembly: assembly, Receipts: receipts, Publish: publish),
+            static (json, in response) => Write(json, response.Topic, response.Assembly, response.Receipts, response.Publish));
     }
 
     private Error? Assemble(BatchAssembly assembly, ReadOnlySpan<byte> body)
@@ -75,7 +75,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         // Partitions fsync concurrently; each partition stores its batches in this order.
         Task<PublishReceipt>[] publishing = new Task<PublishReceipt>[assembly.Batches.Count];
         PublishRequest[] requests = new PublishRequest[publishing.Length];
-        PublishRuns runs = new(rest.Partitions);
+        OrderedPublisher publisher = new(rest.Partitions);
         Dictionary<int, int> sequences = [];
         for (int i = 0; i < publishing.Length; i++)
         {
@@ -96,14 +96,14 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             }
 
             requests[i] = new PublishRequest(partition, batch, publish.Acks) { KnownPartitions = assembly.Batches[i].KnownPartitions ?? assembly.KnownPartitions };
-            publishing[i] = runs.PublishAsync(requests[i] with { Batch = batch.Retain() }, isOnly);
+            publishing[i] = publisher.PublishAsync(requests[i] with { Batch = batch.Retain() }, isOnly);
         }
 
         PublishReceipt[] receipts = await Task.WhenAll(publishing);
         for (int i = 0; i < receipts.Length; i++)
         {
             using SharedBuffer? kept = requests[i].Batch;
-            receipts[i] = MovedMessages.Concerns(requests[i], receipts[i]) ? await rest.Moved().PublishAsync(requests[i], receipts[i].Repeats) : receipts[i];
+            receipts[i] = MessageRerouter.NeedsRerouting(requests[i], receipts[i]) ? await rest.Moved().PublishAsync(requests[i], receipts[i].Duplicates) : receipts[i];
         }
 
         if (publish.Producer is not null)
@@ -136,7 +136,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
     }
 
     private async Task<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
-        isByKey ? await DelayedPlaces.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now) : await requests.ScheduleAsync(partition, messages);
+        isByKey ? await DelayedPartitioner.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now) : await requests.ScheduleAsync(partition, messages);
 
     private static void Write(Utf8JsonWriter json, string topic, BatchAssembly assembly, PublishReceipt[] receipts, PublishQuery publish)
     {
@@ -144,7 +144,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
         json.WriteString("topic"u8, topic);
         json.WriteStartArray("results"u8);
         int failed = 0;
-        foreach ((int batch, int delta, UnixMillis? deliverAt) in assembly.Places)
+        foreach ((int batch, int delta, UnixMillis? deliverAt) in assembly.Positions)
         {
             PublishReceipt receipt = receipts[batch];
             json.WriteStartObject();
@@ -153,7 +153,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Keyles
             if (receipt.IsOk)
             {
                 StoredMessageJson.Write(json, message);
-                DeliveryTimes.Write(json, message.IsRepeat ? null : deliverAt);
+                DeliveryTimes.Write(json, message.IsDuplicate ? null : deliverAt);
             }
             else
             {

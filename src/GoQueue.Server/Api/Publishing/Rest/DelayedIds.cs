@@ -17,7 +17,7 @@ internal static class DelayedIds
     private const byte OfProducer = 0xFF;
 
     /// <param name="index">The index of the message in its request.</param>
-    /// <exception cref="RequestRefusedException">The request has a producer, but the topic has no deduplication window.</exception>
+    /// <exception cref="RequestRejectedException">The request has a producer, but the topic has no deduplication window.</exception>
     public static IdHash Of(in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, TopicImage topic, ProducerIdentity? producer, int index)
     {
         if (message.Id is { } own)
@@ -32,7 +32,7 @@ internal static class DelayedIds
 
         if (topic.Settings.DeduplicationWindowMillis == 0)
         {
-            throw new RequestRefusedException(
+            throw new RequestRejectedException(
                 ErrorCode.InvalidArgument,
                     $"topic {topic.Name} has no deduplication window, so a retried delayed message cannot be deduplicated: set its "
                     + "deduplicationWindow, or omit producer and number");

@@ -18,7 +18,7 @@ internal static class DeliveryTimes
     /// Parses a delivery time and returns an error message, or null. A time zone is required, because a guess could be hours off. A leap
     /// second maps to the following second.
     /// </summary>
-    public static string? WhyNotInstant(string text, out UnixMillis time) =>
+    public static string? CheckInstant(string text, out UnixMillis time) =>
         TimeParser.Parse(text, out time)
         ?? (TimeParser.LacksZone(text) ? "is a time without a zone; append Z for UTC, or an offset such as +01:00" : null);
 
@@ -36,7 +36,7 @@ internal static class DeliveryTimes
         message.Delivery = message.IsDeliveryTime ? Instant(ref reader).Value
             : isText ? Delay(ref reader)
             : reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long millis) && IsDelay(millis) ? millis
-            : throw RequestRefusedException.Malformed("delayMs is not a number of milliseconds of 0 or more");
+            : throw RequestRejectedException.Malformed("delayMs is not a number of milliseconds of 0 or more");
     }
 
     /// <summary>Writes <c>deliverAt</c> if the message is delayed.</summary>
@@ -53,7 +53,7 @@ internal static class DeliveryTimes
         StrictJson.CheckEscapes(ref reader);
         return reader.TokenType == JsonTokenType.String && OptionKinds.TryDuration(reader.GetString()!, out TimeSpan delay) && IsDelay((long)delay.TotalMilliseconds)
             ? (long)delay.TotalMilliseconds
-            : throw RequestRefusedException.Malformed($"delay is not {DurationParser.Expected}");
+            : throw RequestRejectedException.Malformed($"delay is not {DurationParser.Expected}");
     }
 
     private static UnixMillis Instant(ref Utf8JsonReader reader)
@@ -65,7 +65,7 @@ internal static class DeliveryTimes
             JsonTokenType.Number when reader.TryGetInt64(out long millis) => millis.ToString(CultureInfo.InvariantCulture),
             _ => string.Empty,
         };
-        return WhyNotInstant(text!, out UnixMillis time) is { } wrong ? throw RequestRefusedException.Malformed($"deliverAt {wrong}") : time;
+        return CheckInstant(text!, out UnixMillis time) is { } wrong ? throw RequestRejectedException.Malformed($"deliverAt {wrong}") : time;
     }
 
     private static bool IsDelay(long millis) => millis >= 0 && millis <= Latest.Value / 2;

@@ -30,18 +30,18 @@ internal static class IdempotencyKey
 
     /// <summary>Sets a message's ID from the key.</summary>
     /// <param name="index">The message's index in a batch request; null for a single publish.</param>
-    /// <exception cref="RequestRefusedException">The message already has a different ID.</exception>
+    /// <exception cref="RequestRejectedException">The message already has a different ID.</exception>
     public static void Apply(string key, int? index, ref ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena)
     {
         string id = index is null ? key : $"{key}/{index}";
         if (RecordId.Check(id, out byte[] bytes) is { } bad)
         {
-            throw new RequestRefusedException(bad.Code, $"{Name}, with the index of the message appended: {bad.Detail}");
+            throw new RequestRejectedException(bad.Code, $"{Name}, with the index of the message appended: {bad.Detail}");
         }
 
         if (message.Id is { } own && !own.Of(body, arena).SequenceEqual(bytes))
         {
-            throw new RequestRefusedException(ErrorCode.InvalidArgument,
+            throw new RequestRejectedException(ErrorCode.InvalidArgument,
                 $"{Name} gives the message the id '{id}', but its messageId is '{Encoding.UTF8.GetString(own.Of(body, arena))}': omit "
                 + "one of them");
         }

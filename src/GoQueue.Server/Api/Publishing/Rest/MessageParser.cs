@@ -35,7 +35,7 @@ internal sealed class MessageParser : IDisposable
 
     /// <summary>Reads one message, from its first token to its last. Resets the arena and the headers.</summary>
     /// <param name="transaction">Receives the extra fields of a transactional message. If null, they are unknown fields.</param>
-    /// <exception cref="RequestRefusedException">The message is invalid.</exception>
+    /// <exception cref="RequestRejectedException">The message is invalid.</exception>
     public ParsedMessage Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, NamedTransaction? transaction = null)
     {
         Clear();
@@ -53,12 +53,12 @@ internal sealed class MessageParser : IDisposable
 
         if (message.ScheduleKey is not null && message.Delivery is null)
         {
-            throw RequestRefusedException.Malformed("scheduleKey applies only to delayed messages: also specify delay or deliverAt");
+            throw RequestRejectedException.Malformed("scheduleKey applies only to delayed messages: also specify delay or deliverAt");
         }
 
         return (seen & ValueBit) != 0
             ? message
-            : throw RequestRefusedException.Malformed("the message has neither value nor valueBase64; \"value\": null writes a tombstone");
+            : throw RequestRejectedException.Malformed("the message has neither value nor valueBase64; \"value\": null writes a tombstone");
     }
 
     public void Clear()
@@ -131,7 +131,7 @@ internal sealed class MessageParser : IDisposable
             message.Id = TextOrNull(ref reader, "messageId");
             if (message.Id is { } id && RecordId.Check(id.Of(body, Arena)) is { } bad)
             {
-                throw new RequestRefusedException(bad.Code, bad.Detail);
+                throw new RequestRejectedException(bad.Code, bad.Detail);
             }
         }
         else if (reader.ValueTextEquals("delay"u8) || reader.ValueTextEquals("delayMs"u8) || reader.ValueTextEquals("deliverAt"u8))
@@ -147,7 +147,7 @@ internal sealed class MessageParser : IDisposable
         }
         else
         {
-            throw RequestRefusedException.Malformed(
+            throw RequestRejectedException.Malformed(
                 $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
                     + "valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey");
         }
@@ -167,13 +167,13 @@ internal sealed class MessageParser : IDisposable
             string name = NameOf(ref reader);
             if (!headerNames.Add(name))
             {
-                throw RequestRefusedException.Malformed(
+                throw RequestRejectedException.Malformed(
                     $"header '{StrictJson.Shorten(name)}' appears twice; specify its values as an array");
             }
 
             if (headerNames.Count > MaxHeaders)
             {
-                throw RequestRefusedException.Malformed($"the message has more than {MaxHeaders} headers");
+                throw RequestRejectedException.Malformed($"the message has more than {MaxHeaders} headers");
             }
 
             reader.Read();
@@ -194,7 +194,7 @@ internal sealed class MessageParser : IDisposable
     {
         if (headers.Count == MaxHeaders)
         {
-            throw RequestRefusedException.Malformed($"the message has more than {MaxHeaders} headers");
+            throw RequestRejectedException.Malformed($"the message has more than {MaxHeaders} headers");
         }
 
         switch (reader.TokenType)
@@ -209,7 +209,7 @@ internal sealed class MessageParser : IDisposable
                 headers.Add(new RecordHeader(name, HeaderBytes(ref reader, body, name)));
                 break;
             default:
-                throw RequestRefusedException.Malformed(
+                throw RequestRejectedException.Malformed(
                     $"header '{StrictJson.Shorten(name)}' is {StrictJson.Describe(reader.TokenType)}, expected a string, null, {{\"$base64\": \"...\"}}, or an array of those");
         }
     }
@@ -220,7 +220,7 @@ internal sealed class MessageParser : IDisposable
         StrictJson.CheckEscapes(ref reader);
         if (reader.TokenType != JsonTokenType.PropertyName || !reader.ValueTextEquals("$base64"u8))
         {
-            throw RequestRefusedException.Malformed($"header '{StrictJson.Shorten(name)}' is an object, so its only key must be $base64");
+            throw RequestRejectedException.Malformed($"header '{StrictJson.Shorten(name)}' is an object, so its only key must be $base64");
         }
 
         reader.Read();
@@ -253,7 +253,7 @@ internal sealed class MessageParser : IDisposable
         StrictJson.CheckEscapes(ref reader);
         byte[] key = Encoding.UTF8.GetBytes(reader.GetString()!);
         headers.Add(new RecordHeader(DelayHeaders.ScheduleKey, key));
-        return DelayHeaders.WhyNotScheduleKey(key) is { } wrong ? throw RequestRefusedException.Malformed(wrong) : key;
+        return DelayHeaders.WhyNotScheduleKey(key) is { } wrong ? throw RequestRejectedException.Malformed(wrong) : key;
     }
 
     private static int? PartitionOrNull(ref Utf8JsonReader reader)
@@ -266,7 +266,7 @@ internal sealed class MessageParser : IDisposable
         StrictJson.Expect(ref reader, JsonTokenType.Number, "partition");
         return reader.TryGetInt32(out int partition) && partition >= 0
             ? partition
-            : throw RequestRefusedException.Malformed("partition must be an integer of 0 or more");
+            : throw RequestRejectedException.Malformed("partition must be an integer of 0 or more");
     }
 
     private void ReadFairnessKey(ref Utf8JsonReader reader, ReadOnlySpan<byte> body)
@@ -277,7 +277,7 @@ internal sealed class MessageParser : IDisposable
         }
 
         ReadOnlySpan<byte> text = key.Of(body, Arena);
-        headers.Add(!text.IsEmpty ? new RecordHeader(FairnessKey.HeaderName, text.ToArray()) : throw RequestRefusedException.Malformed(
+        headers.Add(!text.IsEmpty ? new RecordHeader(FairnessKey.HeaderName, text.ToArray()) : throw RequestRejectedException.Malformed(
             "fairnessKey is empty: specify a value or omit the field"));
     }
 
@@ -285,21 +285,21 @@ internal sealed class MessageParser : IDisposable
     {
         if (reader.TokenType != JsonTokenType.String)
         {
-            throw RequestRefusedException.Malformed($"priority is {StrictJson.Describe(reader.TokenType)}, expected {PriorityNames.All}");
+            throw RequestRejectedException.Malformed($"priority is {StrictJson.Describe(reader.TokenType)}, expected {PriorityNames.All}");
         }
 
         StrictJson.CheckEscapes(ref reader);
         Span<byte> name = stackalloc byte[32];
         return reader.ValueSpan.Length <= name.Length && PriorityNames.TryParse(name[..reader.CopyString(name)], out PriorityLane lane)
             ? lane
-            : throw RequestRefusedException.Malformed($"priority is not {PriorityNames.All}: '{StrictJson.Shorten(reader.GetString()!)}'");
+            : throw RequestRejectedException.Malformed($"priority is not {PriorityNames.All}: '{StrictJson.Shorten(reader.GetString()!)}'");
     }
 
     private static void Once(int bit, string what, ref int seen)
     {
         if ((seen & bit) != 0)
         {
-            throw RequestRefusedException.Malformed($"the message has {what} twice");
+            throw RequestRejectedException.Malformed($"the message has {what} twice");
         }
 
         seen |= bit;

@@ -14,10 +14,10 @@ internal sealed class NamedTransaction
     private int? epoch;
     private string? topic;
 
-    /// <exception cref="RequestRefusedException">A required field is missing.</exception>
+    /// <exception cref="RequestRejectedException">A required field is missing.</exception>
     public (TransactionReference Transaction, string Topic) Named => transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
         ? (new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))), name)
-        : throw RequestRefusedException.Malformed(
+        : throw RequestRejectedException.Malformed(
             "the body requires topic, and the transactionalId, producerId and epoch that begin returned");
 
     /// <summary>Reads the current property if it is one of these fields, and leaves the reader on its value.</summary>
@@ -57,14 +57,14 @@ internal sealed class NamedTransaction
     private static long Number(ref Utf8JsonReader reader, string name, bool isThere)
     {
         Next(ref reader, name, isThere, JsonTokenType.Number);
-        return reader.TryGetInt64(out long value) ? value : throw RequestRefusedException.Malformed($"{name} is not an integer");
+        return reader.TryGetInt64(out long value) ? value : throw RequestRejectedException.Malformed($"{name} is not an integer");
     }
 
     private static void Next(ref Utf8JsonReader reader, string name, bool isThere, JsonTokenType type)
     {
         if (isThere)
         {
-            throw RequestRefusedException.Malformed($"the message has {name} twice");
+            throw RequestRejectedException.Malformed($"the message has {name} twice");
         }
 
         reader.Read();

@@ -19,7 +19,7 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// <c>POST /v1/topics/{topic}/publish</c>: publishes one message. Parses the body directly into a record batch and writes the receipt
 /// directly to the response, without intermediate objects.
 /// </summary>
-internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, KeylessSpread spread, ObjectPool<PublishScratch> scratches)
+internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, PartitionChooser chooser, ObjectPool<PublishScratch> scratches)
 {
     public async Task HandleAsync(HttpContext context)
     {
@@ -54,19 +54,19 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
             return;
         }
 
-        await AnswerAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt);
+        await RespondAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt);
     }
 
-    public static Task AnswerAsync(HttpContext context, string topic, int partition, in PublishReceipt receipt, Acks acks, UnixMillis? deliverAt) =>
-        JsonReply.SendAsync(context, StatusCodes.Status200OK, (Topic: context.Shown(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt), static (json, in answer) =>
+    public static Task RespondAsync(HttpContext context, string topic, int partition, in PublishReceipt receipt, Acks acks, UnixMillis? deliverAt) =>
+        JsonReply.SendAsync(context, StatusCodes.Status200OK, (Topic: context.ToExternal(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt), static (json, in response) =>
         {
             json.WriteStartObject();
-            json.WriteString("topic"u8, answer.Topic);
-            json.WriteNumber("partition"u8, answer.Receipt.Find(0).MovedTo?.Value ?? answer.Partition);
-            StoredMessageJson.Write(json, answer.Receipt.Find(0));
+            json.WriteString("topic"u8, response.Topic);
+            json.WriteNumber("partition"u8, response.Receipt.Find(0).MovedTo?.Value ?? response.Partition);
+            StoredMessageJson.Write(json, response.Receipt.Find(0));
             // A duplicate keeps the original's delivery time.
-            DeliveryTimes.Write(json, answer.Receipt.Find(0).IsRepeat ? null : answer.DeliverAt);
-            DurabilityJson.Write(json, answer.Acks, answer.Receipt.Replicas, answer.Receipt.Flushed);
+            DeliveryTimes.Write(json, response.Receipt.Find(0).IsDuplicate ? null : response.DeliverAt);
+            DurabilityJson.Write(json, response.Acks, response.Receipt.Replicas, response.Receipt.Flushed);
             json.WriteEndObject();
         });
 
@@ -75,7 +75,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
         using SharedBuffer batch = message.Batch;
         DelayedMessage[] delayed = [new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId }];
         PartitionIndex partition = new(message.Partition);
-        return message.KnownPartitions == 0 ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPlaces.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
+        return message.KnownPartitions == 0 ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPartitioner.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
     }
 
     private Result<PreparedMessage> Prepare(ReadOnlySpan<byte> body, TopicImage topic, in PublishQuery publish)
@@ -92,12 +92,12 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
                 IdempotencyKey.Apply(idempotencyKey, null, ref message, body, scratch.Parser.Arena);
             }
 
-            int partition = spread.Choose(topic, message, body, scratch.Parser.Arena, publish.KeylessOf(topic));
+            int partition = chooser.Choose(topic, message, body, scratch.Parser.Arena, publish.KeylessOf(topic));
             int knownPartitions = message.Partition is null ? topic.Partitions.Count : 0;
             if (message is { Partition: null, IsDelayed: false } && (message.Id is not null || publish.Producer is not null))
             {
-                TimeSpan window = publish.Producer is null ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : EarlierPlaces.ProducerWindow;
-                (PartitionIndex first, knownPartitions) = EarlierPlaces.FirstOf(topic, new PartitionIndex(partition), window, rest.Now);
+                TimeSpan window = publish.Producer is null ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : PreSplitPartitions.ProducerWindow;
+                (PartitionIndex first, knownPartitions) = PreSplitPartitions.FirstOf(topic, new PartitionIndex(partition), window, rest.Now);
                 partition = first.Value;
             }
 
@@ -110,7 +110,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Keyl
                 : new Error(ErrorCode.MessageTooLarge,
                     $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
         }
-        catch (RequestRefusedException refused)
+        catch (RequestRejectedException refused)
         {
             return refused.Error;
         }

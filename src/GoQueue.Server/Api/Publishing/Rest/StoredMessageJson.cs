@@ -11,7 +11,7 @@ internal static class StoredMessageJson
     {
         json.WriteNumber("offset"u8, message.Offset.Value);
         json.WriteNumber("timestamp"u8, message.Timestamp.Value);
-        if (message.IsRepeat)
+        if (message.IsDuplicate)
         {
             json.WriteBoolean("duplicate"u8, true);
         }

@@ -12,7 +12,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// Writes stored batches into a subscription response unchanged, after one field header. Batches are inspected only if messages must be
 /// counted.
 /// </summary>
-internal sealed class BatchesWriter(AnswerStream<ISubscriptionAnswer> answers, Offset from, long maxMessages) : ISubscriptionAnswer
+internal sealed class BatchesWriter(GrpcResponseStream<ISubscriptionWriter> responses, Offset from, long maxMessages) : ISubscriptionWriter
 {
     private long delivered;
 
@@ -34,11 +34,11 @@ internal sealed class BatchesWriter(AnswerStream<ISubscriptionAnswer> answers, O
 
         if (length > 0) // otherwise the fetch timed out without data
         {
-            answers.Write(this);
+            responses.Write(this);
         }
 
         result = null;
-        return length > 0 ? answers.FlushAsync() : ValueTask.CompletedTask;
+        return length > 0 ? responses.FlushAsync() : ValueTask.CompletedTask;
     }
 
     public void WriteTo(SerializationContext message)

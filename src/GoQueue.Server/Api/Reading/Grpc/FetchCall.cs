@@ -22,7 +22,7 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
     private const int MaxRounds = 64;
     private const int TopicIdLength = 32;
 
-    private readonly MessageBuffer answer = new();
+    private readonly MessageBuffer response = new();
     private readonly int maxMessages = request.MaxMessages == 0 ? DefaultMessages : Math.Min(request.MaxMessages, limits.MaxFetchMessages);
     private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
     private readonly LeaderEpoch? asked = request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null;
@@ -34,23 +34,23 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
     private bool isFull;
 
     /// <summary>The response size in bytes.</summary>
-    public int Length => answer.Length;
+    public int Length => response.Length;
 
     public async ValueTask RunAsync(CancellationToken cancellationToken)
     {
         TopicPartition partition = target.Partition;
         if (request.MaxMessages < 0 || request.MaxBytes < 0 || request.WaitMs < 0)
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument, "max_messages, max_bytes and wait_ms must not be negative");
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, "max_messages, max_bytes and wait_ms must not be negative");
         }
 
         StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);
-        if (start.Mistake(asked) is { } mistake)
+        if (start.Validate(asked) is { } error)
         {
-            throw Refusal.Of(mistake);
+            throw GrpcErrors.Of(error);
         }
 
-        next = (await start.ResolveAsync(partitions, partition, cancellationToken)).OrRefuse(partitions, partition);
+        next = (await start.ResolveAsync(partitions, partition, cancellationToken)).OrThrowRpc(partitions, partition);
 
         TimeSpan wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, limits.MaxFetchWait.TotalMilliseconds));
         long began = time.GetTimestamp();
@@ -65,13 +65,13 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
             using FetchResult result = await partitions.FetchAsync(fetch, cancellationToken);
             if (!result.IsOk)
             {
-                throw Refusal.Of(result, partitions, partition);
+                throw GrpcErrors.Of(result, partitions, partition);
             }
 
             Offset before = next;
             if (Decode(result) is { } damage)
             {
-                throw Refusal.Of(damage);
+                throw GrpcErrors.Of(damage);
             }
 
             // Keep reading while the batches contain only state records or expired messages. After too many rounds, return an empty
@@ -87,13 +87,13 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
     /// <summary>Writes the response and disposes the call.</summary>
     public void WriteTo(SerializationContext message)
     {
-        message.SetPayloadLength(answer.Length);
-        message.GetBufferWriter().Write(answer.Written);
+        message.SetPayloadLength(response.Length);
+        message.GetBufferWriter().Write(response.Written);
         message.Complete();
         Dispose();
     }
 
-    public void Dispose() => answer.Dispose();
+    public void Dispose() => response.Dispose();
 
     private Error? Decode(FetchResult result)
     {
@@ -132,9 +132,9 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
         }
 
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? damage);
-        if (damage is { } refused)
+        if (damage is { } error)
         {
-            return StoredBatch.Unreadable(header, refused);
+            return StoredBatch.Unreadable(header, error);
         }
 
         foreach (Record record in reader)
@@ -147,13 +147,13 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
             if (RecordTtl.TryShow(record, now, isCompacted, out Record shown))
             {
                 int size = MessageEncoder.FieldSize(shown, header.Lane, request.Partition, valueLimit);
-                if (count == maxMessages || (count > 0 && answer.Length + size > maxBytes))
+                if (count == maxMessages || (count > 0 && response.Length + size > maxBytes))
                 {
                     isFull = true;
                     return null;
                 }
 
-                MessageEncoder.Append(answer, 1, shown, header.Lane, request.Partition, valueLimit);
+                MessageEncoder.Append(response, 1, shown, header.Lane, request.Partition, valueLimit);
                 count++;
             }
 
@@ -172,7 +172,7 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
     {
         int size = WireSize.Int64(next.Value) + WireSize.Int64(result.HighWatermark.Value) + WireSize.Int64(result.LogStartOffset.Value)
             + WireSize.OptionalInt32(last.Value) + WireSize.Bytes(TopicIdLength);
-        WireWriter writer = new(answer.Extend(size));
+        WireWriter writer = new(response.Extend(size));
         writer.Int64(2, next.Value);
         writer.Int64(3, result.HighWatermark.Value);
         writer.Int64(4, result.LogStartOffset.Value);

@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// the size limit. Writes at most one decompressed batch without waiting for the client.
 /// </summary>
 internal sealed class MessagesWriter(
-    AnswerStream<ISubscriptionAnswer> answers, PartitionIndex partition, Offset from, long maxMessages, int maxBytes, TimeProvider time, bool isCompacted) : ISubscriptionAnswer
+    GrpcResponseStream<ISubscriptionWriter> responses, PartitionIndex partition, Offset from, long maxMessages, int maxBytes, TimeProvider time, bool isCompacted) : ISubscriptionWriter
 {
     private const int KeepAtMost = 4 << 20; // buffer capacity that an idle subscription may retain
 
@@ -36,20 +36,20 @@ internal sealed class MessagesWriter(
                 if (damage is { } error)
                 {
                     Cut(result);
-                    throw Refusal.Of(error); // earlier responses are still sent
+                    throw GrpcErrors.Of(error); // earlier responses are still sent
                 }
 
-                if (answers.UnsentBytes > maxBytes)
+                if (responses.UnsentBytes > maxBytes)
                 {
-                    await answers.FlushAsync();
+                    await responses.FlushAsync();
                 }
             }
         }
 
         Cut(result);
-        if (answers.UnsentBytes > 0)
+        if (responses.UnsentBytes > 0)
         {
-            await answers.FlushAsync();
+            await responses.FlushAsync();
         }
 
         if (largest > KeepAtMost)
@@ -79,9 +79,9 @@ internal sealed class MessagesWriter(
         if (!header.IsControl)
         {
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? refused);
-            if (refused is { } why)
+            if (refused is { } reason)
             {
-                damage = StoredBatch.Unreadable(header, why);
+                damage = StoredBatch.Unreadable(header, reason);
                 return batch.Length;
             }
 
@@ -141,7 +141,7 @@ internal sealed class MessagesWriter(
         writer.Int64(4, result.HighWatermark.Value);
         writer.Int64(5, result.LogStartOffset.Value);
         writer.OptionalInt32(6, last.Value);
-        answers.Write(this);
+        responses.Write(this);
         largest = Math.Max(largest, buffer.Length);
         buffer.Clear();
     }

@@ -16,7 +16,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>Implements <c>Fetch</c> and <c>Subscribe</c>, with generated request types and hand-written response serialization.</summary>
-internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionPlaces places, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
+internal sealed class ReadMethods(ITopicRequests topics, Authorizer authorizer, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionLimiter limiter, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
 {
     public ServerServiceDefinition Fetch => ServerServiceDefinition.CreateBuilder()
         .AddMethod(
@@ -24,31 +24,31 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IParti
                 MethodType.Unary,
                 "Fetch",
                 static message => V1.FetchRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
-                static (answer, message) => answer.WriteTo(message)),
+                static (response, message) => response.WriteTo(message)),
             FetchAsync)
         .Build();
 
     public ServerServiceDefinition Subscribe => ServerServiceDefinition.CreateBuilder()
         .AddMethod(
-            HotMethod.Of<V1.SubscribeRequest, ISubscriptionAnswer>(
+            HotMethod.Of<V1.SubscribeRequest, ISubscriptionWriter>(
                 MethodType.ServerStreaming,
                 "Subscribe",
                 static message => V1.SubscribeRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
-                static (answer, message) => answer.WriteTo(message)),
+                static (writer, message) => writer.WriteTo(message)),
             SubscribeAsync)
         .Build();
 
     private async Task<FetchCall> FetchAsync(V1.FetchRequest request, ServerCallContext call)
     {
-        OrRefuse(gate.Refuse(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
-        OrRefuse(await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.ReadRate, 0));
+        ThrowIfDenied(authorizer.Authorize(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
+        ThrowIfDenied(await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.ReadRate, 0));
         PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call.CancellationToken);
         FetchCall fetch = new(request, target, partitions, limits, time);
         try
         {
             await fetch.RunAsync(call.CancellationToken);
-            await quotas.HaveReadAsync(call.GetHttpContext(), fetch.Length);
-            OrRefuse(gate.RefuseAfterWait(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
+            await quotas.ChargeReadAsync(call.GetHttpContext(), fetch.Length);
+            ThrowIfDenied(authorizer.Reauthorize(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
             return fetch;
         }
         catch
@@ -58,34 +58,34 @@ internal sealed class ReadMethods(ITopicRequests topics, AccessGate gate, IParti
         }
     }
 
-    private async Task SubscribeAsync(V1.SubscribeRequest request, IServerStreamWriter<ISubscriptionAnswer> answers, ServerCallContext call)
+    private async Task SubscribeAsync(V1.SubscribeRequest request, IServerStreamWriter<ISubscriptionWriter> responses, ServerCallContext call)
     {
-        using IDisposable place = places.Enter(call.GetHttpContext());
-        StreamAccess access = new(gate, call.GetHttpContext(), AccessActions.Consume);
+        using IDisposable place = limiter.Enter(call.GetHttpContext());
+        StreamAccess access = new(authorizer, call.GetHttpContext(), AccessActions.Consume);
         AccessPolicy? decided = null;
-        request.Topic = access.Enter(request.Topic);
-        OrRefuse(access.Refuse(request.Topic, ref decided));
+        request.Topic = access.ToInternal(request.Topic);
+        ThrowIfDenied(access.Authorize(request.Topic, ref decided));
         PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call.CancellationToken);
-        AnswerStream<ISubscriptionAnswer> stream = new(answers, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog));
+        GrpcResponseStream<ISubscriptionWriter> stream = new(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog));
         await new SubscribeCall(request, target, stream, MaySendAsync, partitions, limits, time).RunAsync(call.CancellationToken);
 
         async ValueTask<TimeSpan> MaySendAsync(long bytes)
         {
             TimeSpan throttled = await quotas.PaceAsync(call.GetHttpContext(), QuotaResource.ReadRate, bytes, call.CancellationToken);
-            OrRefuse(access.Refuse(request.Topic, ref decided));
+            ThrowIfDenied(access.Authorize(request.Topic, ref decided));
             return throttled;
         }
     }
 
-    private static void OrRefuse(Error? denied)
+    private static void ThrowIfDenied(Error? denied)
     {
         if (denied is { } error)
         {
-            throw Refusal.Of(error);
+            throw GrpcErrors.Of(error);
         }
     }
 
     private async ValueTask<PartitionTarget> FindAsync(string topic, string topicId, int partition, CancellationToken cancellationToken) =>
-        (await PartitionLookup.FindAsync(topics, topic, topicId, partition, cancellationToken)).TryGet(out PartitionTarget target, out Error refused) ? target
-            : throw (refused.Code == ErrorCode.LogTruncated ? Refusal.Of(refused, diverging: (LeaderEpoch.None, Offset.Zero)) : Refusal.Of(refused));
+        (await PartitionLookup.FindAsync(topics, topic, topicId, partition, cancellationToken)).TryGet(out PartitionTarget target, out Error error) ? target
+            : throw (error.Code == ErrorCode.LogTruncated ? GrpcErrors.Of(error, diverging: (LeaderEpoch.None, Offset.Zero)) : GrpcErrors.Of(error));
 }

@@ -13,7 +13,7 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
 
     /// <summary>Validates the position. Returns null if it is valid.</summary>
     /// <param name="lastEpoch">Epoch of the record before the offset, if the reader named one.</param>
-    public Error? Mistake(LeaderEpoch? lastEpoch) =>
+    public Error? Validate(LeaderEpoch? lastEpoch) =>
         lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End) ? new Error(ErrorCode.InvalidArgument,
             "last_epoch must be 0 or more and requires an offset of 0 or more")
             : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation must be COMMITTED (1) or UNCOMMITTED (2)")

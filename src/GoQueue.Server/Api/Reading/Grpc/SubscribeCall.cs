@@ -18,7 +18,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// Called with the byte count before each send. Throws if the client has lost access, and applies quota delays.
 /// </param>
 internal sealed class SubscribeCall(
-    V1.SubscribeRequest request, PartitionTarget target, AnswerStream<ISubscriptionAnswer> answers, Func<long, ValueTask<TimeSpan>> maySend, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time)
+    V1.SubscribeRequest request, PartitionTarget target, GrpcResponseStream<ISubscriptionWriter> responses, Func<long, ValueTask<TimeSpan>> maySend, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time)
 {
     /// <summary>Response header: the epoch of the record before the offset asked for, when there is nothing to read there yet.</summary>
     public const string LastEpochHeader = "goqueue-last-epoch";
@@ -43,23 +43,23 @@ internal sealed class SubscribeCall(
         TopicPartition partition = target.Partition;
         if (request.MaxMessages < 0 || request.MaxBytes < 0 || !Enum.IsDefined(request.Format))
         {
-            throw Refusal.Of(ErrorCode.InvalidArgument,
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument,
                 "max_messages and max_bytes must not be negative, and format must be MESSAGES (1) or BATCHES (2)");
         }
 
         StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);
-        if (start.Mistake(request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null) is { } mistake)
+        if (start.Validate(request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null) is { } error)
         {
-            throw Refusal.Of(mistake);
+            throw GrpcErrors.Of(error);
         }
 
         // Only the leader can resolve a timestamp or the log end.
-        Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : partitions.Here, partition, cancellationToken)).OrRefuse(partitions, partition);
+        Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : partitions.Local, partition, cancellationToken)).OrThrowRpc(partitions, partition);
         FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
         if (!first.IsOk)
         {
             first.Dispose();
-            throw Refusal.Of(first, partitions, partition);
+            throw GrpcErrors.Of(first, partitions, partition);
         }
 
         try
@@ -70,7 +70,7 @@ internal sealed class SubscribeCall(
                 headers.Add(LastEpochHeader, first.LastEpoch.ToString());
             }
 
-            await answers.StartAsync(headers);
+            await responses.StartAsync(headers);
         }
         catch
         {
@@ -78,9 +78,9 @@ internal sealed class SubscribeCall(
             throw;
         }
 
-        using ISubscriptionAnswer writer = request.Format == V1.SubscribeFormat.Batches
-            ? new BatchesWriter(answers, from, request.MaxMessages)
-            : new MessagesWriter(answers, partition.Partition, from, request.MaxMessages, maxBytes, time, target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
+        using ISubscriptionWriter writer = request.Format == V1.SubscribeFormat.Batches
+            ? new BatchesWriter(responses, from, request.MaxMessages)
+            : new MessagesWriter(responses, partition.Partition, from, request.MaxMessages, maxBytes, time, target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
         await PumpAsync(partition, first, writer, cancellationToken);
     }
 
@@ -96,17 +96,17 @@ internal sealed class SubscribeCall(
             LastEpoch = request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null,
             MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
         };
-        FetchResult first = await partitions.Here.FetchAsync(fetch, cancellationToken);
+        FetchResult first = await partitions.Local.FetchAsync(fetch, cancellationToken);
         if (first.Error.Code != ErrorCode.OffsetNotAvailable)
         {
             return first;
         }
 
         first.Dispose();
-        return await partitions.Here.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
+        return await partitions.Local.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
     }
 
-    private async Task PumpAsync(TopicPartition partition, FetchResult first, ISubscriptionAnswer writer, CancellationToken cancellationToken)
+    private async Task PumpAsync(TopicPartition partition, FetchResult first, ISubscriptionWriter writer, CancellationToken cancellationToken)
     {
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<FetchResult>? ahead = Task.FromResult(first);
@@ -118,7 +118,7 @@ internal sealed class SubscribeCall(
                 ahead = null;
                 if (!result.IsOk)
                 {
-                    throw Refusal.Of(result, partitions, partition);
+                    throw GrpcErrors.Of(result, partitions, partition);
                 }
 
                 await maySend(result.Slices.Sum(static slice => (long)slice.Length));
@@ -147,7 +147,7 @@ internal sealed class SubscribeCall(
     /// leadership, truncate its log and regain leadership between two fetches.
     /// </summary>
     private Task<FetchResult> FetchNextAsync(TopicPartition partition, Offset from, LeaderEpoch last, CancellationToken cancellationToken) =>
-        partitions.Here.FetchAsync(
+        partitions.Local.FetchAsync(
             new FetchRequest(partition, from, maxBytes, IdleWait)
             {
                 MayReadFromFollower = request.FromFollower,

@@ -33,7 +33,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         {
             if (!(await rest.Topics.DescribeAsync(target.Topic.Name, known, context.RequestAborted)).TryGet(out TopicImage? topic, out error))
             {
-                await Problem.WriteAsync(context, error, extra: error.Code == ErrorCode.LogTruncated ? json => WriteParting(json, Offset.Zero, LeaderEpoch.None) : null);
+                await Problem.WriteAsync(context, error, extra: error.Code == ErrorCode.LogTruncated ? json => WriteDivergence(json, Offset.Zero, LeaderEpoch.None) : null);
                 return;
             }
 
@@ -86,7 +86,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         return !offsets.IsOk ? offsets.Error : query.MayReadUncommitted ? offsets.Value.HighWatermark : offsets.Value.LastStable;
     }
 
-    private async Task ReadAsync(HttpContext context, (TopicImage Topic, TopicPartition Partition) target, MessagesQuery query, Offset from, TimeSpan patience)
+    private async Task ReadAsync(HttpContext context, (TopicImage Topic, TopicPartition Partition) target, MessagesQuery query, Offset from, TimeSpan timeout)
     {
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         using Utf8JsonWriter json = new(context.Response.BodyWriter, JsonReply.WriterOptions);
@@ -98,9 +98,9 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         for (int reads = 1; ; reads++)
         {
             Offset at = messages.Next;
-            TimeSpan left = patience - rest.Time.GetElapsedTime(started);
+            TimeSpan left = timeout - rest.Time.GetElapsedTime(started);
             using FetchResult read = await FetchAsync(new FetchRequest(partition, at, query.MaxBytes, left > TimeSpan.Zero ? left : TimeSpan.Zero) { LastEpoch = last, MayReadUncommitted = query.MayReadUncommitted }, gone.Token);
-            if (rest.Access.RefuseAfterWait(context) is { } denied)
+            if (rest.Access.Reauthorize(context) is { } denied)
             {
                 await Problem.WriteAsync(context, denied);
                 return;
@@ -112,7 +112,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
                 return;
             }
 
-            await rest.Quotas.HaveReadAsync(context, read.Slices.Sum(static slice => (long)slice.Length));
+            await rest.Quotas.ChargeReadAsync(context, read.Slices.Sum(static slice => (long)slice.Length));
             Error? damage = await WriteAsync(context, json, messages, read.Slices);
             if (damage is { } error && messages.Count == 0)
             {
@@ -125,7 +125,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
             // If a corrupt batch follows valid ones, return those; the next read reports the error.
             bool isDone = messages.Count > 0 || damage is not null || gone.IsCancellationRequested || reads == MaxEmptyReads;
             bool hasMore = messages.Next > at && messages.Next < read.HighWatermark;
-            if (isDone || (!hasMore && rest.Time.GetElapsedTime(started) >= patience))
+            if (isDone || (!hasMore && rest.Time.GetElapsedTime(started) >= timeout))
             {
                 messages.Finish(read.HighWatermark, read.LogStartOffset, last, target.Topic.Id);
                 json.Flush();
@@ -176,7 +176,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
     private static Task RefuseAsync(HttpContext context, FetchResult read) => Problem.WriteAsync(context, read.Error, extra: read.Error.Code switch
     {
         ErrorCode.OffsetOutOfRange => json => WriteRange(json, read),
-        ErrorCode.LogTruncated => json => WriteParting(json, read.NextOffset, read.LastEpoch),
+        ErrorCode.LogTruncated => json => WriteDivergence(json, read.NextOffset, read.LastEpoch),
         _ => null,
     });
 
@@ -186,7 +186,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         json.WriteNumber("highWatermark"u8, read.HighWatermark.Value);
     }
 
-    private static void WriteParting(Utf8JsonWriter json, Offset offset, LeaderEpoch epoch)
+    private static void WriteDivergence(Utf8JsonWriter json, Offset offset, LeaderEpoch epoch)
     {
         json.WriteNumber("divergingOffset"u8, offset.Value);
         json.WriteNumber("divergingEpoch"u8, epoch.Value);
@@ -199,6 +199,6 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
             context.Response.ContentType = "application/json";
         }
 
-        await SlowCaller.TakesAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
+        await SlowCaller.WaitForWriteAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
     }
 }

@@ -24,9 +24,9 @@ internal sealed class OffsetsEndpoint(RestContext rest)
 
         QueryReader query = new(context.Request.Query, Known);
         UnixMillis? time = query.Time("time");
-        if (query.Error is { } refusal)
+        if (query.Error is { } rejection)
         {
-            await Problem.WriteAsync(context, refusal);
+            await Problem.WriteAsync(context, rejection);
             return;
         }
 
@@ -46,19 +46,19 @@ internal sealed class OffsetsEndpoint(RestContext rest)
         await JsonReply.SendAsync(
             context,
             StatusCodes.Status200OK,
-            (Topic: context.Shown(target.Topic.Name), Partition: target.Partition.Partition.Value, Range: range, Time: time, Found: found),
-            static (json, in answer) =>
+            (Topic: context.ToExternal(target.Topic.Name), Partition: target.Partition.Partition.Value, Range: range, Time: time, Found: found),
+            static (json, in response) =>
             {
                 json.WriteStartObject();
-                json.WriteString("topic"u8, answer.Topic);
-                json.WriteNumber("partition"u8, answer.Partition);
-                json.WriteNumber("logStartOffset"u8, answer.Range.LogStart.Value);
-                json.WriteNumber("highWatermark"u8, answer.Range.HighWatermark.Value);
-                json.WriteNumber("lastStableOffset"u8, answer.Range.LastStable.Value);
-                if (answer.Time is not null)
+                json.WriteString("topic"u8, response.Topic);
+                json.WriteNumber("partition"u8, response.Partition);
+                json.WriteNumber("logStartOffset"u8, response.Range.LogStart.Value);
+                json.WriteNumber("highWatermark"u8, response.Range.HighWatermark.Value);
+                json.WriteNumber("lastStableOffset"u8, response.Range.LastStable.Value);
+                if (response.Time is not null)
                 {
                     json.WritePropertyName("offset"u8);
-                    WriteNullable(json, answer.Found);
+                    WriteNullable(json, response.Found);
                 }
 
                 json.WriteEndObject();

@@ -66,7 +66,7 @@ internal sealed class ObjectNames
 
         if (++hashedNames > ListLimits.MaxTotalEntries)
         {
-            throw RequestRefusedException.Malformed(
+            throw RequestRejectedException.Malformed(
                 $"a JSON object in a message exceeds the limit of {ListLimits.MaxTotalEntries} keys; send the value as a string");
         }
 
@@ -76,8 +76,8 @@ internal sealed class ObjectNames
         }
     }
 
-    private static RequestRefusedException Repeated(ref Utf8JsonReader reader) =>
-        RequestRefusedException.Malformed(
+    private static RequestRejectedException Repeated(ref Utf8JsonReader reader) =>
+        RequestRejectedException.Malformed(
             $"the key '{StrictJson.Shorten(reader.GetString()!)}' appears twice in one object (byte {reader.TokenStartIndex})");
 
     private struct Frame

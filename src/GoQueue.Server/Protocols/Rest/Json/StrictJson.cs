@@ -20,7 +20,7 @@ internal static class StrictJson
     {
         if (reader.TokenType != type)
         {
-            throw RequestRefusedException.Malformed($"{what} is {Describe(reader.TokenType)}, expected {Describe(type)}");
+            throw RequestRejectedException.Malformed($"{what} is {Describe(reader.TokenType)}, expected {Describe(type)}");
         }
     }
 
@@ -29,7 +29,7 @@ internal static class StrictJson
     {
         if (reader.Read())
         {
-            throw RequestRefusedException.Malformed("unexpected data follows the JSON value");
+            throw RequestRejectedException.Malformed("unexpected data follows the JSON value");
         }
     }
 
@@ -64,7 +64,7 @@ internal static class StrictJson
             status = Base64.DecodeFromUtf8(reader.ValueSpan, arena.Reserve(Base64.GetMaxDecodedFromUtf8Length(reader.ValueSpan.Length)), out _, out written);
         }
 
-        return status == OperationStatus.Done ? arena.Commit(written) : throw RequestRefusedException.Malformed($"{what} is not base64 (RFC 4648 with padding)");
+        return status == OperationStatus.Done ? arena.Commit(written) : throw RequestRejectedException.Malformed($"{what} is not base64 (RFC 4648 with padding)");
     }
 
     /// <summary>Returns the current value without whitespace between tokens. Leaves the reader on its last token.</summary>
@@ -196,6 +196,6 @@ internal static class StrictJson
         }
     }
 
-    private static RequestRefusedException Lone(ref Utf8JsonReader reader) =>
-        RequestRefusedException.Malformed($"the string at byte {reader.TokenStartIndex} contains an unpaired surrogate");
+    private static RequestRejectedException Lone(ref Utf8JsonReader reader) =>
+        RequestRejectedException.Malformed($"the string at byte {reader.TokenStartIndex} contains an unpaired surrogate");
 }

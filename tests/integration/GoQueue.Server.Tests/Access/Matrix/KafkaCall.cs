@@ -9,7 +9,7 @@ using KafkaApi = GoQueue.Kafka.Protocol.Api;
 namespace GoQueue.Server.Tests.Access.Matrix;
 
 /// <summary>A Kafka request. Without a key it is sent without a SASL login.</summary>
-internal sealed record KafkaCall(KafkaApi Api, short Version, Action<Answer> Write, Func<byte[], short, object> Read) : Request
+internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWriter> Write, Func<byte[], short, object> Read) : Request
 {
     /// <summary>Is sent first on the same connection; its response is ignored.</summary>
     public KafkaCall? After { get; init; }
@@ -76,7 +76,7 @@ internal sealed record KafkaCall(KafkaApi Api, short Version, Action<Answer> Wri
     private async Task<byte[]> EncodeAsync()
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-        using Answer body = new(0, Version, Api.IsFlexible(Version)); // writes the header's tagged fields, as a request has them too
+        using ResponseWriter body = new(0, Version, Api.IsFlexible(Version)); // writes the header's tagged fields, as a request has them too
         Write(body);
         await using ITimer unused = TimeProvider.System.CreateTimer(
             static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

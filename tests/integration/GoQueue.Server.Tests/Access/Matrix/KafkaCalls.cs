@@ -20,7 +20,7 @@ internal static class KafkaCalls
         Api<JoinGroupRequest, JoinGroupResponse>(Consumers, s => new()
         {
             Group = s("newGroup"), MemberId = "", InstanceId = "one", SessionMillis = 600_000, ProtocolType = "consumer",
-            Offers = [new() { Name = "range", Metadata = Answer.Pack(new Subscription { Topics = [s("topic")] }) }],
+            Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [s("topic")] }) }],
         }),
         Api<ApiVersionsRequest, ApiVersionsResponse>(Public, _ => new() { Software = "test", SoftwareVersion = "1" }),
         Api<SaslHandshakeRequest, SaslHandshakeResponse>(Public, _ => new() { Mechanism = "PLAIN" }),

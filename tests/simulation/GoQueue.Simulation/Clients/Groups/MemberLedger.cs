@@ -82,7 +82,7 @@ internal sealed class MemberLedger(ClientWorld world)
             foreach (TopicPartition held in member.Held.Keys)
             {
                 PartitionOwner owner = group.OwnerOf(held);
-                bool isAnothers = !owner.IsNobody && new MemberId(group.Id, owner.Member).ToString() != member.Id;
+                bool isAnothers = !owner.IsUnassigned && new MemberId(group.Id, owner.Member).ToString() != member.Id;
                 world.Unless(!isAnothers || !group.FindMember(member.Id).IsOk, "O3", $"{held} goes to member {owner.Member} in epoch {owner.Epoch}, and {member} has not given it back");
             }
         }

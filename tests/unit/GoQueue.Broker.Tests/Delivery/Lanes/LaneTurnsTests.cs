@@ -23,7 +23,7 @@ public sealed class LaneTurnsTests
     public void P3_the_share_of_a_lane_is_that_of_its_weight(int seed)
     {
         Random random = new(seed);
-        LaneTurns turns = new();
+        LaneScheduler turns = new();
         LaneShares shares = Weighted with { Weights = new LaneWeights(Weight(), Weight(), Weight(), Weight(), Weight()) };
         int largest = random.Next(1, 20_000);
         for (int interval = 0; interval < 200; interval++)
@@ -48,7 +48,7 @@ public sealed class LaneTurnsTests
     [Fact]
     public void An_urgent_message_that_comes_alone_goes_at_once()
     {
-        LaneTurns turns = new();
+        LaneScheduler turns = new();
         bool[] hasMessages = Only(PriorityLane.Background, PriorityLane.Normal);
         for (int i = 0; i < 1000; i++)
         {
@@ -64,10 +64,10 @@ public sealed class LaneTurnsTests
     [Fact]
     public void The_strict_order_lets_nobody_before_the_most_urgent_but_who_waited_too_long()
     {
-        LaneTurns turns = new();
+        LaneScheduler turns = new();
         bool[] hasMessages = Only(PriorityLane.Critical, PriorityLane.Low);
         TimeSpan now = TimeSpan.Zero;
-        for (; now < LaneTurns.LongestWait; now += TimeSpan.FromSeconds(1))
+        for (; now < LaneScheduler.LongestWait; now += TimeSpan.FromSeconds(1))
         {
             Assert.Equal(PriorityLane.Critical, Serve(Strict));
         }
@@ -75,7 +75,7 @@ public sealed class LaneTurnsTests
         Assert.Equal(Enumerable.Repeat(PriorityLane.Low, 7), Enumerable.Range(0, 7).Select(_ => Serve(Strict)));
         Assert.Equal(PriorityLane.Critical, Serve(Strict));
 
-        now += LaneTurns.LongestWait - TimeSpan.FromSeconds(1);
+        now += LaneScheduler.LongestWait - TimeSpan.FromSeconds(1);
         Assert.Equal(PriorityLane.Critical, Serve(Strict));
         now += TimeSpan.FromSeconds(1);
         Assert.Equal(PriorityLane.Low, Serve(Strict));

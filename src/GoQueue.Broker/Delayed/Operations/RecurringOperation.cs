@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Text;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Partitions.Schedule;
+
+namespace GoQueue.Broker.Delayed.Operations;
+
+/// <summary>A request to create a recurring schedule.</summary>
+internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOnlyMemory<byte> Batch)
+{
+    /// <summary>The creator's name in UTF-8; empty if unknown.</summary>
+    public ReadOnlyMemory<byte> Producer { get; init; }
+
+    /// <summary>Encodes the request as an idempotent operation.</summary>
+    public PartitionOperation ToOperation()
+    {
+        ArrayBufferWriter<byte> to = new();
+        to.WriteName(Name);
+        to.WriteBlob(ScheduleRules.Write(Rule));
+        to.WriteBlob(Batch.Span);
+        to.WriteBlob(Producer.Span);
+        return new PartitionOperation(OperationKind.CreateSchedule, to.WrittenMemory) { IsIdempotent = true };
+    }
+
+    public static RecurringOperation? Read(ReadOnlySpan<byte> body)
+    {
+        FieldReader from = new(body);
+        RecurringOperation operation = new(from.ReadName(Metadata.Topics.ScheduleName.MaxLength), ScheduleRules.Read(from.ReadBlob(int.MaxValue)), from.ReadBlob(int.MaxValue).ToArray())
+        {
+            Producer = from.ReadBlob(ProducerHeader.MaxBytes).ToArray(),
+        };
+        return from.IsAtEnd ? operation : null;
+    }
+}
+
+/// <summary>A request to list a partition's recurring schedules or to delete one.</summary>
+/// <param name="Name">The schedule name; empty selects all.</param>
+internal readonly record struct RecurringQuery(string Name)
+{
+    private const int Head = 2 + 4 + 8 + 4 + 4;
+
+    public PartitionOperation ToOperation(OperationKind kind)
+    {
+        ArrayBufferWriter<byte> to = new(64);
+        to.WriteName(Name);
+        return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = kind == OperationKind.ListSchedules };
+    }
+
+    public static RecurringQuery? Read(ReadOnlySpan<byte> body)
+    {
+        FieldReader from = new(body);
+        RecurringQuery query = new(from.ReadName(Metadata.Topics.ScheduleName.MaxLength));
+        return from.IsAtEnd ? query : null;
+    }
+
+    /// <param name="hasMessages">Whether to include each schedule's message.</param>
+    public static OperationReply Reply(IReadOnlyCollection<RecurringSchedule> schedules, bool hasMessages)
+    {
+        ArrayBufferWriter<byte> to = new();
+        to.WriteInt32(schedules.Count);
+        foreach (RecurringSchedule schedule in schedules)
+        {
+            (ReadOnlyMemory<byte> batch, string? producer) = ProducerHeader.Split(schedule.Batch);
+            to.WriteName(schedule.Name);
+            to.WriteBlob(schedule.Rule.Span);
+            to.WriteInt64(schedule.DueAt.Value);
+            to.WriteBlob(hasMessages ? batch.Span : default);
+            to.WriteBlob(ProducerHeader.Encode(producer));
+        }
+
+        return OperationReply.Of(to.WrittenMemory);
+    }
+
+    public static ScheduleDescription[]? ReadReply(ReadOnlySpan<byte> body, PartitionIndex partition)
+    {
+        FieldReader from = new(body);
+        ScheduleDescription[] schedules = new ScheduleDescription[from.ReadCount(Head, int.MaxValue)];
+        for (int i = 0; i < schedules.Length; i++)
+        {
+            schedules[i] = new ScheduleDescription(
+                from.ReadName(Metadata.Topics.ScheduleName.MaxLength), partition, ScheduleRules.Read(from.ReadBlob(int.MaxValue)), new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray())
+            {
+                Producer = from.ReadBlob(ProducerHeader.MaxBytes) is { IsEmpty: false } producer ? Encoding.UTF8.GetString(producer) : null,
+            };
+        }
+
+        return from.IsAtEnd ? schedules : null;
+    }
+}

@@ -1,0 +1,60 @@
+using System.Buffers;
+using System.Text;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+
+namespace GoQueue.Broker.Delivery.Operations;
+
+/// <summary>A request to settle leased messages at a partition leader.</summary>
+/// <param name="GroupName">Written into dead letters.</param>
+/// <param name="Delay">Null uses the topic's setting.</param>
+/// <param name="Receipts">The receipts for this partition.</param>
+internal sealed record SettleOperation(GroupId Group, string GroupName, Settlement Settlement, TimeSpan? Delay, string? Reason, IReadOnlyList<Receipt> Receipts)
+{
+    private const int ReceiptSize = 8 + 4 + 8;
+    private const int MaxNameBytes = 1024;
+    private const int MaxReasonBytes = 4096;
+
+    public PartitionOperation ToOperation()
+    {
+        ArrayBufferWriter<byte> to = new(64 + (Receipts.Count * ReceiptSize));
+        to.WriteGuid(Group.Value);
+        to.WriteName(GroupName);
+        to.WriteByte((byte)Settlement);
+        to.WriteInt64(Delay is { } delay ? (long)delay.TotalMilliseconds : -1);
+        to.WriteBlob(Encoding.UTF8.GetBytes(Reason ?? string.Empty));
+        to.WriteInt32(Receipts.Count);
+        foreach (Receipt receipt in Receipts)
+        {
+            to.WriteInt64(receipt.First.Value);
+            to.WriteInt32(receipt.Count);
+            to.WriteInt64(receipt.Delivery);
+        }
+
+        return new PartitionOperation(OperationKind.SettleMessages, to.WrittenMemory);
+    }
+
+    public static SettleOperation? Read(TopicPartition partition, ReadOnlySpan<byte> body)
+    {
+        FieldReader from = new(body);
+        GroupId group = new(from.ReadGuid());
+        string name = from.ReadName(MaxNameBytes);
+        Settlement settlement = (Settlement)from.ReadByte();
+        long delay = from.ReadInt64();
+        string reason = Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
+        Receipt[] receipts = new Receipt[from.ReadCount(ReceiptSize, int.MaxValue)];
+        for (int i = 0; i < receipts.Length; i++)
+        {
+            receipts[i] = new Receipt(partition, new Offset(from.ReadNumber()), from.ReadInt32(), from.ReadInt64());
+            if (receipts[i].Count <= 0)
+            {
+                from.Break();
+            }
+        }
+
+        bool fits = from.IsAtEnd && Enum.IsDefined(settlement) && delay is >= -1 and <= int.MaxValue;
+        return fits ? new SettleOperation(group, name, settlement, delay < 0 ? null : TimeSpan.FromMilliseconds(delay), reason.Length > 0 ? reason : null, receipts) : null;
+    }
+}

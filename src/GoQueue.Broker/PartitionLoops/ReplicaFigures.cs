@@ -1,4 +1,0 @@
-namespace GoQueue.Broker.PartitionLoops;
-
-/// <summary>One replica's statistics, for metrics.</summary>
-internal readonly record struct ReplicaFigures(bool Leads, bool IsUnderReplicated, bool IsBlocked, int InSync, long LargestLag);

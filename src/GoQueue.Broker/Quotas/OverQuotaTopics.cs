@@ -1,0 +1,66 @@
+using System.Collections.Frozen;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Quotas;
+
+/// <summary>Topics whose tenant or creator has reached a quota. Thread-safe. When the set is empty, a publish pays for one check.</summary>
+internal sealed class OverQuotaTopics
+{
+    private volatile FrozenDictionary<TopicId, Error> stored = FrozenDictionary<TopicId, Error>.Empty;
+    private volatile FrozenDictionary<TopicId, Error> storedExceptDeadLetters = FrozenDictionary<TopicId, Error>.Empty;
+    private volatile FrozenDictionary<TopicId, Error> delayed = FrozenDictionary<TopicId, Error>.Empty;
+
+    /// <summary>Returns null if the topic accepts more data, otherwise QuotaExceeded.</summary>
+    public Error? Check(TopicId topic) => Find(stored, topic);
+
+    /// <summary>Returns null if the topic accepts more delayed messages, otherwise QuotaExceeded.</summary>
+    public Error? CheckDelayed(TopicId topic) => Find(stored, topic) ?? Find(delayed, topic);
+
+    /// <summary>
+    /// Checks a transactional batch whose owner is not known yet. Dead-letter topics pass, because the batch may come from a broker that
+    /// is dead-lettering. The leader checks again after it has registered the transaction.
+    /// </summary>
+    public Error? CheckBeforeRegistration(TopicId topic) => Find(storedExceptDeadLetters, topic);
+
+    /// <param name="usedBy">Returns a subject's cluster-wide usage.</param>
+    public void Update(MetadataImage image, Func<QuotaSubject, QuotaResource, long> usedBy)
+    {
+        stored = Find(image, QuotaResource.StoredBytes, usedBy);
+        storedExceptDeadLetters = stored
+            .Where(pair => image.TryGetTopic(pair.Key, out TopicImage? topic) && !DeadLetterTopic.IsDeadLetterTopic(topic.Name))
+            .ToFrozenDictionary();
+        delayed = Find(image, QuotaResource.DelayedMessages, usedBy);
+    }
+
+    private static Error? Find(FrozenDictionary<TopicId, Error> full, TopicId topic) => full.Count > 0 && full.TryGetValue(topic, out Error reason) ? reason : null;
+
+    private static FrozenDictionary<TopicId, Error> Find(MetadataImage image, QuotaResource resource, Func<QuotaSubject, QuotaResource, long> usedBy)
+    {
+        Dictionary<QuotaSubject, Error> holders = [];
+        foreach ((QuotaSubject subject, Quota quota) in image.Quotas.All.Where(pair => pair.Value.LimitOf(resource) > 0))
+        {
+            if (usedBy(subject, resource) is var used && used >= quota.LimitOf(resource))
+            {
+                holders.Add(subject, Quota.Exceeded(subject, resource, quota.LimitOf(resource), used));
+            }
+        }
+
+        Dictionary<TopicId, Error> topics = [];
+        foreach (TopicImage topic in holders.Count == 0 ? [] : image.Topics)
+        {
+            foreach (QuotaSubject holder in topic.Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name)))
+            {
+                if (holders.TryGetValue(holder, out Error full))
+                {
+                    topics[topic.Id] = full;
+                    break;
+                }
+            }
+        }
+
+        return topics.ToFrozenDictionary();
+    }
+}

@@ -1,0 +1,50 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Redriving;
+
+/// <summary>The parsed headers of a dead-lettered message.</summary>
+/// <param name="Reason">Why the message was dead-lettered.</param>
+/// <param name="Group">The consumer group that dead-lettered it.</param>
+/// <param name="Source">The source topic; null if absent.</param>
+/// <param name="SourcePartition">The source partition; -1 if absent.</param>
+/// <param name="Redrives">How many times the message has been redriven.</param>
+public readonly record struct DeadLetterHeaders(string Reason, string Group, string? Source, int SourcePartition, int Redrives)
+{
+    /// <summary>The prefix of the headers that the broker adds when dead-lettering.</summary>
+    private const string Added = "goqueue-dlq-";
+
+    private const string RedrivesName = "goqueue-redrives";
+    private const string RedrivenFromName = "goqueue-redriven-from";
+
+    public static DeadLetterHeaders Of(in Record deadLetter)
+    {
+        string[] source = TextOf(deadLetter, "goqueue-dlq-source"u8).Split('/'); // topic/partition/offset; the topic may have a tenant prefix
+        bool isSaid = source.Length >= 3 && int.TryParse(source[^2], NumberStyles.None, CultureInfo.InvariantCulture, out _);
+        return new DeadLetterHeaders(
+            TextOf(deadLetter, "goqueue-dlq-reason"u8), TextOf(deadLetter, "goqueue-dlq-group"u8), isSaid ? string.Join('/', source[..^2]) : null, isSaid ? int.Parse(source[^2], CultureInfo.InvariantCulture) : -1,
+            deadLetter.Headers.TryGetLast("goqueue-redrives"u8, out RecordHeaderView redrives) && Utf8Parser.TryParse(redrives.Value, out int count, out _) ? Math.Max(0, count) : 0);
+    }
+
+    /// <summary>Returns the headers for the redriven message: removes the dead-letter headers and increments the redrive count.</summary>
+    /// <param name="place">The dead-lettered message as topic/partition/offset, which links both messages into one trace.</param>
+    public RecordHeader[] ToSend(in Record deadLetter, string place)
+    {
+        List<RecordHeader> headers = [];
+        foreach (RecordHeaderView header in deadLetter.Headers)
+        {
+            string name = Encoding.UTF8.GetString(header.Key);
+            if (!name.StartsWith(Added, StringComparison.Ordinal) && name is not (RedrivesName or RedrivenFromName))
+            {
+                headers.Add(new RecordHeader(name, header.Value.ToArray(), header.ValueIsNull));
+            }
+        }
+
+        return [.. headers, RecordHeader.OfText(RedrivesName, (Redrives + 1).ToString(CultureInfo.InvariantCulture)), RecordHeader.OfText(RedrivenFromName, place)];
+    }
+
+    private static string TextOf(in Record deadLetter, ReadOnlySpan<byte> name) => deadLetter.Headers.TryGetLast(name, out RecordHeaderView header) ? Encoding.UTF8.GetString(header.Value) : string.Empty;
+}

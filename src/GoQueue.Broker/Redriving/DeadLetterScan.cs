@@ -1,0 +1,121 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Redriving;
+
+/// <summary>
+/// Reads the dead-lettered messages that have not been redriven, without leasing them. Redriven messages are those settled by the group
+/// named after the dead-letter topic.
+/// </summary>
+public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests groups, TimeProvider time)
+{
+    /// <summary>The length to which reasons are truncated, both for display and for filtering a redrive.</summary>
+    public const int LongestReason = 500;
+
+    private const int ReadBytes = 1 << 20;
+
+    /// <summary>The number of offsets per group state query.</summary>
+    private const int OffsetsPerQuery = 10_000;
+
+    public static string Shorten(string reason) => reason.Length <= LongestReason ? reason : reason[..LongestReason];
+
+    /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
+    /// <param name="ends">The end offset per partition; null reads to the current end.</param>
+    /// <param name="budget">The time limit, after which the scan stops early.</param>
+    public async ValueTask<Result<DeadLettersRead>> ReadAsync(TopicImage deadLetters, IReadOnlyList<long>? ends, TimeSpan budget, DeadLetterVisitor visit, CancellationToken cancellationToken)
+    {
+        long started = time.GetTimestamp();
+        long[] read = new long[deadLetters.Partitions.Count];
+        long unread = 0;
+        foreach (PartitionImage partition in deadLetters.Partitions)
+        {
+            TopicPartition place = new(deadLetters.Id, partition.Index);
+            if (!(await partitions.OffsetsAsync(place, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
+            {
+                return error;
+            }
+
+            Offset end = ends is null ? range.LastStable : Offset.Min(range.LastStable, new Offset(ends[partition.Index.Value]));
+            Offset at = Offset.Min(range.LogStart, end);
+            while (at < end && time.GetElapsedTime(started) < budget)
+            {
+                Offset upTo = Offset.Min(end, at + OffsetsPerQuery);
+                Result<GroupMessages> asked = await groups.DescribeMessagesAsync(deadLetters.Name, place, at, upTo, cancellationToken);
+                if (!asked.IsOk && asked.Error.Code != ErrorCode.UnknownGroup)
+                {
+                    return asked.Error;
+                }
+
+                // nothing has been redriven yet
+                GroupMessages done = asked.IsOk ? asked.Value : new GroupMessages(Offset.None, upTo, [], [], []);
+                if (done.Start < done.Known && await VisitAsync(place, Offset.Max(at, done.Start), done, visit, cancellationToken) is { Code: not ErrorCode.None } failed)
+                {
+                    return failed;
+                }
+
+                at = done.Known;
+            }
+
+            read[partition.Index.Value] = at.Value;
+            unread += Math.Max(0, end - at);
+        }
+
+        return new DeadLettersRead(read, unread);
+    }
+
+    private async ValueTask<Error> VisitAsync(TopicPartition place, Offset from, GroupMessages done, DeadLetterVisitor visit, CancellationToken cancellationToken)
+    {
+        for (Offset at = from; at < done.Known;)
+        {
+            using FetchResult read = await partitions.FetchAsync(new FetchRequest(place, at, ReadBytes, TimeSpan.Zero), cancellationToken);
+            if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.NextOffset <= at))
+            {
+                break; // already deleted by retention
+            }
+
+            if (!read.IsOk)
+            {
+                return read.Error;
+            }
+
+            foreach (BufferSlice slice in read.Slices)
+            {
+                Visit(slice.Span, place.Partition, at, done, visit);
+            }
+
+            at = read.NextOffset;
+        }
+
+        return default;
+    }
+
+    private void Visit(ReadOnlySpan<byte> batches, PartitionIndex partition, Offset from, GroupMessages done, DeadLetterVisitor visit)
+    {
+        UnixMillis now = UnixMillis.From(time);
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
+        {
+            if (new RecordBatchHeader(batch).IsControl)
+            {
+                continue;
+            }
+
+            using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+            foreach (Record deadLetter in reader)
+            {
+                if (deadLetter.Offset >= from && deadLetter.Offset < done.Known && !done.IsDone(deadLetter.Offset) && !RecordTtl.IsExpired(deadLetter, now))
+                {
+                    visit(deadLetter, partition);
+                }
+            }
+        }
+    }
+}
+
+public delegate void DeadLetterVisitor(in Record deadLetter, PartitionIndex partition);
+
+/// <param name="Ends">The offset that the scan reached in each partition.</param>
+/// <param name="Unread">The number of offsets not scanned because the time limit expired.</param>
+public sealed record DeadLettersRead(IReadOnlyList<long> Ends, long Unread);

@@ -1,0 +1,117 @@
+using System.Text;
+using GoQueue.Broker.Topics;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Redriving;
+
+/// <summary>Decides whether each dead-lettered message is redriven, and to which topic. Planning and execution share this logic.</summary>
+/// <param name="mayGoTo">Returns whether a topic name is a permitted target.</param>
+internal sealed class DeadLetterSorter(ITopicRequests topics, TopicImage deadLetters, RedriveChoice choice, Func<string, bool> mayGoTo)
+{
+    private const int MaxTargets = 100;
+
+    private readonly HashSet<DeadLetterPosition>? only = choice.Letters?.ToHashSet();
+    private readonly byte[]? key = choice.Key is null ? null : Encoding.UTF8.GetBytes(choice.Key);
+    private readonly Dictionary<string, TopicImage?> targets = new(StringComparer.Ordinal);
+
+    /// <summary>The number of selected messages per target topic.</summary>
+    public Dictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
+
+    public long Found => Counts.Values.Sum();
+
+    public long Left { get; private set; }
+
+    public long TooOften { get; private set; }
+
+    public void Count(in Record deadLetter, PartitionIndex partition)
+    {
+        DeadLetterDisposition disposition = Sort(deadLetter, partition, out TopicImage? to);
+        if (to is not null)
+        {
+            Counts[to.Name] = Counts.GetValueOrDefault(to.Name) + 1;
+        }
+
+        Left += disposition == DeadLetterDisposition.Left ? 1 : 0;
+        TooOften += disposition == DeadLetterDisposition.TooOften ? 1 : 0;
+    }
+
+    /// <param name="to">The target topic; null if the message is not redriven.</param>
+    public DeadLetterDisposition Sort(in Record deadLetter, PartitionIndex partition, out TopicImage? to)
+    {
+        to = null;
+        if (choice.Ends is { } ends && deadLetter.Offset.Value >= ends[partition.Value])
+        {
+            return DeadLetterDisposition.New;
+        }
+
+        DeadLetterHeaders said = DeadLetterHeaders.Of(deadLetter);
+        if (!MatchesFilter(deadLetter, partition, said) || TargetOf(said) is not { } target)
+        {
+            return DeadLetterDisposition.Left;
+        }
+
+        if (said.Redrives >= choice.MaxRedrives && !choice.IsDiscard)
+        {
+            return DeadLetterDisposition.TooOften;
+        }
+
+        to = target;
+        return DeadLetterDisposition.Sent;
+    }
+
+    private bool MatchesFilter(in Record deadLetter, PartitionIndex partition, in DeadLetterHeaders said) =>
+        (choice.Reason is null || DeadLetterScan.Shorten(said.Reason) == choice.Reason)
+        && (choice.ReasonPart is null || said.Reason.Contains(choice.ReasonPart, StringComparison.OrdinalIgnoreCase))
+        && (choice.Group is null || said.Group == choice.Group)
+        && (key is null || (!deadLetter.KeyIsNull && deadLetter.Key.SequenceEqual(key)))
+        && only?.Contains(new DeadLetterPosition(partition.Value, deadLetter.Offset.Value)) != false;
+
+    private TopicImage? TargetOf(in DeadLetterHeaders said)
+    {
+        if (choice.IsDiscard)
+        {
+            return deadLetters; // discarded messages have no other target
+        }
+
+        if ((choice.To ?? said.Source) is not { } name)
+        {
+            return null;
+        }
+
+        if (choice.To is null && TenantName.Of(name) is null && TenantName.Of(deadLetters.Name) is { } tenant)
+        {
+            name = TenantName.PrefixOf(tenant) + name; // the source header omits the tenant prefix
+        }
+
+        if (choice.To is null && TenantName.Of(name) != TenantName.Of(deadLetters.Name))
+        {
+            return null; // a publisher can forge the source header, and an administrator's redrive may write to every tenant
+        }
+
+        if (!targets.TryGetValue(name, out TopicImage? target) && targets.Count < MaxTargets)
+        {
+            target = mayGoTo(name) && topics.Describe(name).TryGet(out TopicImage? known, out _) ? known : null;
+            targets.Add(name, target);
+        }
+
+        return target;
+    }
+}
+
+/// <summary>The redrive decision for a dead-lettered message.</summary>
+internal enum DeadLetterDisposition
+{
+    Sent,
+
+    /// <summary>Skipped: it arrived after the plan was created.</summary>
+    New,
+
+    /// <summary>Skipped: it does not match the filter or has no valid target.</summary>
+    Left,
+
+    /// <summary>Skipped: it has reached the redrive limit.</summary>
+    TooOften,
+}

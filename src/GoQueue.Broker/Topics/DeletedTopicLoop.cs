@@ -1,0 +1,63 @@
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Topics;
+
+/// <summary>
+/// Permanently removes deleted topics. The controller removes them when their retention expires. A node with a full disk removes the oldest
+/// one early, because new publishes take priority.
+/// </summary>
+internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata)
+{
+    /// <summary>The free space below which the disk counts as full. Logs grow in 16 MiB steps, so writes are then about to fail.</summary>
+    public const long FullBelowBytes = 64L << 20;
+
+    private static readonly TimeSpan interval = TimeSpan.FromSeconds(1);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using PeriodicTimer timer = new(interval, environment.Time);
+        try
+        {
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                DeletedTopics deleted = metadata.Image.DeletedTopics;
+                if (deleted.Count > 0)
+                {
+                    await RemoveOverdueAsync(deleted, cancellationToken);
+                    await FreeDiskSpaceAsync(deleted, cancellationToken);
+                }
+            }
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException && cancellationToken.IsCancellationRequested)
+        {
+            // Shutting down.
+        }
+    }
+
+    private async Task RemoveOverdueAsync(DeletedTopics deleted, CancellationToken cancellationToken)
+    {
+        if (environment.Quorum is { Status.IsLeader: false })
+        {
+            return;
+        }
+
+        UnixMillis now = UnixMillis.From(environment.Time);
+        foreach (DeletedTopic due in deleted.All.Where(topic => topic.KeptUntil <= now))
+        {
+            await metadata.ProposeAsync(new DeleteTopicCommand(due.Topic.Id), cancellationToken); // the next pass retries on failure
+        }
+    }
+
+    private async Task FreeDiskSpaceAsync(DeletedTopics deleted, CancellationToken cancellationToken)
+    {
+        if (deleted.All.Where(topic => topic.Topic.Hosts.Contains(self)).MinBy(static topic => topic.Version) is { } oldest && partitions.KeptBytes > 0 && partitions.AvailableBytes < FullBelowBytes)
+        {
+            Log.TopicMakesRoom(environment.Logger, oldest.Name, oldest.Topic.Id, oldest.KeptUntil);
+            await metadata.ProposeAsync(new DeleteTopicCommand(oldest.Topic.Id), cancellationToken);
+        }
+    }
+}

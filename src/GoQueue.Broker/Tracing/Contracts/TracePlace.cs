@@ -1,6 +1,0 @@
-using GoQueue.Core;
-
-namespace GoQueue.Broker.Tracing;
-
-/// <summary>A message's location: topic name, partition and offset.</summary>
-public readonly record struct TracePlace(string Topic, PartitionIndex Partition, Offset Offset);

@@ -1,0 +1,208 @@
+using GoQueue.Client.Errors;
+using GoQueue.Client.Transport;
+using GoQueue.Contracts.V1;
+using GoQueue.Core;
+using ErrorCode = GoQueue.Core.ErrorCode;
+
+namespace GoQueue.Client.Groups;
+
+/// <summary>
+/// Sends settlements to one leader. One request is in flight at a time and later settlements join the next, so batches form without a
+/// timer. Retries run separately and do not block new settlements. If the leader is unreachable, any node forwards them.
+/// </summary>
+internal sealed class SettleBatcher(GroupContext context, Uri leader)
+{
+    /// <summary>The maximum number of leases per request (proto/goqueue/v1/groups.proto).</summary>
+    private const int MaxLeases = 10_000;
+
+    /// <summary>The timeout of one attempt. It can be short, because settling twice is harmless.</summary>
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The total retry time. After that, the lease has long expired or no node is reachable.</summary>
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<SettlementOperation, SettleBatch> collecting = [];
+    private readonly HashSet<SettleBatch> pending = [];
+    private bool isSending;
+
+    public string Group => context.Options.Group;
+
+    public SettleBatch Add(in SettlementOperation operation, LeaseRun run, long first, int count)
+    {
+        lock (gate)
+        {
+            if (!collecting.TryGetValue(operation, out SettleBatch? batch))
+            {
+                collecting[operation] = batch = new SettleBatch(operation, []);
+                pending.Add(batch);
+            }
+
+            batch.Add(run, first, count);
+            if (!isSending)
+            {
+                isSending = true;
+                _ = Task.Run(SendAsync);
+            }
+
+            return batch;
+        }
+    }
+
+    /// <summary>Completes when all earlier settlements have been confirmed or have finally failed.</summary>
+    public Task FlushAsync()
+    {
+        lock (gate)
+        {
+            return Task.WhenAll(pending.Select(batch => batch.WaitForCompletionAsync()));
+        }
+    }
+
+    /// <summary>Never throws.</summary>
+    private async Task SendAsync()
+    {
+        while (Take() is { } batch)
+        {
+            if (await TryAsync(batch, context.Caller.Nodes.MayTry(leader) ? leader : context.Caller.Nodes.Any).ConfigureAwait(false) is { } rest)
+            {
+                _ = RetryAsync(rest);
+            }
+        }
+    }
+
+    private SettleBatch? Take()
+    {
+        lock (gate)
+        {
+            foreach (SettleBatch batch in collecting.Values)
+            {
+                collecting.Remove(batch.Operation);
+                return batch;
+            }
+
+            isSending = false;
+            return null;
+        }
+    }
+
+    /// <summary>Retries through any node, which forwards to the leader. Never throws.</summary>
+    private async Task RetryAsync(SettleBatch? rest)
+    {
+        long until = context.Clock.Ticks + RetryTimeout.Ticks;
+        for (int failures = 1; rest is not null; failures++)
+        {
+            await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, context.Closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            rest = await TryAsync(rest, context.Caller.Nodes.Any, isLast: context.Clock.Ticks > until).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends a batch, in several requests only if it has too many leases. Returns the ranges to retry. Never throws.</summary>
+    private async Task<SettleBatch?> TryAsync(SettleBatch batch, Uri address, bool isLast = false)
+    {
+        List<LeasePart> again = [];
+        foreach (LeasePart[] some in batch.PartsInOrder().Chunk(MaxLeases))
+        {
+            long sentAt = context.Clock.Ticks;
+            try
+            {
+                IList<SettleResult> results = await SettleRequest.SendAsync(context.ChannelTo(address), context.Options.Group, batch.Operation, some, AttemptTimeout, context.Closing).ConfigureAwait(false);
+                context.Caller.Nodes.Responded(address);
+                for (int i = 0; i < some.Length; i++)
+                {
+                    HandleResult(batch, some[i], results[i].Error == 0 ? null : Failure(results[i]), sentAt, isLast ? null : again);
+                }
+            }
+            catch (Exception problem)
+            {
+                // The whole request was rejected, all leases failed for the same reason, or no response arrived.
+                GoQueueException failure = GrpcChannel.Translate(address, problem);
+                if (failure.Code is ErrorCode.Unreachable or ErrorCode.Timeout)
+                {
+                    context.Caller.Nodes.Failed(address);
+                }
+
+                foreach (LeasePart part in some)
+                {
+                    HandleResult(batch, part, failure, sentAt, isLast ? null : again);
+                }
+            }
+        }
+
+        SettleBatch? rest = again.Count == 0 ? null : new SettleBatch(batch.Operation, again);
+        lock (gate)
+        {
+            pending.Remove(batch);
+            if (rest is not null)
+            {
+                pending.Add(rest);
+            }
+        }
+
+        batch.Finish(rest);
+        return rest;
+    }
+
+    private static GoQueueException Failure(SettleResult result)
+    {
+        Error error = ErrorNames.OfNumber((int)result.Error, result.Detail);
+        return new GoQueueException(error.Code, error.Detail);
+    }
+
+    /// <param name="again">Collects the ranges to retry; null on the last attempt.</param>
+    private void HandleResult(SettleBatch batch, in LeasePart part, GoQueueException? failure, long sentAt, List<LeasePart>? again)
+    {
+        bool isLonger = batch.Operation.Settlement is Settlement.Extend or Settlement.Renew;
+        if (failure is null || (failure.Code == ErrorCode.UnknownReceipt && part.MayBeSettled && !isLonger))
+        {
+            if (batch.Operation.Settlement == Settlement.Renew)
+            {
+                part.Run.Renewed(sentAt + TimeSpan.FromMilliseconds(batch.Operation.Millis!.Value).Ticks);
+            }
+
+            return; // an unknown receipt after an unknown outcome: it was settled by the first try
+        }
+
+        if (part.Count > 1 && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired && batch.Operation.Settlement != Settlement.Renew && again is not null)
+        {
+            // One message may have caused the whole range to fail, so retry each separately.
+            for (int i = 0; i < part.Count; i++)
+            {
+                again.Add(part with { First = part.First + i, Count = 1, IsAlone = true });
+            }
+
+            return;
+        }
+
+        if (failure.IsRetriable && again is not null && !context.Closing.IsCancellationRequested)
+        {
+            bool mayHold = failure.Code is ErrorCode.Timeout or ErrorCode.Unreachable or ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend && !GrpcChannel.NeverConnected(failure);
+            again.Add(part with { MayBeSettled = part.MayBeSettled || mayHold });
+            return;
+        }
+
+        Fail(batch, part, failure);
+    }
+
+    private void Fail(SettleBatch batch, in LeasePart part, GoQueueException failure)
+    {
+        batch.Failed(part, failure);
+        if (batch.Operation.Settlement == Settlement.Renew)
+        {
+            part.Run.Renewed(0); // the lease is lost
+        }
+
+        if (batch.Operation.Settlement is Settlement.Renew or Settlement.GiveBack)
+        {
+            return; // not reported, because the consumer issues these itself
+        }
+
+        try
+        {
+            context.Options.OnSettleFailed?.Invoke(new SettleFailure(part.Run.Partition.Name, part.First, part.Count, failure));
+        }
+        catch (Exception problem)
+        {
+            context.Fault(problem);
+        }
+    }
+}

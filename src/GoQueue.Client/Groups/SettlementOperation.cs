@@ -1,0 +1,42 @@
+namespace GoQueue.Client.Groups;
+
+/// <summary>The ways to settle a message.</summary>
+internal enum Settlement
+{
+    Ack,
+    Nack,
+    Reject,
+
+    /// <summary>Releases the message for immediate redelivery without counting a failure.</summary>
+    GiveBack,
+
+    /// <summary>Extends the lease at the application's request.</summary>
+    Extend,
+
+    /// <summary>Automatically renews the leases that are still unsettled when the request is sent.</summary>
+    Renew,
+}
+
+/// <summary>A settlement and its parameters. Messages with equal values share a request.</summary>
+/// <param name="Millis">The redelivery delay or the lease duration.</param>
+/// <param name="At">An absolute redelivery time in Unix milliseconds, instead of a delay.</param>
+internal readonly record struct SettlementOperation(Settlement Settlement, long? Millis = null, string? Reason = null, long? At = null)
+{
+    private const int MaxReason = 1000;
+
+    public static SettlementOperation Ack => default;
+
+    public static SettlementOperation GiveBack => new(Settlement.GiveBack, 0);
+
+    public static SettlementOperation Nack(TimeSpan? delay, string? reason) => new(Settlement.Nack, (long?)delay?.TotalMilliseconds, Short(reason));
+
+    public static SettlementOperation Nack(DateTimeOffset deliverAt, string? reason) => new(Settlement.Nack, null, Short(reason), deliverAt.ToUnixTimeMilliseconds());
+
+    public static SettlementOperation Reject(string? reason) => new(Settlement.Reject, null, Short(reason));
+
+    public static SettlementOperation Extend(TimeSpan visibility) => new(Settlement.Extend, (long)Math.Ceiling(visibility.TotalMilliseconds));
+
+    public static SettlementOperation Renew(TimeSpan visibility) => new(Settlement.Renew, (long)Math.Ceiling(visibility.TotalMilliseconds));
+
+    private static string? Short(string? reason) => reason?.Length > MaxReason ? reason[..MaxReason] : reason;
+}

@@ -1,0 +1,31 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Rest.Json;
+
+namespace GoQueue.Server.Api.Publishing.Rest;
+
+/// <summary>Chooses a message's partition: the explicit partition, else by key, else by message ID, else round-robin.</summary>
+internal sealed class PartitionChooser
+{
+    private uint turn;
+
+    /// <summary>Returns the next round-robin partition.</summary>
+    public int Next(TopicImage topic) => (int)(Interlocked.Increment(ref turn) % (uint)topic.Partitions.Count);
+
+    /// <exception cref="RequestRejectedException">The topic has no such partition.</exception>
+    public int Choose(TopicImage topic, in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, int? keyless = null)
+    {
+        if (message.Partition is { } asked)
+        {
+            return asked < topic.Partitions.Count ? asked : throw Refused(RestContext.UnknownPartition(topic, asked));
+        }
+
+        return message.Key is { } key ? topic.PartitionOf(key.Of(body, arena)).Value
+            : message.ScheduleKey is { } scheduleKey ? topic.PartitionOf(scheduleKey).Value // the partition of the replaced message
+            : message.Id is { } id ? topic.PartitionOf(id.Of(body, arena)).Value
+            : keyless ?? Next(topic);
+    }
+
+    private static RequestRejectedException Refused(Error error) => new(error.Code, error.Detail);
+}

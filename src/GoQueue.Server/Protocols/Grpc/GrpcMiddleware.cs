@@ -1,0 +1,176 @@
+using Google.Protobuf;
+using GoQueue.Core;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace GoQueue.Server.Protocols.Grpc;
+
+/// <summary>
+/// Middleware around the gRPC library. Validates headers, limits waits for the client, ends calls on shutdown, and adds error reasons to
+/// the library's own failures.
+/// </summary>
+internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, AccessMiddleware access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRejectedPublish count, IHostApplicationLifetime host, ILoggerFactory logging)
+{
+    private static readonly string DeadlineExceeded = ((int)StatusCode.DeadlineExceeded).ToString();
+
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Grpc.GrpcFrontDoor");
+
+    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    {
+        Endpoint? endpoint = http.GetEndpoint();
+        GrpcMethodMetadata? method = endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>();
+        if (endpoint is not null && method is null)
+        {
+            await next(http); // routing matched the path and rejects the HTTP method
+            return;
+        }
+
+        RpcException? rejection = method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
+            : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? GrpcErrors.ShuttingDown()
+            : CallHeaders.Validate(http.Request.Headers, limits) ?? ((await access.CheckAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? GrpcErrors.Of(denied) : null);
+        if (rejection is null)
+        {
+            await RunAsync(http, next, method!.Method);
+            await access.EndedAsync(http, ResultOf(http));
+            return;
+        }
+
+        Refuse(http, rejection);
+    }
+
+    /// <summary>Rejects a call before it reaches the gRPC library.</summary>
+    public static void Refuse(HttpContext http, RpcException rejection)
+    {
+        http.Response.ContentType = "application/grpc";
+        Write(http, rejection);
+    }
+
+    private async Task RunAsync(HttpContext http, RequestDelegate next, IMethod method)
+    {
+        bool takesOneMessage = method.Type is MethodType.Unary or MethodType.ServerStreaming;
+        ClientConnection? connection = http.Features.Get<ClientConnection>();
+        connection?.RequestBegan(http);
+        LiftBodyLimits(http);
+        CallBody body = new(http.Request.BodyReader, takesOneMessage, limits, watchdog) { Scanner = RequestScanner.For(method) };
+        http.Features.Set<IRequestBodyPipeFeature>(body);
+        if (!takesOneMessage && http.Request.Headers.ContainsKey("grpc-timeout"))
+        {
+            http.Features.Set<IHttpResetFeature>(new DeadlineReset(http.Features, http.Features.GetRequiredFeature<IHttpResetFeature>()));
+        }
+
+        CancellationToken clientGone = http.RequestAborted;
+        using CancellationTokenSource? ending = http.GetEndpoint()!.Metadata.GetMetadata<CancelOnShutdownAttribute>() is null
+            ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(clientGone, host.ApplicationStopping);
+        if (ending is not null)
+        {
+            http.RequestAborted = ending.Token;
+        }
+
+        await using CancellationTokenRegistration stopping = takesOneMessage
+            ? default
+            : host.ApplicationStopping.UnsafeRegister(static body => ((CallBody)body!).End(GrpcErrors.ShuttingDown()), body);
+        try
+        {
+            await next(http);
+            bool isEndedWithTheNode = ending is { IsCancellationRequested: true };
+            if (!clientGone.IsCancellationRequested && !IsPastDeadline(http)
+                && http.Features.Get<IServerCallContextFeature>() is { } call && Reason(call.ServerCallContext, isEndedWithTheNode) is { } reason)
+            {
+                Write(http, reason);
+            }
+
+            await new WriteTimeout(http, limits, watchdog).CompleteAsync();
+        }
+        catch (RpcException)
+        {
+            Log.ClientGone(log, http.Request.Path);
+        }
+        finally
+        {
+            connection?.RequestEnded(http);
+            body.Close();
+        }
+    }
+
+    /// <summary>Returns the error that replaces the library's status, or null if the call succeeded or already has a reason.</summary>
+    private RpcException? Reason(ServerCallContext call, bool isEndedWithTheNode)
+    {
+        switch (call.Status)
+        {
+            case { StatusCode: StatusCode.OK }:
+                return null;
+            case { DebugException: OperationCanceledException } when host.ApplicationStopping.IsCancellationRequested:
+            case var _ when isEndedWithTheNode:
+                return GrpcErrors.ShuttingDown();
+            case { DebugException: InvalidProtocolBufferException or InvalidDataException or { Source: "Grpc.AspNetCore.Server" } }:
+                return GrpcErrors.Of(ErrorCode.MalformedRequest, "the request is not a valid message for this method");
+            case { DebugException: OutOfMemoryException }:
+                shortages.Record(Shortage.Heap);
+                return GrpcErrors.Of(ErrorCode.Overloaded,
+                    "the node ran out of memory during this call; the call may or may not have taken effect");
+            case { DebugException: { } failure }:
+                Log.CallFailed(log, failure, call.Method);
+                return GrpcErrors.Of(ErrorCode.Internal, "internal server error; see the server log");
+            case { StatusCode: StatusCode.ResourceExhausted } when call.ResponseTrailers.Count == 0:
+                if (RestContext.Publishes(call.GetHttpContext()))
+                {
+                    count(ErrorCode.MessageTooLarge);
+                }
+
+                return GrpcErrors.TooLarge(limits.MaxMessageBytes);
+            case { StatusCode: StatusCode.Internal } when call.ResponseTrailers.Count == 0:
+                return GrpcErrors.Of(new Error(ErrorCode.MalformedRequest, call.Status.Detail), status: StatusCode.Internal);
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the library ended the call with DEADLINE_EXCEEDED. Kestrel may still be sending that status, so it must not be
+    /// modified.
+    /// </summary>
+    private static bool IsPastDeadline(HttpContext http) => http.Response.Headers.GrpcStatus == DeadlineExceeded || Trailers(http).GrpcStatus == DeadlineExceeded;
+
+    private static IHeaderDictionary Trailers(HttpContext http) => http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
+
+    private static void Write(HttpContext http, RpcException rejection)
+    {
+        IHeaderDictionary target = http.Response.HasStarted ? Trailers(http) : http.Response.Headers;
+        target["grpc-status"] = ((int)rejection.StatusCode).ToString();
+        target["grpc-message"] = rejection.Status.Detail;
+        foreach (global::Grpc.Core.Metadata.Entry entry in rejection.Trailers)
+        {
+            target[entry.Key] = entry.IsBinary ? Convert.ToBase64String(entry.ValueBytes) : entry.Value;
+        }
+    }
+
+    private static string ResultOf(HttpContext http)
+    {
+        string status = http.Response.Headers.GrpcStatus.ToString() is { Length: > 0 } early ? early : Trailers(http).GrpcStatus.ToString();
+        return status is "0" or "" ? "ok" : int.TryParse(status, out int code) ? $"refused: {(StatusCode)code}" : "refused";
+    }
+
+    /// <summary>
+    /// Disables Kestrel's body limits. A streaming body is unbounded, so this layer enforces per-message limits and its own timeouts.
+    /// </summary>
+    private static void LiftBodyLimits(HttpContext http)
+    {
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+        {
+            size.MaxRequestBodySize = null;
+        }
+
+        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
+        {
+            rate.MinDataRate = null;
+        }
+    }
+}

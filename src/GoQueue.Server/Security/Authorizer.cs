@@ -1,0 +1,201 @@
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Audit;
+using GoQueue.Server.Security.Authentication;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Security;
+
+/// <summary>
+/// Makes all authorization decisions, using the ACLs from the metadata log. A decision depends on a resource's name, never on its
+/// existence, so neither responses nor timing reveal names. Hot paths may cache a decision while <see cref="Policy"/> is the same object.
+/// </summary>
+internal sealed class Authorizer(
+    AccessOptions options, CredentialCheck credentials, IMetadataView metadata, AccessMetrics metrics, AuditLog audit)
+{
+    private volatile Compiled compiled = new(AccessRegistry.Empty, TenantRegistry.Empty);
+
+    /// <summary>Whether access control is enabled. If false, everything is allowed.</summary>
+    public bool IsOn { get; } = options.IsOn;
+
+    /// <summary>The current ACLs. The instance also changes when keys or tenants change.</summary>
+    public AccessPolicy Policy
+    {
+        get
+        {
+            MetadataImage now = metadata.Image;
+            Compiled last = compiled;
+            if (!ReferenceEquals(last.Access, now.Access) || !ReferenceEquals(last.Tenants, now.Tenants))
+            {
+                compiled = last = new Compiled(now.Access, now.Tenants);
+            }
+
+            return last.Policy;
+        }
+    }
+
+    public AccessDecision Decide(Caller caller, AccessActions action, ResourceKind kind, string name) =>
+        IsOn ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name) : new AccessDecision(IsAllowed: true, null);
+
+    /// <summary>Returns whether listings may show the resource to the caller.</summary>
+    public bool IsVisible(HttpContext http, ResourceKind kind, string name) => !IsOn || Decide(http.Caller(), AccessActions.Describe, kind, name).IsAllowed;
+
+    /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
+    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name = "")
+    {
+        AuditTrail? act = http.Features.Get<AuditTrail>();
+        act?.Add(kind, name);
+        if (act is null && kind == ResourceKind.Group && action == AccessActions.Consume && audit.IsOn && DeadLetterTopic.IsDeadLetterTopic(name))
+        {
+            audit.RecordAggregated(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
+        }
+
+        if (!IsOn)
+        {
+            return null;
+        }
+
+        Caller caller = http.Caller();
+        return Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name);
+    }
+
+    /// <inheritdoc cref="CredentialCheck.Check"/>
+    public Error? CheckCredential(Caller caller) => credentials.Check(caller);
+
+    /// <summary>Checks the credential and one right again after a request has waited. Codes: Unauthenticated, PermissionDenied.</summary>
+    public Error? Reauthorize(HttpContext http, AccessActions action, ResourceKind kind, string name)
+    {
+        Caller caller = http.Caller();
+        return credentials.Check(caller) ?? (Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name));
+    }
+
+    /// <summary>
+    /// Checks the credential and the rights that the route needs again, after a request has waited for messages or for its own body.
+    /// Codes: Unauthenticated, PermissionDenied.
+    /// </summary>
+    public Error? Reauthorize(HttpContext http)
+    {
+        Error? rejection = credentials.Check(http.Caller());
+        if (rejection is not null || !IsOn || http.GetEndpoint() is not { } endpoint)
+        {
+            return rejection;
+        }
+
+        IReadOnlyList<NeedsAttribute> needs = endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>();
+        for (int i = 0; i < needs.Count && rejection is null; i++)
+        {
+            NeedsAttribute need = needs[i];
+            string? name = need.Resource == ResourceKind.Cluster ? string.Empty : (string?)http.Request.RouteValues[need.Names];
+            rejection = name is null ? null : Reauthorize(http, need.Action, need.Resource, name);
+        }
+
+        return endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is null ? rejection : RequireAdmin(http);
+    }
+
+    /// <summary>
+    /// Authorizes a write that identifies its transaction only by producer ID. Returns null if the caller may use the transactional ID.
+    /// Codes: PermissionDenied, MetadataUnavailable.
+    /// </summary>
+    public Error? AuthorizeTransaction(HttpContext http, ProducerId producer)
+    {
+        if (!IsOn)
+        {
+            return null;
+        }
+
+        MetadataImage image = metadata.Image;
+        if (!image.Transactions.TryGet(producer, out TransactionImage? known))
+        {
+            // Producer IDs are never reused. An issued ID without a transaction will never get one, and the partition rejects it.
+            return producer.Value < image.NextProducerId.Value ? null : new Error(ErrorCode.MetadataUnavailable, $"the transaction of producer {producer} is not yet known to this node; retry the request");
+        }
+
+        Caller caller = http.Caller();
+        if (Decide(caller, AccessActions.Publish, ResourceKind.Transaction, known.Name).IsAllowed)
+        {
+            return null;
+        }
+
+        _ = Denied(caller, AccessActions.Publish, ResourceKind.Transaction, known.Name);
+        // Do not reveal the transactional ID.
+        return new Error(ErrorCode.PermissionDenied, $"{caller} may not write in the transaction of producer {producer}");
+    }
+
+    /// <summary>Requires the admin role. Used for admin endpoints and endpoints that declare no permission.</summary>
+    public Error? RequireAdmin(HttpContext http)
+    {
+        Caller caller = http.Caller();
+        if (Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant))
+        {
+            return null;
+        }
+
+        metrics.Denied("admin");
+        audit.RecordAggregated(caller, "administrate", http.Request.Path.Value ?? string.Empty, "denied");
+        return new Error(ErrorCode.PermissionDenied, $"{caller} does not have the {AccessRoles.Admin} role, which this operation requires");
+    }
+
+    /// <summary>Converts a caller's name for a resource to the internal name.</summary>
+    public string ToInternal(HttpContext http, string name) => IsOn ? http.Caller().Names.ToInternal(name) : name;
+
+    /// <summary>
+    /// Converts the names in a request body to internal names and checks the endpoint's declared permissions on them. Returns null if
+    /// allowed.
+    /// </summary>
+    public Error? AuthorizeBody(HttpContext http, object body)
+    {
+        if (IsOn)
+        {
+            http.Caller().Names.QualifyAll(body);
+            if (ForeignNames.ForClusterCall(http)?.Resolve(body) is { } foreign)
+            {
+                return foreign;
+            }
+        }
+
+        if ((!IsOn && !audit.IsOn) || http.GetEndpoint() is not { } endpoint)
+        {
+            return null;
+        }
+
+        foreach (NeedsAttribute need in endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>())
+        {
+            if (need.Names.Length > 0 && !http.Request.RouteValues.ContainsKey(need.Names))
+            {
+                foreach (string name in BodyResourceNames.Find(body, need.Names))
+                {
+                    if (Authorize(http, need.Action, need.Resource, name) is { } rejection)
+                    {
+                        return rejection;
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Error Denied(Caller caller, AccessActions action, ResourceKind kind, string name)
+    {
+        string act = AccessRule.NameOf(action);
+        string on = AccessRule.NameOf(kind);
+        metrics.Denied(on);
+        audit.RecordAggregated(caller, act, name.Length == 0 ? on : $"{on} {name}", "denied");
+        return new Error(ErrorCode.PermissionDenied, $"{caller} may not {act} {(kind == ResourceKind.Cluster ? "the cluster" : $"{on} '{name}', whether or not it exists")}");
+    }
+
+    private sealed class Compiled(AccessRegistry access, TenantRegistry tenants)
+    {
+        public AccessRegistry Access => access;
+
+        public TenantRegistry Tenants => tenants;
+
+        public AccessPolicy Policy { get; } = new(access.Rules, tenants);
+    }
+}
