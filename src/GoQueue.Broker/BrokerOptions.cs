@@ -52,7 +52,10 @@ public sealed record BrokerOptions
     /// <summary>Bytes per second that compaction may read and write. Default 32 MiB.</summary>
     public long CompactionBytesPerSecond { get; set; } = 32L << 20;
 
-    /// <summary>Bytes per second that the scrub reads from the disk, over all partitions. Default 8 MiB: a terabyte in a day and a half; 0 turns it off.</summary>
+    /// <summary>
+    /// Bytes per second that the scrub reads from the disk, over all partitions. Default 8 MiB: a terabyte in a day and a half; 0 turns it
+    /// off.
+    /// </summary>
     public long ScrubBytesPerSecond { get; set; } = 8L << 20;
 
     /// <summary>

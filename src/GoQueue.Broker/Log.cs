@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker;
 
-/// <summary>Log messages of this project, ids 2000-2099.</summary>
+/// <summary>Log messages of this project, with ids from 2000.</summary>
 internal static partial class Log
 {
     [LoggerMessage(2000, LogLevel.Critical, "Partition {Partition} stopped with {Code}; restart the node to recover it")]

@@ -17,7 +17,9 @@ public sealed record GoQueueClientOptions
     /// </summary>
     public required string Address { get; init; }
 
-    /// <summary>Sent as the user agent, so that an operator can tell clients apart. Printable ASCII. Default <c>goqueue-dotnet</c>.</summary>
+    /// <summary>
+    /// Sent as the user agent, so that an operator can tell clients apart. Printable ASCII. Default <c>goqueue-dotnet</c>.
+    /// </summary>
     public string ClientId { get; init; } = "goqueue-dotnet";
 
     /// <summary>

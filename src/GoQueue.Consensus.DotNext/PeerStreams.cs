@@ -30,7 +30,8 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     private readonly ConcurrentDictionary<(MemberId Peer, long Number, bool IsOurs), PeerStream> open = new();
     private readonly Channel<ConnectionContext> accepted = Channel.CreateBounded<ConnectionContext>(MaxAccepted);
-    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> loggedVersionMismatches = new(); // Version mismatches already logged.
+    // Version mismatches already logged.
+    private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> loggedVersionMismatches = new();
     private long lastNumber = Environment.TickCount64 << 16; // Differs after a restart, so late chunks match no stream.
 
     public EndPoint EndPoint => MemberNames.EndPointOf(self);

@@ -63,8 +63,8 @@ public sealed record RaftOptions
     public int MaxQueuedProposals { get; init; } = 4096;
 
     /// <summary>
-    /// Bytes of commands that are written and flushed together. Default 2 MiB; at least 512 KiB, so that the largest command (10,000 partitions)
-    /// fits.
+    /// Bytes of commands that are written and flushed together. Default 2 MiB; at least 512 KiB, so that the largest command (10,000
+    /// partitions) fits.
     /// </summary>
     public int MaxGroupBytes { get; init; } = 2 << 20;
 

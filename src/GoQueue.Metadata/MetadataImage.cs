@@ -16,7 +16,8 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Metadata;
 
 /// <summary>
-/// The whole metadata state at one version. Immutable and shared by every reader without a lock; the next version shares all but what changed.
+/// The whole metadata state at one version. Immutable and shared by every reader without a lock; the next version shares all but what
+/// changed.
 /// </summary>
 public sealed record MetadataImage
 {

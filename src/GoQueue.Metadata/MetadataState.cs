@@ -104,7 +104,9 @@ public sealed partial class MetadataState
     /// <summary>Creates an independent state from an image, for a dry run of several commands.</summary>
     public static MetadataState CopyOf(MetadataImage image) => new(image);
 
-    /// <summary>Writes the state in its canonical form (docs/internals/formats/metadata-snapshot.md): equal states give equal bytes.</summary>
+    /// <summary>
+    /// Writes the state in its canonical form (docs/internals/formats/metadata-snapshot.md): equal states give equal bytes.
+    /// </summary>
     public void WriteSnapshot(IBufferWriter<byte> destination) => WriteImage(Image, destination);
 
     /// <summary>Writes the snapshot of an image. It needs no state, so it can run while later commands are applied.</summary>

@@ -97,8 +97,8 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// Applied batches that the same state would not have accepted. Not zero after replaying a compacted log; worth a warning in live replication.
-    /// Not part of the state.
+    /// Applied batches that the same state would not have accepted. Not zero after replaying a compacted log; worth a warning in live
+    /// replication. Not part of the state.
     /// </summary>
     public long AnomalyCount => producers.AnomalyCount;
 

@@ -4,7 +4,9 @@ namespace GoQueue.Replication;
 
 /// <summary>A follower's fetch position, which also proves what the follower stores.</summary>
 /// <param name="LeaderEpoch">The leader epoch that the follower is in.</param>
-/// <param name="FetchOffset">The next record it wants. Everything below it is durable at the follower, so it counts towards the high watermark.</param>
+/// <param name="FetchOffset">
+/// The next record it wants. Everything below it is durable at the follower, so it counts towards the high watermark.
+/// </param>
 /// <param name="LastEpoch">Epoch of the record before <paramref name="FetchOffset"/> (E6); none for an empty log.</param>
 /// <param name="PromisedStart">
 /// The lowest log start that the follower would report as leader, already persisted (ADR 0017). Never above <paramref name="FetchOffset"/>.

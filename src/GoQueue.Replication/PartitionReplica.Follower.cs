@@ -63,7 +63,8 @@ public sealed partial class PartitionReplica
 
         if (response.Error != ErrorCode.None)
         {
-            bool cannotGoOn = LogEnd < response.LeaderLogStart || LogEnd <= logStart; // an empty log has nothing to lose by starting elsewhere
+            // an empty log has nothing to lose by starting elsewhere
+            bool cannotGoOn = LogEnd < response.LeaderLogStart || LogEnd <= logStart;
             return FollowerStep.Of(response.Error == ErrorCode.OffsetOutOfRange && cannotGoOn ? FollowerMove.CatchUp : FollowerMove.Retry);
         }
 
@@ -78,8 +79,8 @@ public sealed partial class PartitionReplica
     }
 
     /// <summary>
-    /// Advances the high watermark toward the leader's and returns whether it moved. Call after <see cref="HandleFetchResponse"/> if there was nothing
-    /// to append.
+    /// Advances the high watermark toward the leader's and returns whether it moved. Call after <see cref="HandleFetchResponse"/> if there
+    /// was nothing to append.
     /// </summary>
     public bool AdvanceAsFollower()
     {

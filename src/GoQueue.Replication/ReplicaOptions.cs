@@ -6,8 +6,9 @@ namespace GoQueue.Replication;
 public sealed record ReplicaOptions
 {
     /// <summary>
-    /// R9: a follower that was not caught up with the leader's end at any moment of this window leaves the in-sync set. Default 10 s (Kafka: 30 s):
-    /// short enough that a stuck disk does not hold up acknowledgements for long, long enough for a garbage collection or a slow flush.
+    /// R9: a follower that was not caught up with the leader's end at any moment of this window leaves the in-sync set. Default 10 s
+    /// (Kafka: 30 s): short enough that a stuck disk does not hold up acknowledgements for long, long enough for a garbage collection or a
+    /// slow flush.
     /// </summary>
     public TimeSpan MaxLag { get; set; } = TimeSpan.FromSeconds(10);
 

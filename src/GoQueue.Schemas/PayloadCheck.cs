@@ -32,7 +32,9 @@ public sealed class PayloadCheck
 
     internal IEnumerable<string> PathSegments => Enumerable.Reverse(path);
 
-    /// <summary>If no alternative of <c>anyOf</c> matches, reports the error of the alternative that is meant for the value's type.</summary>
+    /// <summary>
+    /// If no alternative of <c>anyOf</c> matches, reports the error of the alternative that is meant for the value's type.
+    /// </summary>
     internal bool ExplainsAlternatives { get; set; }
 
     /// <summary>The time spent so far on patterns that cannot be matched in linear time.</summary>

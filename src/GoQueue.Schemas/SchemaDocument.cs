@@ -38,8 +38,8 @@ public abstract class SchemaDocument
     public virtual string Serialized => Text;
 
     /// <summary>
-    /// Returns up to <see cref="CompatibilityFindings.MaxCount"/> reasons why this schema cannot read data written with another. Empty if it can read
-    /// all such data (S1).
+    /// Returns up to <see cref="CompatibilityFindings.MaxCount"/> reasons why this schema cannot read data written with another. Empty if
+    /// it can read all such data (S1).
     /// </summary>
     public IReadOnlyList<string> CheckCompatibility(SchemaDocument writer)
     {

@@ -72,7 +72,9 @@ public sealed class LeaderEpochs
         return LeaderEpoch.None;
     }
 
-    /// <summary>The epoch of the record before <paramref name="start"/> and where it began; none when it is older than everything kept.</summary>
+    /// <summary>
+    /// The epoch of the record before <paramref name="start"/> and where it began; none when it is older than everything kept.
+    /// </summary>
     public EpochStart Before(Offset start)
     {
         EpochStart[] seen = Volatile.Read(ref entries);

@@ -11,7 +11,9 @@ namespace GoQueue.Storage;
 public readonly record struct CorruptRange(Offset Start, Offset End, Offset SegmentBase, long StartPosition, long EndPosition);
 
 /// <summary>The result of recovering a log when it is opened.</summary>
-/// <param name="WasClean">The log was closed properly, so nothing was scanned (docs/rules.md, storage rule 8). Also true for a new log.</param>
+/// <param name="WasClean">
+/// The log was closed properly, so nothing was scanned (docs/rules.md, storage rule 8). Also true for a new log.
+/// </param>
 /// <param name="TruncatedBytes">The number of bytes truncated from a torn tail.</param>
 /// <param name="ScannedSegments">The number of segments that were at least partly verified.</param>
 /// <param name="ScannedBytes">Bytes verified.</param>

@@ -85,7 +85,8 @@ public sealed partial class PartitionLog
         }
         else
         {
-            RecordCorruption(FindLoss(segment)); // Truncated externally since its last flush. Extending it with zeros would obscure the loss.
+            // Truncated externally since its last flush. Extending it with zeros would obscure the loss.
+            RecordCorruption(FindLoss(segment));
         }
 
         segment.File.Flush();

@@ -4,7 +4,8 @@ using GoQueue.Storage.Pending;
 
 namespace GoQueue.Storage;
 
-/// <content>Long-pending partition state, which outlives the segments that it came from (docs/internals/formats/pending-files.md).</content>
+/// <content>Long-pending partition state, which outlives the segments that it came from
+/// (docs/internals/formats/pending-files.md).</content>
 public sealed partial class PartitionLog
 {
     /// <summary>

@@ -267,8 +267,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Records corruption at an offset for <see cref="FirstCorruptOffset"/>. Only the lowest offset is kept; higher ones are found again after it is
-    /// repaired. Thread-safe.
+    /// Records corruption at an offset for <see cref="FirstCorruptOffset"/>. Only the lowest offset is kept; higher ones are found again
+    /// after it is repaired. Thread-safe.
     /// </summary>
     public void RecordCorruption(Offset at)
     {

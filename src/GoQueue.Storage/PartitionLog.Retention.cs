@@ -237,7 +237,10 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Deletes the log in <paramref name="name"/>: renamed durably first, so that an interrupted deletion is finished by <see cref="SweepDeleted"/>.</summary>
+    /// <summary>
+    /// Deletes the log in <paramref name="name"/>: renamed durably first, so that an interrupted deletion is finished by
+    /// <see cref="SweepDeleted"/>.
+    /// </summary>
     public static void Delete(ILogDirectory parent, string name)
     {
         if (!parent.Exists(name))

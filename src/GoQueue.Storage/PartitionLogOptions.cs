@@ -5,7 +5,9 @@ namespace GoQueue.Storage;
 /// <summary>Sizes and intervals of one partition log. Changed while running by <see cref="PartitionLog.Reconfigure"/>.</summary>
 public sealed record PartitionLogOptions
 {
-    /// <summary>Bytes after which a new segment is begun. Default 64 MiB; 1 KiB to 1 GiB. Small ones make retention finer and cost flushes.</summary>
+    /// <summary>
+    /// Bytes after which a new segment is begun. Default 64 MiB; 1 KiB to 1 GiB. Small ones make retention finer and cost flushes.
+    /// </summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Age of a segment's first batch, in milliseconds, after which a new segment is begun. Default 7 days, as Kafka's.</summary>
@@ -40,8 +42,8 @@ public sealed record PartitionLogOptions
     public int ReserveBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// Whether a segment that retention retires is zeroed and used again as the next one, so that flushes only overwrite (ADR 0006). Costs one
-    /// segment of disk per log. Default on.
+    /// Whether a segment that retention retires is zeroed and used again as the next one, so that flushes only overwrite (ADR 0006). Costs
+    /// one segment of disk per log. Default on.
     /// </summary>
     public bool RecycleSegments { get; init; } = true;
 

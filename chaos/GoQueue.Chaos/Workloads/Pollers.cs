@@ -10,7 +10,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>
-/// A consumer of the client library that reads some partitions from given offsets on, from leaders or from the replica in a rack. Each poll takes all that is there, so that it keeps up at any rate.
+/// A consumer of the client library that reads some partitions from given offsets on, from leaders or from the replica in a rack. Each poll
+/// takes all that is there, so that it keeps up at any rate.
 /// </summary>
 internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, IReadOnlyDictionary<int, long> from, string? rack)
 {

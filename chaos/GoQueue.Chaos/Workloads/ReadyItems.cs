@@ -8,7 +8,9 @@ internal sealed class ReadyItems<T>(IAsyncEnumerator<T> source)
     /// <summary>The source has no more.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>Waits for the first item, then takes those that are there already. Nothing when none comes in time, or at the end.</summary>
+    /// <summary>
+    /// Waits for the first item, then takes those that are there already. Nothing when none comes in time, or at the end.
+    /// </summary>
     /// <param name="timeout">The timeout for the first item.</param>
     /// <param name="take">Called for each item before the source advances. Returns the item's size.</param>
     /// <param name="most">The limit on the total size returned by <paramref name="take"/>. The last item may exceed it.</param>

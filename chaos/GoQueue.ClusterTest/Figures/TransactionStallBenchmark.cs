@@ -18,7 +18,9 @@ internal static class TransactionStallBenchmark
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Either the client dies and its transaction ends with its time-out, or a node does and the client goes on and commits.</summary>
+    /// <summary>
+    /// Either the client dies and its transaction ends with its time-out, or a node does and the client goes on and commits.
+    /// </summary>
     public static async Task HeldAsync(Stage stage)
     {
         Cluster cluster = await stage.ClusterAsync();

@@ -149,7 +149,9 @@ internal sealed class Journal(int producers)
         }
     }
 
-    /// <summary>The longest time in [from, to] in which a partition acknowledged nothing, over all partitions. Stamps of <see cref="Stopwatch"/>.</summary>
+    /// <summary>
+    /// The longest time in [from, to] in which a partition acknowledged nothing, over all partitions. Stamps of <see cref="Stopwatch"/>.
+    /// </summary>
     public Stall LongestStall(long from, long to)
     {
         Stall longest = new(-1, TimeSpan.Zero);

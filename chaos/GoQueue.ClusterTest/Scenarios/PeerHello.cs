@@ -8,7 +8,10 @@ internal static class PeerHello
 {
     public const int NoCommonVersion = 2;
 
-    /// <summary>A hello that speaks versions from <paramref name="lowest"/> to <paramref name="highest"/>; the rest of it is what a future version may have there.</summary>
+    /// <summary>
+    /// A hello that speaks versions from <paramref name="lowest"/> to <paramref name="highest"/>; the rest of it is what a future version
+    /// may have there.
+    /// </summary>
     public static byte[] Speaking(ushort lowest, ushort highest, int restBytes)
     {
         byte[] hello = new byte[16 + restBytes];

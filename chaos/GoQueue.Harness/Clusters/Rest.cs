@@ -26,7 +26,9 @@ internal sealed record NodeRestResponse(int Status, JsonElement Body)
 /// <summary>
 /// A plain HTTP client for nodes. Connection failures are returned as results and not thrown, because nodes are often down deliberately.
 /// </summary>
-/// <param name="reusesConnections">False: every request is a <see cref="SingleAttempt"/>, and <see cref="NodeRestResponse.IsUnsent"/> can be known.</param>
+/// <param name="reusesConnections">
+/// False: every request is a <see cref="SingleAttempt"/>, and <see cref="NodeRestResponse.IsUnsent"/> can be known.
+/// </param>
 internal sealed class Rest(bool reusesConnections) : IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);

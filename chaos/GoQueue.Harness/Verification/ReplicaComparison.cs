@@ -2,7 +2,9 @@ using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Harness.Verification;
 
-/// <summary>Compares the segments of stopped nodes: every replica holds the same bytes at the same offsets, up to the high watermark at least.</summary>
+/// <summary>
+/// Compares the segments of stopped nodes: every replica holds the same bytes at the same offsets, up to the high watermark at least.
+/// </summary>
 internal static class ReplicaComparison
 {
     /// <summary>The differences; empty when the replicas are equal.</summary>

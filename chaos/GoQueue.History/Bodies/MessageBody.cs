@@ -68,7 +68,9 @@ public static class MessageBody
         return new HistoryRecord(offset, id) { Damage = damage };
     }
 
-    /// <summary>CRC-32C over key, headers in their order, and timestamp: what <see cref="HistoryRecord.Digest"/> holds on both sides.</summary>
+    /// <summary>
+    /// CRC-32C over key, headers in their order, and timestamp: what <see cref="HistoryRecord.Digest"/> holds on both sides.
+    /// </summary>
     public static uint Digest(ReadOnlySpan<byte> key, IEnumerable<KeyValuePair<string, byte[]>> headers, long timestampMillis)
     {
         Span<byte> number = stackalloc byte[8];

@@ -46,7 +46,9 @@ public sealed record MembershipValue : OperationValue
     public override string ToString() => $"{Group} g{Generation} {Member}";
 }
 
-/// <summary><c>commit</c>, <c>committed</c>, <c>reset-offsets</c>, and the dump <c>group-offsets</c>. An offset is the next one to read.</summary>
+/// <summary>
+/// <c>commit</c>, <c>committed</c>, <c>reset-offsets</c>, and the dump <c>group-offsets</c>. An offset is the next one to read.
+/// </summary>
 public sealed record GroupOffsetsValue : OperationValue
 {
     public required string Group { get; init; }

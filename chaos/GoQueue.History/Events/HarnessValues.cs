@@ -94,8 +94,8 @@ public sealed record ProbeValue : OperationValue
 public sealed record BatchDigest(long Base, long Last, uint Crc);
 
 /// <summary>
-/// <c>final-read</c>: a part of one partition, read from the start at one replica (the event's node) after the healing. Long partitions come in several
-/// events; the last one has <see cref="IsLast"/>.
+/// <c>final-read</c>: a part of one partition, read from the start at one replica (the event's node) after the healing. Long partitions
+/// come in several events; the last one has <see cref="IsLast"/>.
 /// </summary>
 public sealed record FinalReadValue : OperationValue
 {

@@ -83,7 +83,9 @@ public sealed record PolledPartition
     public long? LastStable { get; init; }
 }
 
-/// <summary><c>poll</c>. An invocation names what is asked for, with no records; or nothing, for a group member that takes what comes.</summary>
+/// <summary>
+/// <c>poll</c>. An invocation names what is asked for, with no records; or nothing, for a group member that takes what comes.
+/// </summary>
 public sealed record PollValue : OperationValue
 {
     public required IReadOnlyList<PolledPartition> Partitions { get; init; }

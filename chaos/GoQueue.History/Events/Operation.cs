@@ -1,6 +1,8 @@
 namespace GoQueue.History.Events;
 
-/// <summary>What an event is about; <c>f</c> in the file. Names and values: <see cref="Operations"/> and docs/internals/testing/history.md.</summary>
+/// <summary>
+/// What an event is about; <c>f</c> in the file. Names and values: <see cref="Operations"/> and docs/internals/testing/history.md.
+/// </summary>
 public enum Operation : byte
 {
     // The partition log.

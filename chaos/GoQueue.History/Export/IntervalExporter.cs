@@ -6,8 +6,8 @@ using GoQueue.History.Linearizability;
 namespace GoQueue.History.Export;
 
 /// <summary>
-/// Writes the register part of a history (topics that are there or not, settings, committed offsets) as call/return intervals, one operation a line in JSON: what a
-/// checker like Porcupine takes, partitioned by <c>key</c>.
+/// Writes the register part of a history (topics that are there or not, settings, committed offsets) as call/return intervals, one
+/// operation a line in JSON: what a checker like Porcupine takes, partitioned by <c>key</c>.
 /// </summary>
 /// <remarks>
 /// <c>{"clientId":0,"key":"topic

@@ -19,7 +19,9 @@ public sealed class HistoryWriter : IHistoryRecorder, IDisposable
     private int processes;
     private bool isComplete;
 
-    /// <param name="stream">Owned by the writer from here on. Its writes must reach the operating system (no buffer of its own, or flushed by the writer).</param>
+    /// <param name="stream">
+    /// Owned by the writer from here on. Its writes must reach the operating system (no buffer of its own, or flushed by the writer).
+    /// </param>
     /// <param name="nanos">Nanoseconds since the start of the run, monotonic; null for the stopwatch of this process, started now.</param>
     public HistoryWriter(Stream stream, RunDescription run, Func<long>? nanos = null)
     {

@@ -157,7 +157,10 @@ internal sealed class DependencyGraph
         return false;
     }
 
-    /// <summary>A shortest cycle through the component: its edges in their order. Of a large component only the first members are tried as a beginning.</summary>
+    /// <summary>
+    /// A shortest cycle through the component: its edges in their order. Of a large component only the first members are tried as a
+    /// beginning.
+    /// </summary>
     public IReadOnlyList<Edge> ShortestCycle(int[] component, EdgeKinds allowed, int maxStarts = 32)
     {
         HashSet<int> inside = [.. component];

@@ -1,6 +1,8 @@
 namespace GoQueue.History.Linearizability;
 
-/// <summary>Operations on many registers, each by its key; texts become numbers. Registers are independent, so each is searched alone.</summary>
+/// <summary>
+/// Operations on many registers, each by its key; texts become numbers. Registers are independent, so each is searched alone.
+/// </summary>
 internal sealed class RegisterHistory
 {
     private readonly SortedDictionary<string, List<RegisterOperation>> registers = new(StringComparer.Ordinal);

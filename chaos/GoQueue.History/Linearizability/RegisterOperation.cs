@@ -36,7 +36,7 @@ public readonly record struct RegisterOperation(RegisterAction Action, long Valu
     /// <summary>An unknown register value, which matches whatever the first operation observes.</summary>
     public const long Unknown = long.MinValue;
 
-    /// <summary>The value of an object that is not there.</summary>
+    /// <summary>The value of an object that does not exist.</summary>
     public const long Absent = long.MinValue + 1;
 
     /// <summary>The unknown value of an existing object, which matches anything except <see cref="Absent"/>.</summary>

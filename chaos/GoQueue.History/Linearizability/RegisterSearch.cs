@@ -218,7 +218,10 @@ public static class RegisterSearch
             return kept.Count > 0 ? SearchOutcome.Linearizable : SearchOutcome.NotLinearizable;
         }
 
-        /// <summary>Equal operations of unknown outcome are interchangeable: only the one called first is tried. Without this a dozen of them would be 2^12 states.</summary>
+        /// <summary>
+        /// Equal operations of unknown outcome are interchangeable: only the one called first is tried. Without this a dozen of them would
+        /// be 2^12 states.
+        /// </summary>
         private bool IsFirstOfItsKind(int slot, UInt128 done)
         {
             RegisterOperation operation = operations[slots[slot]];

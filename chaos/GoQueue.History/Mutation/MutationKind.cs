@@ -9,7 +9,9 @@ public enum MutationKind
     /// <summary>A message acknowledged with acks=all (or committed) is taken out of every final read: L1, T3 or T6.</summary>
     DropAcknowledged,
 
-    /// <summary>A delayed message that was accepted and never cancelled is taken out of every final read, and no consumer polled it: D2.</summary>
+    /// <summary>
+    /// A delayed message that was accepted and never cancelled is taken out of every final read, and no consumer polled it: D2.
+    /// </summary>
     DropDelayed,
 
     /// <summary>A message is taken out of the final read of one of several replicas: L14.</summary>

@@ -69,7 +69,10 @@ internal sealed class Work
         ChangeFinals(topic, partition, value => value.IsLast ? value with { Records = [.. value.Records, record with { Offset = end }], End = end + 1 } : value);
     }
 
-    /// <summary>The last part of the final read of each replica that is in sync as far as the history knows, of partitions that several replicas gave.</summary>
+    /// <summary>
+    /// The last part of the final read of each replica that is in sync as far as the history knows, of partitions that several replicas
+    /// gave.
+    /// </summary>
     public IEnumerable<HistoryEvent> LastReadsInSync()
     {
         bool hasRecovered = Events.Exists(static next => next is { Type: EventType.Ok, Value: PhaseValue { Phase: RunPhase.Recovered } });

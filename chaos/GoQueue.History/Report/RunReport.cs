@@ -120,7 +120,10 @@ public sealed record FaultReport
 
     public string? Proof { get; init; }
 
-    /// <summary>The longest time without an acknowledged write in any one partition, from the begin until every partition was written again after the end.</summary>
+    /// <summary>
+    /// The longest time without an acknowledged write in any one partition, from the begin until every partition was written again after
+    /// the end.
+    /// </summary>
     public TimeSpan? LongestStop { get; init; }
 
     /// <summary>The partition with the longest stall.</summary>

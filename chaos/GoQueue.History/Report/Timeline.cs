@@ -9,7 +9,10 @@ public sealed record Timeline
     /// <summary>From the start of the history on, without gaps.</summary>
     public required IReadOnlyList<TimelineBin> Bins { get; init; }
 
-    /// <summary>Partitions that were written to, in order; <see cref="TimelineBin.Partitions"/> has a state for each. At most <see cref="TimelineBuilder.MaxPartitions"/>.</summary>
+    /// <summary>
+    /// Partitions that were written to, in order; <see cref="TimelineBin.Partitions"/> has a state for each. At most
+    /// <see cref="TimelineBuilder.MaxPartitions"/>.
+    /// </summary>
     public required IReadOnlyList<string> Partitions { get; init; }
 
     /// <summary>When the workload started. Cluster startup and final reads lie outside the workload period.</summary>

@@ -3,7 +3,8 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Report;
 
 /// <summary>
-/// Folds the events of a history into a <see cref="Timeline"/>. Memory does not grow with the history: when there are too many bins, two become one.
+/// Folds the events of a history into a <see cref="Timeline"/>. Memory does not grow with the history: when there are too many bins, two
+/// become one.
 /// </summary>
 public sealed class TimelineBuilder
 {

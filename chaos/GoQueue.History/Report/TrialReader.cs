@@ -4,7 +4,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.History.Report;
 
-/// <summary>Makes the report of a trial from its history file, the verdict over it, and the logs beside it. The file is read once, in the memory of its longest line.</summary>
+/// <summary>
+/// Makes the report of a trial from its history file, the verdict over it, and the logs beside it. The file is read once, in the memory of
+/// its longest line.
+/// </summary>
 public static class TrialReader
 {
     private const int MaxTextLength = 600;

@@ -57,7 +57,9 @@ internal sealed class ConsumerLeaseLimit
     }
 
     /// <summary>Records the lease count that a leader reported.</summary>
-    /// <param name="gotBefore">The result of <see cref="TotalLeasedFrom"/> before the query. The reported count may omit later leases.</param>
+    /// <param name="gotBefore">
+    /// The result of <see cref="TotalLeasedFrom"/> before the query. The reported count may omit later leases.
+    /// </param>
     public void UpdateCount(NodeId leader, int messages, long gotBefore)
     {
         lock (gate)
@@ -78,7 +80,8 @@ internal sealed class ConsumerLeaseLimit
     }
 
     /// <summary>
-    /// Reserves capacity until <see cref="CompleteReservation"/> and returns the request reduced to fit. Returns null if the consumer is at its limit.
+    /// Reserves capacity until <see cref="CompleteReservation"/> and returns the request reduced to fit. Returns null if the consumer is at
+    /// its limit.
     /// </summary>
     public async ValueTask<LeaseRequest?> ReserveAsync(NodeId leader, LeaseRequest request)
     {

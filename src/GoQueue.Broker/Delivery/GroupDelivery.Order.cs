@@ -25,7 +25,8 @@ internal sealed partial class GroupDelivery
                     continue;
                 }
 
-                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // it was checked when it was stored
+                // it was checked when it was stored
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
                 foreach (Record record in reader)
                 {
                     if (record.Offset < from || record.Offset >= upTo)

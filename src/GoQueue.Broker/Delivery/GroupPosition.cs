@@ -31,7 +31,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
         foreach (FailedMessages run in cursor.Failures)
         {
-            TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis)); // clocks of leaders differ
+            // clocks of leaders differ
+            TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis));
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run));
             if (isOrdered && !again.History.IsRejected)
             {

@@ -13,7 +13,8 @@ namespace GoQueue.Broker.Delivery;
 internal sealed partial class GroupRequests
 {
     /// <summary>
-    /// Maximum partitions that an idle poll waits on. With more, or with an unresponsive one, it polls again after <see cref="RecheckInterval"/>.
+    /// Maximum partitions that an idle poll waits on. With more, or with an unresponsive one, it polls again after
+    /// <see cref="RecheckInterval"/>.
     /// </summary>
     private const int MaxListened = 64;
 

@@ -43,7 +43,8 @@ internal static class MessageOffsets
             return;
         }
 
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // it was checked when it was stored
+        // it was checked when it was stored
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         Offset passed = Offset.Max(header.BaseOffset, from);
         foreach (Record record in reader)
         {

@@ -17,7 +17,8 @@ internal enum ForwardedCall : byte
 }
 
 /// <summary>
-/// The header of a forwarded request. It is followed by the batch of a publish or the body of an operation (docs/internals/protocols/forwarding.md).
+/// The header of a forwarded request. It is followed by the batch of a publish or the body of an operation
+/// (docs/internals/protocols/forwarding.md).
 /// </summary>
 /// <param name="MetadataVersion">The sender's metadata version. The receiver catches up to it before rejecting the request.</param>
 /// <param name="TraceParent">W3C trace context of the request; empty without.</param>

@@ -6,7 +6,9 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>The header of the response to a forwarded request. For a fetch, the batches follow it.</summary>
-/// <param name="First">Base offset of a publish, next offset of a fetch, start of the log, the found offset, or the bytes of an operation's body.</param>
+/// <param name="First">
+/// Base offset of a publish, next offset of a fetch, start of the log, the found offset, or the bytes of an operation's body.
+/// </param>
 /// <param name="Second">The timestamp for a publish, otherwise the high watermark.</param>
 /// <param name="Third">For a fetch, the log start offset. For an offsets request, the high watermark minus the last stable offset.</param>
 /// <param name="LastEpoch">For a fetch, the leader epoch of the record before the next offset; -1 if unknown.</param>

@@ -109,7 +109,8 @@ internal sealed class ForwardedRequests
                     response = await here.OperateAsync(message.Partition, operation, cancellationToken);
                 }
 
-                return (ForwardedReply.Of(response), [BufferSlice.CopyOf(response.Body.Span), .. response.Slices]); // its references go to the transport
+                // its references go to the transport
+                return (ForwardedReply.Of(response), [BufferSlice.CopyOf(response.Body.Span), .. response.Slices]);
 
             case ForwardedCall.Offsets:
                 Result<PartitionOffsets> offsets = await here.OffsetsAsync(message.Partition, cancellationToken);

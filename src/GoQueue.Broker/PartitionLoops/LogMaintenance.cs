@@ -21,8 +21,8 @@ internal sealed partial class LogMaintenance(TopicPartition partition, Partition
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>
-    /// Compacts the log of a compacted topic if it is worth it, no faster than <paramref name="bytesPerSecond"/>. Ends early when cancelled or
-    /// when the partition closes; what is copied but not swapped in by then is thrown away.
+    /// Compacts the log of a compacted topic if it is worth it, no faster than <paramref name="bytesPerSecond"/>. Ends early when cancelled
+    /// or when the partition closes; what is copied but not swapped in by then is thrown away.
     /// </summary>
     /// <exception cref="IOException">The disk failed or is full; the log is as it was, or the partition has stopped.</exception>
     public async Task CompactAsync(long bytesPerSecond, CancellationToken cancellationToken)

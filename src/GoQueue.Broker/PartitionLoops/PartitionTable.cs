@@ -163,8 +163,8 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     }
 
     /// <summary>
-    /// Opens, changes or removes one partition as the image says. A replica is removed only where two successive images show it and then show it
-    /// replaced: a reassignment was committed.
+    /// Opens, changes or removes one partition as the image says. A replica is removed only where two successive images show it and then
+    /// show it replaced: a reassignment was committed.
     /// </summary>
     private Task HostAsync(MetadataImage image, TopicImage topic, PartitionImage partition, PartitionLoopOptions loopOptions)
     {

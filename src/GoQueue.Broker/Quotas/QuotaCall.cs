@@ -25,7 +25,8 @@ internal enum QuotaCallKind : byte
 }
 
 /// <summary>
-/// A <see cref="Core.Peers.PeerMessageKind.QuotaUse"/> request. The response has one number per usage entry (docs/internals/protocols/forwarding.md).
+/// A <see cref="Core.Peers.PeerMessageKind.QuotaUse"/> request. The response has one number per usage entry
+/// (docs/internals/protocols/forwarding.md).
 /// </summary>
 internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Uses)
 {

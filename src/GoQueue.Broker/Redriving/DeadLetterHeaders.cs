@@ -22,7 +22,8 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
 
     public static DeadLetterHeaders Of(in Record deadLetter)
     {
-        string[] source = TextOf(deadLetter, "goqueue-dlq-source"u8).Split('/'); // topic/partition/offset; the topic may have a tenant prefix
+        // topic/partition/offset; the topic may have a tenant prefix
+        string[] source = TextOf(deadLetter, "goqueue-dlq-source"u8).Split('/');
         bool isSaid = source.Length >= 3 && int.TryParse(source[^2], NumberStyles.None, CultureInfo.InvariantCulture, out _);
         return new DeadLetterHeaders(
             TextOf(deadLetter, "goqueue-dlq-reason"u8), TextOf(deadLetter, "goqueue-dlq-group"u8), isSaid ? string.Join('/', source[..^2]) : null, isSaid ? int.Parse(source[^2], CultureInfo.InvariantCulture) : -1,

@@ -3,7 +3,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Registration;
 
-/// <summary>The heartbeat that a broker sends to the controller five times a second. Format: docs/internals/protocols/broker-heartbeat.md.</summary>
+/// <summary>
+/// The heartbeat that a broker sends to the controller five times a second. Format: docs/internals/protocols/broker-heartbeat.md.
+/// </summary>
 /// <param name="Applied">The broker's metadata version.</param>
 /// <param name="Clock">
 /// The broker's clock. None is omitted on the wire, because nodes at format level 0 neither send nor read this field.

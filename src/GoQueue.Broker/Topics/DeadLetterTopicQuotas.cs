@@ -8,8 +8,9 @@ namespace GoQueue.Broker.Topics;
 
 /// <summary>Enforces the topic and partition quotas when a client creates, restores or expands a dead-letter topic.</summary>
 /// <remarks>
-/// The metadata state machine exempts these topics by name, and must keep doing so to replay existing logs. This check therefore runs before
-/// the proposal. Each node runs one such request at a time, so concurrent requests exceed a quota by at most one request per other node.
+/// The metadata state machine exempts these topics by name, and must keep doing so to replay existing logs. This check therefore runs
+/// before the proposal. Each node runs one such request at a time, so concurrent requests exceed a quota by at most one request per other
+/// node.
 /// </remarks>
 internal sealed class DeadLetterTopicQuotas(BrokerEnvironment environment)
 {

@@ -189,7 +189,8 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     {
         json.Reset(lines);
         json.WriteStartObject();
-        json.WriteString("log"u8, TraceLogId.Of(pendingTraceEvent.Partition).ToString()); // searches rely on these three fields coming first
+        // searches rely on these three fields coming first
+        json.WriteString("log"u8, TraceLogId.Of(pendingTraceEvent.Partition).ToString());
         json.WriteNumber("offset"u8, first.Value);
         json.WriteNumber("count"u8, count);
         json.WriteNumber("time"u8, pendingTraceEvent.Time.Value);

@@ -3,7 +3,9 @@ namespace GoQueue.Broker.Transactions;
 /// <summary>Transaction timeouts and intervals.</summary>
 public sealed record TransactionOptions
 {
-    /// <summary>An open transaction is aborted after this time, unless its client chose another. Default 60 s, as in Kafka; 1 s to 15 min.</summary>
+    /// <summary>
+    /// An open transaction is aborted after this time, unless its client chose another. Default 60 s, as in Kafka; 1 s to 15 min.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>A producer that uses heartbeats is considered dead after this long without one. Default 30 s (ten heartbeats).</summary>

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// Counts of latencies in log-linear buckets, as HdrHistogram has them: each power of two is divided into 128 equal parts, so a reported value
-/// is never more than 1/128 (0.8 %) above the recorded one and never below it. Recording is a few instructions and allocates nothing.
+/// Counts of latencies in log-linear buckets, as HdrHistogram has them: each power of two is divided into 128 equal parts, so a reported
+/// value is never more than 1/128 (0.8 %) above the recorded one and never below it. Recording is a few instructions and allocates nothing.
 /// </summary>
 /// <remarks>One writer; give each thread its own and <see cref="Add"/> them up.</remarks>
 internal sealed class LatencyHistogram
@@ -54,7 +54,10 @@ internal sealed class LatencyHistogram
         MaxNanos = Math.Max(MaxNanos, other.MaxNanos);
     }
 
-    /// <summary>The smallest bucket edge that at least <paramref name="percent"/> of the records do not exceed, ns; never above <see cref="MaxNanos"/>.</summary>
+    /// <summary>
+    /// The smallest bucket edge that at least <paramref name="percent"/> of the records do not exceed, ns; never above
+    /// <see cref="MaxNanos"/>.
+    /// </summary>
     public long PercentileNanos(double percent)
     {
         long wanted = Math.Clamp((long)Math.Ceiling(Count * percent / 100), 1, Math.Max(1, Count));

@@ -5,8 +5,8 @@ using GoQueue.Client;
 namespace GoQueue.Cli.Bench;
 
 /// <summary>
-/// One sender of a load on a thread of its own. Per message it stamps a reused value and calls the client's enqueue path, which copies it into
-/// a batch: nothing is allocated and nothing awaited, so the generator costs far less than what it measures.
+/// One sender of a load on a thread of its own. Per message it stamps a reused value and calls the client's enqueue path, which copies it
+/// into a batch: nothing is allocated and nothing awaited, so the generator costs far less than what it measures.
 /// </summary>
 internal sealed class LoadSender
 {

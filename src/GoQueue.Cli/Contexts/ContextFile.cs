@@ -22,7 +22,9 @@ internal sealed class ContextFile(string path)
 
     public string Path { get; } = path;
 
-    /// <summary><c>GOQUEUE_CLI_CONFIG</c>, else <c>$XDG_CONFIG_HOME/goqueue/config.yaml</c>, else <c>~/.config/goqueue/config.yaml</c>.</summary>
+    /// <summary>
+    /// <c>GOQUEUE_CLI_CONFIG</c>, else <c>$XDG_CONFIG_HOME/goqueue/config.yaml</c>, else <c>~/.config/goqueue/config.yaml</c>.
+    /// </summary>
     public static ContextFile Locate(Func<string, string?> environment)
     {
         if (environment("GOQUEUE_CLI_CONFIG") is { Length: > 0 } named)

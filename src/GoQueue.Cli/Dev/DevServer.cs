@@ -49,7 +49,8 @@ internal sealed class DevServer : IDisposable
     {
         TaskCompletionSource<Process> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // The kernel ends the server when the thread that started it ends (see ServerLauncher), so that thread stays until the server has ended.
+        // The kernel ends the server when the thread that started it ends (see ServerLauncher), so that thread stays until the server has
+        // ended.
         Thread starter = new(() => StartAndWait(start, started)) { IsBackground = true, Name = "server" };
         starter.Start();
         DevServer server = new(await started.Task);

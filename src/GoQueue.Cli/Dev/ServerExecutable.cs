@@ -4,7 +4,9 @@ using GoQueue.Cli.Failures;
 
 namespace GoQueue.Cli.Dev;
 
-/// <summary>The goqueue-server program that <c>goqueue dev</c> starts: the one beside goqueue, or the one named by <c>GOQUEUE_SERVER_EXE</c>.</summary>
+/// <summary>
+/// The goqueue-server program that <c>goqueue dev</c> starts: the one beside goqueue, or the one named by <c>GOQUEUE_SERVER_EXE</c>.
+/// </summary>
 internal sealed record ServerExecutable(string Path)
 {
     /// <exception cref="CommandFailure">The executable was not found.</exception>

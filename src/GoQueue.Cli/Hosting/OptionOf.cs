@@ -12,7 +12,9 @@ internal static class OptionOf
 {
     private delegate bool TryParse<T>(string text, out T value);
 
-    /// <summary>A duration; absent is null. With <paramref name="forever"/> also -1, which becomes <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+    /// <summary>
+    /// A duration; absent is null. With <paramref name="forever"/> also -1, which becomes <see cref="Timeout.InfiniteTimeSpan"/>.
+    /// </summary>
     public static Option<TimeSpan?> Duration(string name, string description, bool forever = false) => Parsed<TimeSpan>(
         name,
         [],

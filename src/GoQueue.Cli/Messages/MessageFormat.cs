@@ -7,8 +7,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Messages;
 
 /// <summary>
-/// A format string for consumed messages, compiled once. Bytes of keys and values are written as they are, never re-encoded, so that what was
-/// produced comes back byte for byte.
+/// A format string for consumed messages, compiled once. Bytes of keys and values are written as they are, never re-encoded, so that what
+/// was produced comes back byte for byte.
 /// </summary>
 internal sealed class MessageFormat
 {

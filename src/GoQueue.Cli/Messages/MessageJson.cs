@@ -6,9 +6,9 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Messages;
 
 /// <summary>
-/// A message as JSON, in the form of the REST interface: bytes that are UTF-8 stand in <c>key</c> and <c>value</c>, others in <c>keyBase64</c> and
-/// <c>valueBase64</c>; a missing key or value is null. A header is a string, null, <c>{"$base64": "..."}</c>, or an array of those when its name repeats.
-/// <see cref="Produce.JsonMessage"/> reads it back.
+/// A message as JSON, in the form of the REST interface: bytes that are UTF-8 stand in <c>key</c> and <c>value</c>, others in
+/// <c>keyBase64</c> and <c>valueBase64</c>; a missing key or value is null. A header is a string, null, <c>{"$base64": "..."}</c>, or an
+/// array of those when its name repeats. <see cref="Produce.JsonMessage"/> reads it back.
 /// </summary>
 internal static class MessageJson
 {

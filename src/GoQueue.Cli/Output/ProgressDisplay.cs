@@ -15,7 +15,7 @@ internal static class ProgressDisplay
     /// <summary>Runs the work, with a bar (or, without a total, a count) beside it.</summary>
     /// <param name="session">The session whose standard error shows the progress.</param>
     /// <param name="what">What is counted.</param>
-    /// <param name="total">How many there will be; null when unknown.</param>
+    /// <param name="total">The expected count; null if unknown.</param>
     /// <param name="quiet">Suppresses the display, for when the user types into the same terminal.</param>
     /// <param name="done">Returns the count so far. Called from another thread.</param>
     /// <param name="work">The work.</param>

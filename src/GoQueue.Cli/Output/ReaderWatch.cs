@@ -3,8 +3,8 @@ using GoQueue.Cli.Hosting;
 namespace GoQueue.Cli.Output;
 
 /// <summary>
-/// Notices that the reader of standard output has gone while there is nothing to write, as <c>tail -f</c> does: <c>consume --follow | head -n 1</c>
-/// ends with the first message and not with the one after it.
+/// Notices that the reader of standard output has gone while there is nothing to write, as <c>tail -f</c> does: <c>consume --follow | head
+/// -n 1</c> ends with the first message and not with the one after it.
 /// </summary>
 internal sealed class ReaderWatch
 {

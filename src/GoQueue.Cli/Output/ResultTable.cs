@@ -3,7 +3,9 @@ using Spectre.Console;
 
 namespace GoQueue.Cli.Output;
 
-/// <summary>Rows for people: aligned columns without borders, as kubectl prints them, so that a line is still easy to cut and grep.</summary>
+/// <summary>
+/// Rows for people: aligned columns without borders, as kubectl prints them, so that a line is still easy to cut and grep.
+/// </summary>
 internal sealed class ResultTable(params string[] columns)
 {
     // Without a terminal there is no edge to wrap at.

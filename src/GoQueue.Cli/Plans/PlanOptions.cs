@@ -23,7 +23,9 @@ internal sealed class PlanOptions
         return options;
     }
 
-    /// <summary>Sends the request. Prints the plan after a dry run, and otherwise passes the response to <paramref name="applied"/>.</summary>
+    /// <summary>
+    /// Sends the request. Prints the plan after a dry run, and otherwise passes the response to <paramref name="applied"/>.
+    /// </summary>
     public async Task<ExitCode> RunAsync<TRequest, TResponse>(
         Session session, TRequest request, Func<TRequest, CancellationToken, Task<TResponse>> send, Func<TResponse, Task> applied)
         where TRequest : IPlannedRequest

@@ -6,8 +6,8 @@ using GoQueue.Client;
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// What a snapshot holds: <c>snapshot.json</c> in its folder, written last, so that a folder without it is no snapshot. Messages are beside it, in
-/// <c>TOPIC/PARTITION.jsonl.gz</c>, a line each as <c>goqueue consume -o json</c> prints them.
+/// What a snapshot holds: <c>snapshot.json</c> in its folder, written last, so that a folder without it is no snapshot. Messages are beside
+/// it, in <c>TOPIC/PARTITION.jsonl.gz</c>, a line each as <c>goqueue consume -o json</c> prints them.
 /// </summary>
 internal sealed record SnapshotManifest
 {

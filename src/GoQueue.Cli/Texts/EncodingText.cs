@@ -4,7 +4,10 @@ using System.Text;
 
 namespace GoQueue.Cli.Texts;
 
-/// <summary>Names of text encodings as people write them: <c>utf8</c>, <c>UTF-16</c>, <c>latin1</c>, <c>windows-1252</c>, <c>cp1252</c>, <c>1252</c>.</summary>
+/// <summary>
+/// Names of text encodings as people write them: <c>utf8</c>, <c>UTF-16</c>, <c>latin1</c>, <c>windows-1252</c>, <c>cp1252</c>,
+/// <c>1252</c>.
+/// </summary>
 internal static class EncodingText
 {
     public const string Expected = "the name of a text encoding, such as utf-8, utf-16, windows-1252 or latin1";

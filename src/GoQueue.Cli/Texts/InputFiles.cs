@@ -25,7 +25,10 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
 
     public IReadOnlyList<string> Paths => paths.Count == 0 ? [StandardInput] : paths;
 
-    /// <summary>Whether everything can be read a second time. A pipe, like that of <c>--file &lt;(command)</c>, cannot: it has no length, or no file behind its link.</summary>
+    /// <summary>
+    /// Whether everything can be read a second time. A pipe, like that of <c>--file &lt;(command)</c>, cannot: it has no length, or no file
+    /// behind its link.
+    /// </summary>
     public bool AreRepeatable => Paths.All(path => path is not StandardInput && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 });
 
     /// <summary>Formats a file location for error messages.</summary>

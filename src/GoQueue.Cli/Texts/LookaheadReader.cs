@@ -1,6 +1,8 @@
 namespace GoQueue.Cli.Texts;
 
-/// <summary>Lets a caller examine the start of a text, even from a pipe, and then read the whole text. Reads are asynchronous only.</summary>
+/// <summary>
+/// Lets a caller examine the start of a text, even from a pipe, and then read the whole text. Reads are asynchronous only.
+/// </summary>
 /// <param name="input">Not disposed by this reader.</param>
 internal sealed class LookaheadReader(TextReader input) : TextReader
 {

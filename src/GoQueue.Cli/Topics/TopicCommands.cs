@@ -62,7 +62,8 @@ internal static class TopicCommands
                 }
                 catch (GoQueueException e) when (e.Code == ErrorCode.TopicAlreadyExists)
                 {
-                    // Names that differ only in case collide, too: --if-not-exists does not help there, as the topic of this name does not exist.
+                    // Names that differ only in case collide, too: --if-not-exists does not help there, as the topic of this name does not
+                    // exist.
                     IReadOnlyList<TopicDescription> all = await client.Admin.ListTopicsAsync(session.Cancel);
                     if (all.FirstOrDefault(other => other.Name != topic && string.Equals(other.Name, topic, StringComparison.OrdinalIgnoreCase)) is { } other)
                     {

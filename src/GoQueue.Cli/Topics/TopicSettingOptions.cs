@@ -4,7 +4,9 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Topics;
 
-/// <summary>The settings of a topic as options, for create and alter, and as <c>--config key=value</c> with the names that the REST interface uses.</summary>
+/// <summary>
+/// The settings of a topic as options, for create and alter, and as <c>--config key=value</c> with the names that the REST interface uses.
+/// </summary>
 internal sealed class TopicSettingOptions
 {
     private readonly (Option Option, TopicSetting.OptionReader Read)[] options =

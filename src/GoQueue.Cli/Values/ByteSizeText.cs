@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace GoQueue.Cli.Values;
 
-/// <summary>Byte counts as people write them: <c>1024</c>, <c>64KiB</c>, <c>1GiB</c>, <c>1.5MB</c>. A single letter (<c>64M</c>) is binary.</summary>
+/// <summary>
+/// Byte counts as people write them: <c>1024</c>, <c>64KiB</c>, <c>1GiB</c>, <c>1.5MB</c>. A single letter (<c>64M</c>) is binary.
+/// </summary>
 internal static class ByteSizeText
 {
     public const string Expected =

@@ -3,7 +3,10 @@ using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Values;
 
-/// <summary>Durations as people write them: <c>250ms</c>, <c>30s</c>, <c>1h30m</c>, <c>7d</c>, <c>1.5h</c>, <c>5 minutes</c>. A unit is always needed.</summary>
+/// <summary>
+/// Durations as people write them: <c>250ms</c>, <c>30s</c>, <c>1h30m</c>, <c>7d</c>, <c>1.5h</c>, <c>5 minutes</c>. A unit is always
+/// needed.
+/// </summary>
 internal static class DurationText
 {
     /// <summary>The expected format, for error messages.</summary>
@@ -15,7 +18,9 @@ internal static class DurationText
     /// <summary>Reads a duration of 0 to 100 years. A bare <c>0</c> needs no unit.</summary>
     public static bool TryParse(string text, out TimeSpan duration) => DurationParser.TryParse(text, out duration) && duration <= Longest;
 
-    /// <summary>The shortest exact form that <see cref="TryParse"/> reads back: <c>7d</c>, <c>1h30m</c>, <c>1500us</c>; <c>0s</c> for zero.</summary>
+    /// <summary>
+    /// The shortest exact form that <see cref="TryParse"/> reads back: <c>7d</c>, <c>1h30m</c>, <c>1500us</c>; <c>0s</c> for zero.
+    /// </summary>
     public static string Format(TimeSpan duration)
     {
         if (duration.Ticks < TimeSpan.TicksPerMicrosecond)

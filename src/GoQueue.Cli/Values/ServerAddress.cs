@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace GoQueue.Cli.Values;
 
-/// <summary>The gRPC address of a node: <c>host:port</c>, <c>host</c> (port 9000) or <c>[ipv6]:port</c>, with <c>https://</c> or <c>http://</c> before it or not.</summary>
+/// <summary>
+/// The gRPC address of a node: <c>host:port</c>, <c>host</c> (port 9000) or <c>[ipv6]:port</c>, with <c>https://</c> or <c>http://</c>
+/// before it or not.
+/// </summary>
 /// <param name="Scheme">The scheme as typed; if null, the other settings decide.</param>
 internal sealed record ServerAddress(string Host, int Port, string? Scheme = null)
 {

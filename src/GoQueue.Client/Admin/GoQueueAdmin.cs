@@ -276,7 +276,8 @@ public sealed class GoQueueAdmin
         return new PartitionOffsets(response.LogStartOffset, response.HighWatermark, response.HasOffsetForTime ? response.OffsetForTime : null)
         {
             LastStable = response.HasLastStableOffset ? response.LastStableOffset : response.HighWatermark, // a server without transactions
-            Messages = response.HasMessages ? response.Messages : request.CountMessages ? response.HighWatermark - response.LogStartOffset : null, // an older server does not count
+            // an older server does not count
+            Messages = response.HasMessages ? response.Messages : request.CountMessages ? response.HighWatermark - response.LogStartOffset : null,
         };
     }
 

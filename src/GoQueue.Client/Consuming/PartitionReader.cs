@@ -61,7 +61,9 @@ internal sealed partial class PartitionReader
 
     public RecordReadLimits Limits => new(context.Options.MaxDecompressedBytes);
 
-    /// <summary>Begins to read; with <see cref="ConsumerOptions.StopAtEnd"/> up to <paramref name="knownEnd"/> when that is known from before.</summary>
+    /// <summary>
+    /// Begins to read; with <see cref="ConsumerOptions.StopAtEnd"/> up to <paramref name="knownEnd"/> when that is known from before.
+    /// </summary>
     public void Start(long? knownEnd) => running = Task.Run(() => RunAsync(knownEnd));
 
     /// <summary>Stops the reader. It emits no events afterwards.</summary>

@@ -4,8 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// The pending result of one <see cref="GoQueueProducer.SendAsync"/>. Pooled: reading the result gives it back, so a steady sender allocates
-/// nothing per message. Continuations never run on the loop that completes it.
+/// The pending result of one <see cref="GoQueueProducer.SendAsync"/>. Pooled: reading the result gives it back, so a steady sender
+/// allocates nothing per message. Continuations never run on the loop that completes it.
 /// </summary>
 internal sealed class DeliverySource(DeliverySource.Pool pool) : IValueTaskSource<DeliveryReport>
 {

@@ -84,7 +84,8 @@ internal sealed partial class PartitionQueue
     {
         int largest = context.Options.Compression == CompressionCodec.None ? maxMessageBytes : Math.Max(maxMessageBytes, MaxUncompressedBytes);
         int usual = Math.Min(context.Options.BatchBytes, largest);
-        int grown = Math.Max(usual, Math.Min(context.Options.MaxBatchBytes, maxMessageBytes)); // fits the topic even if compression gains nothing
+        // fits the topic even if compression gains nothing
+        int grown = Math.Max(usual, Math.Min(context.Options.MaxBatchBytes, maxMessageBytes));
         UnixMillis timestamp = message.Timestamp is { } given ? new UnixMillis(given.ToUnixTimeMilliseconds()) : context.Clock.Wall;
         lock (gate)
         {

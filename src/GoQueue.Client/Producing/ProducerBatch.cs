@@ -47,7 +47,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     /// <summary>Whether the linger time has expired. Guarded by the partition's lock.</summary>
     public bool HasLingered { get; set; }
 
-    /// <summary>How often it was handed to a connection.</summary>
+    /// <summary>The number of send attempts.</summary>
     public int Attempts { get; set; }
 
     /// <summary>Tick of the last attempt.</summary>
@@ -62,7 +62,9 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     /// <summary>Whether the batch is not and never will be stored under its current identity, so that it may get a new one.</summary>
     public bool IsRestampable { get; set; }
 
-    /// <summary>A later batch of the same identity was stored while this one was not known to be; see <see cref="InFlightWindow"/>.</summary>
+    /// <summary>
+    /// A later batch of the same identity was stored while this one was not known to be; see <see cref="InFlightWindow"/>.
+    /// </summary>
     public bool IsOvertaken { get; set; }
 
     /// <summary>Whether the batch was settled while outstanding, so that its response is ignored.</summary>
@@ -117,7 +119,9 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         reservedBytes += OverheadBytes;
     }
 
-    /// <summary>Gives the batch its identity and sequence; builds it the first time, later only the header and the checksum change.</summary>
+    /// <summary>
+    /// Gives the batch its identity and sequence; builds it the first time, later only the header and the checksum change.
+    /// </summary>
     public void Stamp(ProducerIdentity identity, int sequence)
     {
         Sequence = sequence;

@@ -3,7 +3,9 @@ using System.Diagnostics.Metrics;
 
 namespace GoQueue.Client.Telemetry;
 
-/// <summary>Instruments by the OpenTelemetry conventions for messaging. Called for each batch, poll or handler, never for each message that is sent.</summary>
+/// <summary>
+/// Instruments by the OpenTelemetry conventions for messaging. Called for each batch, poll or handler, never for each message that is sent.
+/// </summary>
 internal static class MessageMetrics
 {
     private static readonly Meter Meter = new(GoQueueTelemetry.MeterName);

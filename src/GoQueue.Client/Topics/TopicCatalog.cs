@@ -77,7 +77,9 @@ internal sealed class TopicCatalog : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps a topic up to date until disposed. The callback gets every newer layout, from any thread, and must be quick.</summary>
+    /// <summary>
+    /// Keeps a topic up to date until disposed. The callback gets every newer layout, from any thread, and must be quick.
+    /// </summary>
     public IDisposable Watch(string topic, Action<TopicLayout> changed) => feed.Watch(topic, changed);
 
     /// <summary>Returns the cached layout, or null.</summary>

@@ -104,7 +104,10 @@ internal sealed class TopicLayout
     /// <summary>Nodes whose replicas are in sync: any of them may be read from. Empty when it is not known.</summary>
     public IReadOnlyList<string> InSyncOf(int partition) => inSync.GetValueOrDefault(partition, []);
 
-    /// <summary>The partition whose range of key hashes holds this key's, unless the topic places keys as Kafka does. Ranges cover the whole space without overlap (docs/rules.md Z1).</summary>
+    /// <summary>
+    /// The partition whose range of key hashes holds this key's, unless the topic places keys as Kafka does. Ranges cover the whole space
+    /// without overlap (docs/rules.md Z1).
+    /// </summary>
     public int PartitionOf(ReadOnlySpan<byte> key)
     {
         if (UsesMurmur2)

@@ -181,7 +181,8 @@ internal sealed class GrpcChannel : IDisposable
     /// <exception cref="GoQueueException">The call was rejected immediately or could not connect.</exception>
     public async Task<HttpResponseMessage> OpenAsync(string method, HttpContent content, CancellationToken cancellationToken)
     {
-        HttpRequestMessage message = NewRequest(method, content); // disposing it would dispose the content, which is in use as long as the call
+        // disposing it would dispose the content, which is in use as long as the call
+        HttpRequestMessage message = NewRequest(method, content);
         try
         {
             return await SendAsync(message, cancellationToken).ConfigureAwait(false);

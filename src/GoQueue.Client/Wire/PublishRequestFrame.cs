@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Client.Wire;
 
 /// <summary>
-/// Writes <c>goqueue.v1.PublishStreamRequest</c>, gRPC prefix included, straight from a built batch: correlation_id 1, topic 2, partition 3,
-/// acks 4, batch 5, known_partitions 6. The generated class would copy the batch into a ByteString first.
+/// Writes <c>goqueue.v1.PublishStreamRequest</c>, gRPC prefix included, straight from a built batch: correlation_id 1, topic 2, partition
+/// 3, acks 4, batch 5, known_partitions 6. The generated class would copy the batch into a ByteString first.
 /// </summary>
 internal readonly struct PublishRequestFrame(ulong correlation, ReadOnlyMemory<byte> topic, int partition, ProducerAcks acks, int knownPartitions)
 {

@@ -1,6 +1,8 @@
 namespace GoQueue.Consensus.Core;
 
-/// <summary>A message between quorum members; a closed hierarchy. For the wire format, see docs/internals/protocols/raft-messages.md.</summary>
+/// <summary>
+/// A message between quorum members; a closed hierarchy. For the wire format, see docs/internals/protocols/raft-messages.md.
+/// </summary>
 /// <param name="Term">The sender's term. In a pre-vote, the term that the sender would start.</param>
 internal abstract record RaftMessage(long Term)
 {

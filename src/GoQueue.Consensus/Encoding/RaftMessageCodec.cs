@@ -6,9 +6,9 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Consensus.Encoding;
 
 /// <summary>
-/// Encodes messages between members, version 1 (docs/internals/protocols/raft-messages.md). Each message names the target incarnation, so that a node
-/// with a wiped disk does not respond as its predecessor. The transport guarantees complete messages and the sender's identity; this class
-/// validates the rest.
+/// Encodes messages between members, version 1 (docs/internals/protocols/raft-messages.md). Each message names the target incarnation, so
+/// that a node with a wiped disk does not respond as its predecessor. The transport guarantees complete messages and the sender's identity;
+/// this class validates the rest.
 /// </summary>
 internal static class RaftMessageCodec
 {

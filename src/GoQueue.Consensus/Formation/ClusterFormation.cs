@@ -131,7 +131,8 @@ public sealed class ClusterFormation
 
             if (record is { IsDecided: true })
             {
-                await TaskWaiting.AllAsync(ExchangeWithAll(cancellationToken)); // Announce the decision so that other nodes need not poll for it.
+                // Announce the decision so that other nodes need not poll for it.
+                await TaskWaiting.AllAsync(ExchangeWithAll(cancellationToken));
                 Log.Formed(environment.Logger, record.Genesis.ClusterId, record.Stage, string.Join(", ", record.Genesis.Voters.Select(member => member.Node)));
                 return record;
             }

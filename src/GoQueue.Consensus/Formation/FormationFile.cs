@@ -8,8 +8,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Formation;
 
 /// <summary>
-/// The <c>formation.state</c> file of a data directory (docs/internals/protocols/formation.md). It is replaced atomically (write a temporary file,
-/// fsync, rename, sync the directory), so a crash leaves either the old or the new record.
+/// The <c>formation.state</c> file of a data directory (docs/internals/protocols/formation.md). It is replaced atomically (write a
+/// temporary file, fsync, rename, sync the directory), so a crash leaves either the old or the new record.
 /// </summary>
 public sealed class FormationFile(ILogDirectory directory)
 {

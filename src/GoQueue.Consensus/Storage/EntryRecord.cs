@@ -4,8 +4,8 @@ using GoQueue.Consensus.Core;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// Encodes a Raft entry as a record value: format, kind, term, index, payload (docs/internals/formats/raft-log.md). The batch header also has the
-/// term and index, but its checksum does not cover them there.
+/// Encodes a Raft entry as a record value: format, kind, term, index, payload (docs/internals/formats/raft-log.md). The batch header also
+/// has the term and index, but its checksum does not cover them there.
 /// </summary>
 internal static class EntryRecord
 {

@@ -16,9 +16,9 @@ namespace GoQueue.Consensus.Storage;
 internal readonly record struct StoredHardState(HardState State, long Commit, long Boot, uint Cluster, bool IsVoteLost);
 
 /// <summary>
-/// Stores the term and vote in two copies, 4 KiB apart (docs/internals/formats/raft-log.md). Each save writes and flushes one copy, then the other.
-/// A crash corrupts at most the copy being written, and peers see the new state only after both are durable. If one copy is corrupted
-/// later, the other remains. The file has a fixed length, so a save needs no free disk space.
+/// Stores the term and vote in two copies, 4 KiB apart (docs/internals/formats/raft-log.md). Each save writes and flushes one copy, then
+/// the other. A crash corrupts at most the copy being written, and peers see the new state only after both are durable. If one copy is
+/// corrupted later, the other remains. The file has a fixed length, so a save needs no free disk space.
 /// </summary>
 internal sealed class HardStateFile : IDisposable
 {

@@ -5,11 +5,11 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Consensus.Storage;
 
 /// <summary>
-/// Guards against mixing this format with the unreleased pre-Raft format, which kept a partition log directly in the directory.
-/// This program rejects such a directory explicitly, because starting an empty cluster there would look like data loss.
-/// The old program would find no partition log in a current directory and start an empty cluster on top of its data. To prevent that, this
-/// class writes a flush checkpoint (docs/internals/formats/checkpoint.md) with an unknown version. The old program reads it first and fails without
-/// changing anything. The file has no other use.
+/// Guards against mixing this format with the unreleased pre-Raft format, which kept a partition log directly in the directory. This
+/// program rejects such a directory explicitly, because starting an empty cluster there would look like data loss. The old program would
+/// find no partition log in a current directory and start an empty cluster on top of its data. To prevent that, this class writes a flush
+/// checkpoint (docs/internals/formats/checkpoint.md) with an unknown version. The old program reads it first and fails without changing
+/// anything. The file has no other use.
 /// </summary>
 internal static class LegacyFormatGuard
 {

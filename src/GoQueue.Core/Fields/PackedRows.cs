@@ -5,8 +5,9 @@ using System.Runtime.Intrinsics;
 namespace GoQueue.Core.Fields;
 
 /// <summary>
-/// Compresses fixed-width rows by omitting the bytes that are identical in all rows (docs/internals/formats/pending-files.md). Intended for hashes
-/// with offsets and timestamps, which Snappy compresses slowly and poorly. Input that does not consist of such rows is stored unchanged.
+/// Compresses fixed-width rows by omitting the bytes that are identical in all rows (docs/internals/formats/pending-files.md). Intended for
+/// hashes with offsets and timestamps, which Snappy compresses slowly and poorly. Input that does not consist of such rows is stored
+/// unchanged.
 /// </summary>
 public static class PackedRows
 {

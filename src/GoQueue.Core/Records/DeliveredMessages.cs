@@ -4,8 +4,8 @@ namespace GoQueue.Core.Records;
 
 /// <summary>
 /// A batch in which the leader delivers delayed messages that are due. Its header identifies the last of them, so that a single write both
-/// makes them visible and removes them from the pending set (docs/internals/formats/record-batch.md). The batch is marked by a reserved producer id
-/// that belongs to no producer and that clients must not send.
+/// makes them visible and removes them from the pending set (docs/internals/formats/record-batch.md). The batch is marked by a reserved
+/// producer id that belongs to no producer and that clients must not send.
 /// </summary>
 public static class DeliveredMessages
 {

@@ -1,6 +1,8 @@
 namespace GoQueue.Core.Records;
 
-/// <summary>Byte positions of the record batch header, magic 2 (docs/internals/formats/record-batch.md). All integers are big-endian.</summary>
+/// <summary>
+/// Byte positions of the record batch header, magic 2 (docs/internals/formats/record-batch.md). All integers are big-endian.
+/// </summary>
 public static class RecordBatchLayout
 {
     public const int BaseOffset = 0;            // int64, set by the leader

@@ -11,7 +11,9 @@ public sealed record KafkaLimits
     /// <summary>The timeout for receiving the first request, and the rest of any partial request. Default 30 s.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A connection without requests is closed after this time. Default 10 min, as in Kafka: clients ask for metadata every 5 min.</summary>
+    /// <summary>
+    /// A connection without requests is closed after this time. Default 10 min, as in Kafka: clients ask for metadata every 5 min.
+    /// </summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The maximum number of in-flight Produce requests per connection. Reading pauses at the limit. Default 100.</summary>

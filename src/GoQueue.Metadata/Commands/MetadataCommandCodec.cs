@@ -14,8 +14,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Commands;
 
 /// <summary>
-/// Encodes metadata commands as type, version and fields (docs/internals/formats/metadata-commands.md). The log adds framing and checksums. An
-/// unknown type or version is an explicit error and is never skipped, because a node that skipped a command would diverge from the others.
+/// Encodes metadata commands as type, version and fields (docs/internals/formats/metadata-commands.md). The log adds framing and checksums.
+/// An unknown type or version is an explicit error and is never skipped, because a node that skipped a command would diverge from the
+/// others.
 /// </summary>
 public static partial class MetadataCommandCodec
 {

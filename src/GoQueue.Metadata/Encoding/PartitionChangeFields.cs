@@ -7,7 +7,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>The changes of an <see cref="AlterPartitionsCommand"/>, grouped by topic (docs/internals/formats/metadata-commands.md); about 20 bytes each.</summary>
+/// <summary>
+/// The changes of an <see cref="AlterPartitionsCommand"/>, grouped by topic (docs/internals/formats/metadata-commands.md); about 20 bytes
+/// each.
+/// </summary>
 internal static class PartitionChangeFields
 {
     private const int SmallestChange = 4 + 4 + 1 + 2 + 1;

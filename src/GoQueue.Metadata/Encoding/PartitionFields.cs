@@ -6,8 +6,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Encoding;
 
 /// <summary>
-/// Encodes partitions in version 2 (docs/internals/formats/metadata-commands.md). Replicas are listed by node, and their subsets as bit masks. A
-/// partition with three replicas takes 33 bytes.
+/// Encodes partitions in version 2 (docs/internals/formats/metadata-commands.md). Replicas are listed by node, and their subsets as bit
+/// masks. A partition with three replicas takes 33 bytes.
 /// </summary>
 internal static class PartitionFields
 {

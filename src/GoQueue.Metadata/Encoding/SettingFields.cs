@@ -7,7 +7,9 @@ using GoQueue.Metadata.Settings;
 
 namespace GoQueue.Metadata.Encoding;
 
-/// <summary>Encodes the node settings stored in the cluster (docs/internals/formats/metadata-commands.md). An empty value means unset.</summary>
+/// <summary>
+/// Encodes the node settings stored in the cluster (docs/internals/formats/metadata-commands.md). An empty value means unset.
+/// </summary>
 internal static class SettingFields
 {
     public static void WriteSettingChanges(this IBufferWriter<byte> to, AlterSettingsCommand alter)

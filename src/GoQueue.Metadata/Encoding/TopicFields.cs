@@ -9,8 +9,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Metadata.Encoding;
 
 /// <summary>
-/// Encodes fields shared by commands and snapshots (docs/internals/formats/metadata-commands.md): topic settings, and version 1 partitions, whose
-/// only replica was the leader.
+/// Encodes fields shared by commands and snapshots (docs/internals/formats/metadata-commands.md): topic settings, and version 1 partitions,
+/// whose only replica was the leader.
 /// </summary>
 internal static class TopicFields
 {

@@ -4,7 +4,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups;
 
-/// <summary>The groups of an image: persistent trees by name, by id, by name without regard to case, and by last change. Immutable.</summary>
+/// <summary>
+/// The groups of an image: persistent trees by name, by id, by name without regard to case, and by last change. Immutable.
+/// </summary>
 internal sealed class GroupRegistry
 {
     /// <summary>

@@ -54,7 +54,9 @@ public static class PartitionPolicy
         };
     }
 
-    /// <summary>Moves the leadership to the preferred replica when that one is in sync and may lead; null when there is nothing to do.</summary>
+    /// <summary>
+    /// Moves the leadership to the preferred replica when that one is in sync and may lead; null when there is nothing to do.
+    /// </summary>
     public static PartitionChange? Prefer(TopicImage topic, PartitionImage partition, ClusterView view)
     {
         NodeId preferred = partition.PreferredLeader;

@@ -21,9 +21,10 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Metadata.Snapshots;
 
 /// <summary>
-/// Encodes metadata snapshots (docs/internals/formats/metadata-snapshot.md). The cluster's format level selects the version, so that every node
-/// can read the snapshot: version 2 at level 0, version 5 or 6 at level 1, and version 7 from level 2. Versions 1, 3 and 4 are only read.
-/// The encoding is canonical, so the checksum is a digest of the state, and a snapshot of version 5 or later is written back unchanged.
+/// Encodes metadata snapshots (docs/internals/formats/metadata-snapshot.md). The cluster's format level selects the version, so that every
+/// node can read the snapshot: version 2 at level 0, version 5 or 6 at level 1, and version 7 from level 2. Versions 1, 3 and 4 are only
+/// read. The encoding is canonical, so the checksum is a digest of the state, and a snapshot of version 5 or later is written back
+/// unchanged.
 /// </summary>
 internal static class MetadataSnapshotCodec
 {

@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>
-/// The partitions of a topic by index: a persistent array in chunks. A change of one partition copies one chunk and the list of chunks, some
-/// 2 KiB with 10,000 partitions, and shares the rest; reading is two array look-ups.
+/// The partitions of a topic by index: a persistent array in chunks. A change of one partition copies one chunk and the list of chunks,
+/// some 2 KiB with 10,000 partitions, and shares the rest; reading is two array look-ups.
 /// </summary>
 internal sealed class PartitionList : IReadOnlyList<PartitionImage>
 {

@@ -5,7 +5,10 @@ using GoQueue.Partitions.Parts;
 
 namespace GoQueue.Partitions.Cursors;
 
-/// <summary>The state records of consumer groups (docs/internals/formats/state-records.md), each in a control batch of its own. The caller owns the reference.</summary>
+/// <summary>
+/// The state records of consumer groups (docs/internals/formats/state-records.md), each in a control batch of its own. The caller owns the
+/// reference.
+/// </summary>
 public static class CursorRecords
 {
     /// <summary>Builds the record that opens a group's cursor or raises its assignment epoch.</summary>

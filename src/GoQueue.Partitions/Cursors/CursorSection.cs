@@ -6,7 +6,8 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Encodes the cursors in a snapshot (docs/internals/formats/partition-state.md). Groups are sorted by id, so equal states give equal bytes.
+/// Encodes the cursors in a snapshot (docs/internals/formats/partition-state.md). Groups are sorted by id, so equal states give equal
+/// bytes.
 /// </summary>
 internal static class CursorSection
 {

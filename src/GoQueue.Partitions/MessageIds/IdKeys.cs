@@ -5,8 +5,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Partitions.MessageIds;
 
 /// <summary>
-/// Encodes message id entries (docs/internals/formats/pending-files.md). Keys sort by time bucket and then by hash, so whole buckets can expire
-/// together.
+/// Encodes message id entries (docs/internals/formats/pending-files.md). Keys sort by time bucket and then by hash, so whole buckets can
+/// expire together.
 /// </summary>
 public static class IdKeys
 {

@@ -77,7 +77,8 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
             Order(entries, sortedIndexes.AsSpan(first..end));
             foreach (ulong place in sortedIndexes.AsSpan(first..end))
             {
-                kept -= kept > 0 && Compare(entries, sortedIndexes[kept - 1], place) == 0 ? 1 : 0; // a later entry replaces one with the same id
+                // a later entry replaces one with the same id
+                kept -= kept > 0 && Compare(entries, sortedIndexes[kept - 1], place) == 0 ? 1 : 0;
                 sortedIndexes[kept++] = place;
             }
         }

@@ -32,7 +32,9 @@ public readonly record struct ProducerDecision
 
     public ProducerVerdict Verdict { get; }
 
-    /// <summary>First offset of the first attempt, with <see cref="ProducerVerdict.Duplicate"/>. It may not be flushed or committed yet.</summary>
+    /// <summary>
+    /// First offset of the first attempt, with <see cref="ProducerVerdict.Duplicate"/>. It may not be flushed or committed yet.
+    /// </summary>
     public Offset BaseOffset { get; }
 
     /// <summary>Last offset of the first attempt, with <see cref="ProducerVerdict.Duplicate"/>.</summary>

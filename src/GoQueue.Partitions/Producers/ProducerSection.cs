@@ -6,8 +6,8 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Producers;
 
 /// <summary>
-/// Bytes of the producers in a snapshot (docs/internals/formats/partition-state.md). Big-endian, producers by ascending id, so equal states are equal bytes. Reading
-/// trusts nothing: every count is checked against the bytes that are there before it is used.
+/// Bytes of the producers in a snapshot (docs/internals/formats/partition-state.md). Big-endian, producers by ascending id, so equal states
+/// are equal bytes. Reading trusts nothing: every count is checked against the bytes that are there before it is used.
 /// </summary>
 internal static class ProducerSection
 {

@@ -4,7 +4,10 @@ using GoQueue.Partitions.Producers;
 
 namespace GoQueue.Partitions.Snapshots;
 
-/// <summary>Reads a snapshot (table in docs/internals/formats/partition-state.md), of this format version or the one before, into an empty state. Trusts nothing.</summary>
+/// <summary>
+/// Reads a snapshot (table in docs/internals/formats/partition-state.md), of this format version or the one before, into an empty state.
+/// Trusts nothing.
+/// </summary>
 internal static class SnapshotReader
 {
     private const int SectionHead = 2 + 2 + 8 + 4;

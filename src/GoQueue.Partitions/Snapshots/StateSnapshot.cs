@@ -7,7 +7,8 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Partitions.Snapshots;
 
 /// <summary>
-/// The partition state at one offset. Any thread may write it while the live state keeps changing (docs/internals/formats/partition-state.md).
+/// The partition state at one offset. Any thread may write it while the live state keeps changing
+/// (docs/internals/formats/partition-state.md).
 /// </summary>
 public sealed class StateSnapshot
 {

@@ -15,7 +15,7 @@ public static class TransactionRecords
 
     /// <summary>Ends the transaction of a producer in this partition.</summary>
     /// <param name="raisedEpoch">The transaction's epoch plus one. Later writes with a lower epoch are rejected (docs/rules.md T2).</param>
-    /// <param name="keepsSequence">The producer does not begin again at sequence 0.</param>
+    /// <param name="keepsSequence">Whether the producer continues its sequence instead of restarting at 0.</param>
     public static SharedBuffer Marker(ProducerId producer, short raisedEpoch, bool isCommit, UnixMillis now, bool keepsSequence = false)
     {
         ArrayBufferWriter<byte> value = new(8);
@@ -34,7 +34,8 @@ public static class TransactionRecords
         using SharedBuffer taken = records;
         using RecordBatchBuilder builder = new();
         builder.Reset(isControl: true);
-        using RecordBatchReader reader = RecordBatchReader.Open(taken.Span, RecordReadLimits.Default, out _); // this broker wrote it a moment ago
+        // this broker wrote it a moment ago
+        using RecordBatchReader reader = RecordBatchReader.Open(taken.Span, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
             bool isState = ControlRecordKey.TryRead(record.Key, out ControlRecordKey key);

@@ -10,7 +10,8 @@ namespace GoQueue.Replication.Wire;
 public readonly record struct CatchUpReport(TopicPartition Partition, NodeId Node, long BytesLeft, long BytesPerSecond);
 
 /// <summary>
-/// Encodes <c>CatchUp</c> messages (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects non-canonical data.
+/// Encodes <c>CatchUp</c> messages (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects non-canonical
+/// data.
 /// </summary>
 public static class CatchUpCodec
 {

@@ -4,8 +4,8 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Replication.Wire;
 
 /// <summary>
-/// Encodes replica fetch requests and response headers (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects
-/// non-canonical data.
+/// Encodes replica fetch requests and response headers (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and
+/// rejects non-canonical data.
 /// </summary>
 public static class ReplicaFetchCodec
 {

@@ -12,8 +12,8 @@ public readonly record struct SegmentRequester(TopicPartition Partition, LeaderE
 public readonly record struct SegmentManifest(Offset BaseOffset, Offset EndOffset, long SizeBytes, uint Checksum);
 
 /// <summary>
-/// Encodes segment manifest and chunk messages (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects non-canonical
-/// data.
+/// Encodes segment manifest and chunk messages (docs/internals/protocols/replica-fetch.md). Decoding is safe for any input and rejects
+/// non-canonical data.
 /// </summary>
 public static class SegmentFetchCodec
 {
@@ -80,7 +80,9 @@ public static class SegmentFetchCodec
         return isKnown && isSane && bytes.Length == ManifestResponseSize ? manifest : Malformed("manifest");
     }
 
-    /// <summary>Asks for at most <paramref name="maxBytes"/> of a segment from <paramref name="position"/> on. The caller owns the buffer.</summary>
+    /// <summary>
+    /// Asks for at most <paramref name="maxBytes"/> of a segment from <paramref name="position"/> on. The caller owns the buffer.
+    /// </summary>
     public static SharedBuffer EncodePartRequest(in SegmentRequester requester, in SegmentManifest manifest, long position, int maxBytes)
     {
         SharedBuffer buffer = SharedBuffer.Rent(PartRequestSize);

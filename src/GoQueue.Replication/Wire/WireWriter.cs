@@ -4,8 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Replication.Wire;
 
 /// <summary>
-/// Writes the fields of <see cref="Core.Fields.FieldWriter"/> into a buffer of exactly the right size: a fetch is encoded straight into what is sent, without a
-/// growing buffer between.
+/// Writes the fields of <see cref="Core.Fields.FieldWriter"/> into a buffer of exactly the right size: a fetch is encoded straight into
+/// what is sent, without a growing buffer between.
 /// </summary>
 internal ref struct WireWriter(Span<byte> bytes)
 {

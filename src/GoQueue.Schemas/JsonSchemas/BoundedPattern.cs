@@ -8,8 +8,8 @@ namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>
 /// An untrusted regular expression from a schema, matched in linear time where possible. Patterns with lookarounds or backreferences time
-/// out after <see cref="MatchTimeout"/>, which is generous so that a busy machine does not reject valid messages. Follows ECMA-262: character
-/// classes are ASCII-only, and <c>$</c> does not match before a trailing newline.
+/// out after <see cref="MatchTimeout"/>, which is generous so that a busy machine does not reject valid messages. Follows ECMA-262:
+/// character classes are ASCII-only, and <c>$</c> does not match before a trailing newline.
 /// </summary>
 internal sealed class BoundedPattern
 {

@@ -115,7 +115,9 @@ internal sealed class ProtobufDocument : SchemaDocument
 
     private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
 
-    /// <summary>Omits consequential errors: the parser's complaints after a syntax error, and the types that an earlier error left undefined.</summary>
+    /// <summary>
+    /// Omits consequential errors: the parser's complaints after a syntax error, and the types that an earlier error left undefined.
+    /// </summary>
     private static string[] RootCauses(FileDescriptorSet files, int firstLine)
     {
         ProtoBuf.Reflection.Error[] all = Array.FindAll(files.GetErrors(), static error => error.IsError);

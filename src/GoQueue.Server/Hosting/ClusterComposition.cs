@@ -107,7 +107,8 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
             Self = options.NodeId,
             Incarnation = claim.Identity.Incarnation,
             ClusterId = formedAlone ?? options.Cluster.ClusterId,
-            Engine = formedAlone is null ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext) : MetadataEngine.Builtin, // ADR 0027
+            // ADR 0027
+            Engine = formedAlone is null ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext) : MetadataEngine.Builtin,
             Members = isAlone ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)] : options.Cluster.Peers,
             ExpectedNodes = options.Cluster.ExpectedNodes,
             Host = self?.Host ?? string.Empty,

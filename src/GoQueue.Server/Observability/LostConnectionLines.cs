@@ -1,11 +1,11 @@
 namespace GoQueue.Server.Observability;
 
 /// <summary>
-/// Writes one line of the web framework at the level it deserves. When a caller resets requests faster than their answers leave, Kestrel may lose
-/// the end of that connection: nothing waits for it any more, the garbage collector takes it, and Kestrel says "application never completed" as
-/// critical. Known and open: https://github.com/dotnet/aspnetcore/issues/51307; an endpoint of one line without any code of ours does it too.
-/// The socket is closed and the memory free by then, and <see cref="Protocols.Connections.ConnectionLimiter"/> gives the connection's place back, so an operator
-/// need not be woken: it tells of a caller, not of the node.
+/// Lowers the level of Kestrel's critical log message "application never completed". If a client resets requests faster than the responses
+/// are sent, Kestrel can miss the end of the connection, which is then garbage-collected
+/// (https://github.com/dotnet/aspnetcore/issues/51307). A minimal endpoint shows the same behaviour. The socket and the memory are already
+/// released, and <see cref="Protocols.Connections.ConnectionLimiter"/> frees the connection's slot, so the message needs no operator
+/// action.
 /// </summary>
 internal sealed class LostConnectionLines(ILoggerProvider inner) : ILoggerProvider, ISupportExternalScope
 {

@@ -9,8 +9,8 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers;
 
 /// <summary>
-/// The production <see cref="IPeerTransport"/>: three framed TCP connections per link (docs/internals/protocols/peer-protocol.md). Handlers may be
-/// registered before or after <see cref="StartAsync"/>.
+/// The production <see cref="IPeerTransport"/>: three framed TCP connections per link (docs/internals/protocols/peer-protocol.md). Handlers
+/// may be registered before or after <see cref="StartAsync"/>.
 /// </summary>
 internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 {

@@ -18,7 +18,9 @@ public enum CleanerStatus
     /// <summary>The writer must call <see cref="LogCleaner.Swap"/> before the pass can continue.</summary>
     ReadyToSwap = 2,
 
-    /// <summary>A batch could not be read; see <see cref="LogCleaner.Problem"/>. Nothing is compacted until the log is opened again.</summary>
+    /// <summary>
+    /// A batch could not be read; see <see cref="LogCleaner.Problem"/>. Nothing is compacted until the log is opened again.
+    /// </summary>
     Blocked = 3,
 }
 

@@ -183,7 +183,8 @@ internal sealed class Pass : IDisposable
 
     private void TrackProducer(in RecordBatchHeader header)
     {
-        bool hasSequence = !header.ProducerId.IsNone && (!header.IsControl || header.IsTransactional); // a marker counts as a batch, other state records of a transaction do not
+        // a marker counts as a batch, other state records of a transaction do not
+        bool hasSequence = !header.ProducerId.IsNone && (!header.IsControl || header.IsTransactional);
         if (hasSequence && (lastBatches.Count < options.MaxProducers || lastBatches.ContainsKey(header.ProducerId)))
         {
             lastBatches[header.ProducerId] = header.BaseOffset;

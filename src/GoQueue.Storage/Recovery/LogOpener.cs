@@ -8,8 +8,8 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Recovery;
 
 /// <summary>
-/// Opens the files of a partition log. After a clean stop nothing is scanned. Otherwise everything from the flush checkpoint on is verified:
-/// a batch is accepted only at exactly the next offset, with a valid checksum and a leader epoch that does not go back.
+/// Opens the files of a partition log. After a clean stop nothing is scanned. Otherwise everything from the flush checkpoint on is
+/// verified: a batch is accepted only at exactly the next offset, with a valid checksum and a leader epoch that does not go back.
 /// </summary>
 internal sealed partial class LogOpener
 {

@@ -6,8 +6,8 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// One segment: the batches from its base offset up to the next segment's. The log owns one reference; every reader takes one for the time of
-/// its read, and the last one closes the files. A retired segment's files may already be deleted: open handles outlive their names.
+/// One segment: the batches from its base offset up to the next segment's. The log owns one reference; every reader takes one for the time
+/// of its read, and the last one closes the files. A retired segment's files may already be deleted: open handles outlive their names.
 /// </summary>
 internal sealed class Segment
 {
@@ -126,8 +126,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Creates the files of a new empty segment, from the spare when there is one; durable when it returns. Its indexes begin as large as those of
-    /// <paramref name="previous"/> became, so that they need not grow step by step.
+    /// Creates the files of a new empty segment, from the spare when there is one; durable when it returns. Its indexes begin as large as
+    /// those of <paramref name="previous"/> became, so that they need not grow step by step.
     /// </summary>
     public static Segment Create(LogFolder directory, Offset baseOffset, SpareSegment? spare = null, Segment? previous = null)
     {

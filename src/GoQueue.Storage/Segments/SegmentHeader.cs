@@ -7,8 +7,8 @@ using GoQueue.Storage.Files;
 namespace GoQueue.Storage.Segments;
 
 /// <summary>
-/// The first 4096 bytes of a segment file, with the log identity and base offset (docs/internals/formats/segment.md). It fills a whole block, so
-/// that the data after it is aligned for direct I/O.
+/// The first 4096 bytes of a segment file, with the log identity and base offset (docs/internals/formats/segment.md). It fills a whole
+/// block, so that the data after it is aligned for direct I/O.
 /// </summary>
 /// <remarks>
 /// Invariant: a file gets a segment name only after its header is on disk (in <see cref="Segment.Create"/> and all other code that creates

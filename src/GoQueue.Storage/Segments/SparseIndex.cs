@@ -65,7 +65,9 @@ internal sealed class SparseIndex : IDisposable
     /// <summary>The number of entries in memory. For the writer, it stays valid just after unloading.</summary>
     public int Count => Volatile.Read(ref count);
 
-    /// <summary>The index of a new segment, or one that will be filled by a scan; an old file of that name is overwritten when saved.</summary>
+    /// <summary>
+    /// The index of a new segment, or one that will be filled by a scan; an old file of that name is overwritten when saved.
+    /// </summary>
     public static SparseIndex InMemory(LogFolder directory, string name, FileKind kind, Offset baseOffset, int expectedEntries) =>
         new(directory, name, kind, baseOffset, new IndexEntry[Math.Max(InitialCapacity, expectedEntries + (expectedEntries / 16))]);
 
@@ -172,7 +174,9 @@ internal sealed class SparseIndex : IDisposable
         savedCount = Math.Min(savedCount, keep);
     }
 
-    /// <summary>Writer only: durably removes from the file what is not in memory, so that no stale entry follows the next saved one.</summary>
+    /// <summary>
+    /// Writer only: durably removes from the file what is not in memory, so that no stale entry follows the next saved one.
+    /// </summary>
     public void CutFile()
     {
         ILogFile? target = FileOrNull(writable: true);
@@ -288,7 +292,9 @@ internal sealed class SparseIndex : IDisposable
 
     private static bool Follows(IndexEntry last, IndexEntry next) => next.Key >= last.Key && next.Value >= last.Value && next != last;
 
-    /// <summary>Seeded with the log and the base offset, so that an entry of another segment, in a reused block or a misplaced file, does not pass.</summary>
+    /// <summary>
+    /// Seeded with the log and the base offset, so that an entry of another segment, in a reused block or a misplaced file, does not pass.
+    /// </summary>
     private uint EntryChecksum(ReadOnlySpan<byte> entry)
     {
         Span<byte> seed = stackalloc byte[9];

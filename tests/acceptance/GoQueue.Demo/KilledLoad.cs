@@ -21,8 +21,8 @@ internal static class KilledLoad
         int part = messages.Count / (options.Kills + 1);
         for (int kill = 1; kill <= options.Kills; kill++)
         {
-            // The load comes in parts, and the kill falls into the middle of a part by counting answers: however fast the machine is, some of
-            // the part is answered, the rest is on its way, and the next part goes to the broker that comes back.
+            // The load comes in parts, and the kill falls into the middle of a part by counting answers: however fast the machine is, some
+            // of the part is answered, the rest is on its way, and the next part goes to the broker that comes back.
             BrokerProcess victim = broker;
             int inFlight = 0;
             TaskCompletionSource<int> killed = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -61,8 +61,8 @@ internal sealed class Load
     }
 
     /// <summary>
-    /// Calls <paramref name="then"/> once, when so many messages are acknowledged: on the client's receive loop, so that nothing more is answered
-    /// in between.
+    /// Calls <paramref name="then"/> once, when so many messages are acknowledged: on the client's receive loop, so that nothing more is
+    /// answered in between.
     /// </summary>
     public void At(int count, Action then)
     {

@@ -5,7 +5,10 @@ using System.Runtime.InteropServices;
 
 namespace GoQueue.KafkaJudge;
 
-/// <summary>librdkafka itself, which Confluent.Kafka brings along: for its share consumer, which that does not offer, and for loads, which it would slow down.</summary>
+/// <summary>
+/// librdkafka itself, which Confluent.Kafka brings along: for its share consumer, which that does not offer, and for loads, which it would
+/// slow down.
+/// </summary>
 internal static partial class Librdkafka
 {
     private const string Library = "librdkafka";

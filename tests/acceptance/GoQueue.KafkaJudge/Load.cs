@@ -6,16 +6,24 @@ using Confluent.Kafka;
 
 namespace GoQueue.KafkaJudge;
 
-/// <summary>How much librdkafka writes and reads in a second, called as a program in C would, with its default settings but for those here.</summary>
+/// <summary>
+/// How much librdkafka writes and reads in a second, called as a program in C would, with its default settings but for those here.
+/// </summary>
 internal static class Load
 {
-    /// <summary>In place of addresses: librdkafka's own mock cluster, which keeps nothing, on a thread of the client. What is written to it in a second is the most that the client does.</summary>
+    /// <summary>
+    /// In place of addresses: librdkafka's own mock cluster, which keeps nothing, on a thread of the client. What is written to it in a
+    /// second is the most that the client does.
+    /// </summary>
     private const string Mock = "mock";
 
     private const int ValueBytes = 1024;
     private const int AnyPartition = -1;
 
-    /// <summary>Writes values of 1 KiB as fast as they are taken, and says how many a second were. Acknowledged by all replicas, as the end offsets of the topic tell: a report for each message would take the client more time than the message.</summary>
+    /// <summary>
+    /// Writes values of 1 KiB as fast as they are taken, and says how many a second were. Acknowledged by all replicas, as the end offsets
+    /// of the topic tell: a report for each message would take the client more time than the message.
+    /// </summary>
     public static int Write(string servers, string topic, int seconds, int batchBytes, bool isIdempotent)
     {
         nint producer = NewClient(0, [

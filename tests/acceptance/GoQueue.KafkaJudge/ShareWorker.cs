@@ -4,7 +4,9 @@ using System.Text;
 
 namespace GoQueue.KafkaJudge;
 
-/// <summary>Works on the messages of a share group, each a number: every tenth is released the first time, and one in a thousand rejected.</summary>
+/// <summary>
+/// Works on the messages of a share group, each a number: every tenth is released the first time, and one in a thousand rejected.
+/// </summary>
 internal static class ShareWorker
 {
     private const int Accept = 1;
@@ -47,7 +49,9 @@ internal static class ShareWorker
         return 0;
     }
 
-    /// <summary>Says "partition offset value" of each message that it is done with; the acknowledgement leaves with the next poll.</summary>
+    /// <summary>
+    /// Says "partition offset value" of each message that it is done with; the acknowledgement leaves with the next poll.
+    /// </summary>
     private static void Work(nint consumer, nint at)
     {
         Librdkafka.Message message = Marshal.PtrToStructure<Librdkafka.Message>(at);

@@ -9,8 +9,9 @@ using Streamiz.Kafka.Net.Table;
 namespace GoQueue.KafkaJudge;
 
 /// <summary>
-/// A stream processor (Kafka Streams for .NET): counts messages by the last digit of their value, in transactions. They go through a topic of its own to have that digit as their key, and the counts are kept in another one, from which the
-/// next process of the same name has them. Each count comes out once, whatever happens on the way.
+/// A stream processor (Kafka Streams for .NET): counts messages by the last digit of their value, in transactions. They go through a topic
+/// of its own to have that digit as their key, and the counts are kept in another one, from which the next process of the same name has
+/// them. Each count comes out once, whatever happens on the way.
 /// </summary>
 internal static class Streams
 {

@@ -27,7 +27,8 @@ internal static class Tools
         ListOffsetsResult starts = await admin.ListOffsetsAsync(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionOffsetSpec { TopicPartition = new TopicPartition(topic, partition), OffsetSpec = OffsetSpec.Earliest() }));
         Expect("10 5 5", string.Join(' ', starts.ResultInfos.Select(static one => one.TopicPartitionOffsetError).OrderBy(static one => one.Partition.Value).Select(static one => one.Offset.Value)));
         using IConsumer<Ignore, string> consumer = new ConsumerBuilder<Ignore, string>(new ConsumerConfig(config) { GroupId = "tools", AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false }).Build();
-        consumer.Assign(Enumerable.Range(1, Partitions - 1).Select(partition => new TopicPartitionOffset(topic, partition, 0))); // where there is nothing any more
+        // where there is nothing any more
+        consumer.Assign(Enumerable.Range(1, Partitions - 1).Select(partition => new TopicPartitionOffset(topic, partition, 0)));
         Expect("16 17 19 20 22 23 25 26 28 29", string.Join(' ', Enumerable.Range(0, 10).Select(_ => int.Parse(consumer.Consume(TimeSpan.FromSeconds(20)).Message.Value, CultureInfo.InvariantCulture)).Order()));
         await ForgetGroupAsync(admin, consumer, topic);
         Console.WriteLine($"{mechanism}: logged in, deleted, listed");

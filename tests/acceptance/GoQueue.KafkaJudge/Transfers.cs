@@ -6,7 +6,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.KafkaJudge;
 
-/// <summary>Transactions over two partitions each, and a reader of committed messages, recorded for <c>goqueue verify check</c>: nobody may see a half of one, or anything of an aborted one.</summary>
+/// <summary>
+/// Transactions over two partitions each, and a reader of committed messages, recorded for <c>goqueue verify check</c>: nobody may see a
+/// half of one, or anything of an aborted one.
+/// </summary>
 internal sealed class Transfers(string servers, string topic, int partitions, HistoryWriter history)
 {
     private const int Senders = 3;

@@ -3,8 +3,9 @@ using Confluent.Kafka;
 namespace GoQueue.KafkaJudge;
 
 /// <summary>
-/// Consumes, transforms and produces: what comes out is there once for each message that went in, whatever happens on the way. Every third transaction is aborted first and done again. It does what
-/// Confluent's documentation asks of programs: abort when that is said, and begin with a new producer when nothing else helps.
+/// Consumes, transforms and produces: what comes out is there once for each message that went in, whatever happens on the way. Every third
+/// transaction is aborted first and done again. It does what Confluent's documentation asks of programs: abort when that is said, and begin
+/// with a new producer when nothing else helps.
 /// </summary>
 internal sealed class Transformer(string servers, string from, string to, string group, string id)
 {

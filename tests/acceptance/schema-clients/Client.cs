@@ -20,7 +20,8 @@ byte[] avro = await new AvroSerializer<GenericRecord>(registry).SerializeAsync(w
 Publish("avro", avro, 200);
 GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(Read("avro"), isNull: false, Value("avro"));
 Check(read["id"] is 7 && read["note"] is "ä", "Avro comes back as it was written");
-using (JsonDocument shown = JsonDocument.Parse(await http.GetStringAsync("v1/topics/avro/partitions/0/messages/0/decoded"))) // as the web console shows it
+// as the web console shows it
+using (JsonDocument shown = JsonDocument.Parse(await http.GetStringAsync("v1/topics/avro/partitions/0/messages/0/decoded")))
 {
     Check(shown.RootElement.GetProperty("json").GetString()!.Contains("\"id\":7") && shown.RootElement.GetProperty("schemaId").GetInt32() == (await registry.GetLatestSchemaAsync("avro-value")).Id, "Avro of .NET is shown as JSON, with its schema");
 }
@@ -33,7 +34,8 @@ Invoice invoice = await new JsonDeserializer<Invoice>(registry).DeserializeAsync
 Check(invoice is { Number: 4, Text: "ä" }, "JSON comes back as it was written");
 Publish("json", [.. json[..5], .. "{\"Number\":\"four\"}"u8], 422);
 
-// What the Protobuf serialiser does: it registers the descriptor of the generated code, here that of: syntax = "proto3"; message A { int32 a = 1; }
+// What the Protobuf serialiser does: it registers the descriptor of the generated code, here that of: syntax = "proto3"; message A { int32
+// a = 1; }
 int id = await registry.RegisterSchemaAsync("protobuf-value", new Schema(Descriptor(), SchemaType.Protobuf));
 Publish("protobuf", [0, 0, 0, (byte)(id >> 8), (byte)id, 0, 8, 9], 200);
 Check((await registry.GetSchemaAsync(id)).SchemaString.Contains("message A {"), "a descriptor is shown as text");

@@ -5,7 +5,9 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Benchmarks;
 
-/// <summary>Comparing one message of about 1 KiB with its schema. Goal: 100,000 a second on one core, so 10 us, and 0 bytes allocated.</summary>
+/// <summary>
+/// Comparing one message of about 1 KiB with its schema. Goal: 100,000 a second on one core, so 10 us, and 0 bytes allocated.
+/// </summary>
 [MemoryDiagnoser]
 public class SchemaBenchmarks
 {

@@ -4,7 +4,9 @@ using NATS.Client.JetStream.Models;
 
 namespace GoQueue.PeerLoad;
 
-/// <summary>JetStream, a stream in files. Published without waiting, as `nats bench` does: confirmations come to a subject of ours.</summary>
+/// <summary>
+/// JetStream, a stream in files. Published without waiting, as `nats bench` does: confirmations come to a subject of ours.
+/// </summary>
 internal sealed class NatsPeer : IPeer
 {
     private const string Subject = "bench";

@@ -4,7 +4,8 @@ using GoQueue.PlantedFaults;
 using GoQueue.Replication;
 using GoQueue.Server.Hosting;
 
-// A broker with one fault planted in it or before it (ADR 0015), named by the variable DELIBERATE_BUG: what `make chaos-bugs` gives to the harness, which must find it.
+// A broker with one fault planted in it or before it (ADR 0015), named by the variable DELIBERATE_BUG: what `make chaos-bugs` gives to the
+// harness, which must find it.
 const int Seed = 1;
 string name = Environment.GetEnvironmentVariable("DELIBERATE_BUG") ?? nameof(DeliberateBugs.None);
 PlantedFault fault = PlantedFault.None;

@@ -7,12 +7,15 @@ using GoQueue.Core;
 namespace GoQueue.PlantedFaults;
 
 /// <summary>
-/// The fault of one broker process: when it shows, and what it remembers to lie consistently. One source for all ways to that broker. Safe from many threads; with one
-/// thread and the same random numbers it does the same again.
+/// The fault of one broker process: when it shows, and what it remembers to lie consistently. One source for all ways to that broker. Safe
+/// from many threads; with one thread and the same random numbers it does the same again.
 /// </summary>
 public sealed class FaultSource
 {
-    /// <summary>One chance in so many that it shows, of the occasions where it can. Often enough for every run, seldom enough for the rest of the run to go on.</summary>
+    /// <summary>
+    /// One chance in so many that it shows, of the occasions where it can. Often enough for every run, seldom enough for the rest of the
+    /// run to go on.
+    /// </summary>
     private const int OneIn = 8;
 
     /// <summary>Records of a partition that <see cref="PlantedFault.ForgetOldRecords"/> leaves.</summary>

@@ -5,7 +5,9 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.PlantedFaults;
 
-/// <summary>Partitions that answer wrongly now and then, as their source says. Owners of buffers and results are as the port has them.</summary>
+/// <summary>
+/// Partitions that answer wrongly now and then, as their source says. Owners of buffers and results are as the port has them.
+/// </summary>
 internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSource source) : IPartitionRequests
 {
     private const int AcknowledgedRecords = 30;
@@ -79,7 +81,9 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
     public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
         partitions.OperateAsync(partition, operation, cancellationToken);
 
-    /// <summary>What the same read gives to those who may see everything: as far as the first went, or behind it where that found nothing.</summary>
+    /// <summary>
+    /// What the same read gives to those who may see everything: as far as the first went, or behind it where that found nothing.
+    /// </summary>
     private async ValueTask<FetchResult> ReadUncommittedAsync(FetchRequest request, FetchResult committed, CancellationToken cancellationToken)
     {
         FetchResult all = await partitions.FetchAsync(request with { MaxWait = TimeSpan.Zero, MayReadUncommitted = true }, cancellationToken);

@@ -1,6 +1,8 @@
 namespace GoQueue.PlantedFaults;
 
-/// <summary>What a broker does wrong now and then before its clients, whatever goes on behind. Ids are those of docs/anomalies.md.</summary>
+/// <summary>
+/// What a broker does wrong now and then before its clients, whatever goes on behind. Ids are those of docs/anomalies.md.
+/// </summary>
 public enum PlantedFault
 {
     /// <summary>Everything is passed on as it is.</summary>
@@ -30,10 +32,14 @@ public enum PlantedFault
     /// <summary>The end of a partition is told some messages lower than it is (L12; with it L11).</summary>
     EndGoesBack,
 
-    /// <summary>All but the newest records of a partition are treated as if retention had removed them, whatever its settings say (L13).</summary>
+    /// <summary>
+    /// All but the newest records of a partition are treated as if retention had removed them, whatever its settings say (L13).
+    /// </summary>
     ForgetOldRecords,
 
-    /// <summary>Once the first partition of a topic holds some records, nothing more that is published to it is answered with success (L15).</summary>
+    /// <summary>
+    /// Once the first partition of a topic holds some records, nothing more that is published to it is answered with success (L15).
+    /// </summary>
     NeverAcknowledge,
 
     /// <summary>A reader is given the records of another partition (L3, L5).</summary>
@@ -54,7 +60,10 @@ public enum PlantedFault
     /// <summary>A message that its consumer returned stays leased for hours (Q8).</summary>
     HoldReturned,
 
-    /// <summary>The first message of each partition is left out of an answer, and stays leased: what is behind it overtakes it (Q7 where the order of keys is kept).</summary>
+    /// <summary>
+    /// The first message of each partition is left out of an answer, and stays leased: what is behind it overtakes it (Q7 where the order
+    /// of keys is kept).
+    /// </summary>
     PassOverFirst,
 
     /// <summary>A message is delivered with another priority than it was published with (Q9).</summary>
@@ -81,7 +90,10 @@ public enum PlantedFault
     /// <summary>A reader of committed messages is given what is behind the last stable offset (T5; with it T2).</summary>
     ReadOpen,
 
-    /// <summary>The end of a transaction does not raise the epoch of its producer: what comes late from one is taken for a part of the next (T7, seen as L5, L6 or T2).</summary>
+    /// <summary>
+    /// The end of a transaction does not raise the epoch of its producer: what comes late from one is taken for a part of the next (T7,
+    /// seen as L5, L6 or T2).
+    /// </summary>
     KeepEpoch,
 
     /// <summary>An acknowledgement that belongs to a transaction takes effect at once, whatever becomes of that (T9).</summary>
@@ -90,6 +102,9 @@ public enum PlantedFault
     /// <summary>A delayed message is accepted, and taken off the schedule (D2).</summary>
     LoseDelayed,
 
-    /// <summary>A cancellation is answered, and carried out shortly before the message is due: what a node has not done when it dies is forgotten (D4).</summary>
+    /// <summary>
+    /// A cancellation is answered, and carried out shortly before the message is due: what a node has not done when it dies is forgotten
+    /// (D4).
+    /// </summary>
     ForgetCancel,
 }

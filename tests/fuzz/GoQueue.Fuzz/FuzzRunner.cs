@@ -9,8 +9,8 @@ public sealed record Finding(string Target, int Seed, int Run, string Problem, b
 public sealed record FuzzReport(string Target, int Runs, Finding? Finding);
 
 /// <summary>
-/// Runs a target over mutated inputs until the first finding. Three things are findings: an exception, more memory than the target allows, and a
-/// run that does not end. The last is found by a second thread that watches, since a loop cannot be interrupted from outside.
+/// Runs a target over mutated inputs until the first finding. Three things are findings: an exception, more memory than the target allows,
+/// and a run that does not end. The last is found by a second thread that watches, since a loop cannot be interrupted from outside.
 /// </summary>
 public static class FuzzRunner
 {

@@ -1,8 +1,8 @@
 namespace GoQueue.Fuzz;
 
 /// <summary>
-/// A reader of some format, to be run over arbitrary bytes. It must end, refuse what is malformed by a value, and stay within a bound of memory.
-/// Any exception that leaves <see cref="Run"/> is a finding; a target that expects one catches exactly that one.
+/// A reader of some format, to be run over arbitrary bytes. It must end, refuse what is malformed by a value, and stay within a bound of
+/// memory. Any exception that leaves <see cref="Run"/> is a finding; a target that expects one catches exactly that one.
 /// </summary>
 public interface IFuzzTarget
 {

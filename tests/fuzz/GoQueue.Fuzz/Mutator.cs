@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace GoQueue.Fuzz;
 
-/// <summary>Makes an input out of seeds. The same seed number and run number give the same bytes in every process, so a finding replays alone.</summary>
+/// <summary>
+/// Makes an input out of seeds. The same seed number and run number give the same bytes in every process, so a finding replays alone.
+/// </summary>
 internal sealed class Mutator(IReadOnlyList<byte[]> seeds, int maxBytes)
 {
     /// <summary>Values at which length and count checks go wrong.</summary>

@@ -2,7 +2,9 @@ using GoQueue.Client.Tests.Fixtures;
 
 namespace GoQueue.Client.Tests;
 
-/// <summary>The hot paths allocate per batch, never per message. Allocations are counted per thread and exactly, so time plays no part.</summary>
+/// <summary>
+/// The hot paths allocate per batch, never per message. Allocations are counted per thread and exactly, so time plays no part.
+/// </summary>
 public sealed class AllocationTests
 {
     [Fact]

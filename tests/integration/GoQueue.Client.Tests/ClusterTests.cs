@@ -5,8 +5,8 @@ using GoQueue.Testing;
 namespace GoQueue.Client.Tests;
 
 /// <summary>
-/// Several nodes that share what is stored, as replicas do, and differ in who leads. The client finds its way, and loses and doubles nothing while
-/// leaders change.
+/// Several nodes that share what is stored, as replicas do, and differ in who leads. The client finds its way, and loses and doubles
+/// nothing while leaders change.
 /// </summary>
 public sealed class ClusterTests : IAsyncLifetime
 {
@@ -87,8 +87,8 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Goal: idempotent retries stay exactly-once across a change of leader. Method: many messages in flight, leaders that store and then die without
-    /// an answer, or hang; the next one has what was stored, and what is sent again must be recognised.
+    /// Goal: idempotent retries stay exactly-once across a change of leader. Method: many messages in flight, leaders that store and then
+    /// die without an answer, or hang; the next one has what was stored, and what is sent again must be recognised.
     /// </summary>
     [Theory]
     [InlineData(nameof(PublishStep.StoreAndCut))]

@@ -56,7 +56,8 @@ public sealed class TestBrokerTests : IAsyncLifetime
     {
         await SendAsync("orders", "3 apples");
         await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(new GroupConsumerOptions { Group = "billing", Topics = ["orders"] });
-        await using IAsyncEnumerator<GroupMessage> messages = worker.ReadAsync().GetAsyncEnumerator(); // one for all: the last poll of one that has ended may still take a message
+        // one for all: the last poll of one that has ended may still take a message
+        await using IAsyncEnumerator<GroupMessage> messages = worker.ReadAsync().GetAsyncEnumerator();
         foreach (int attempt in (int[])[1, 2, 3])
         {
             Assert.True(await messages.MoveNextAsync());
@@ -116,7 +117,8 @@ public sealed class TestBrokerTests : IAsyncLifetime
     [Fact]
     public async Task The_clock_begins_where_the_test_wants_it()
     {
-        await using TestBroker later = await TestBroker.StartAsync(new TestBrokerOptions { Now = new DateTimeOffset(2030, 1, 4, 8, 59, 0, TimeSpan.Zero) }); // a Friday
+        // a Friday
+        await using TestBroker later = await TestBroker.StartAsync(new TestBrokerOptions { Now = new DateTimeOffset(2030, 1, 4, 8, 59, 0, TimeSpan.Zero) });
         await later.Client.Admin.CreateTopicAsync("orders", partitions: 1);
         await later.Client.Schedules.CreateAsync("orders", "daily", ScheduleRule.OfCron("0 9 * * MON-FRI"), ProducerMessage.OfText(null, "report"));
 

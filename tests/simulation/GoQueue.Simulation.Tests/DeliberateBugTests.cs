@@ -3,7 +3,9 @@ using GoQueue.Simulation.Scenarios;
 
 namespace GoQueue.Simulation.Tests;
 
-/// <summary>A checker that never failed a broken system proves nothing: each bug, switched on, is caught within a bounded number of seeds.</summary>
+/// <summary>
+/// A checker that never failed a broken system proves nothing: each bug, switched on, is caught within a bounded number of seeds.
+/// </summary>
 [Trait("Speed", "SeedSearch")]
 public sealed class DeliberateBugTests
 {
@@ -59,8 +61,9 @@ public sealed class DeliberateBugTests
     };
 
     /// <summary>
-    /// Those of the bugs that clients can see: the scenario, the seeds within which the history of one of them must show it, and the anomalies it must show there. Every id of the
-    /// L table but L14, which clients cannot see, T11, and those of queues that a broker can break.
+    /// Those of the bugs that clients can see: the scenario, the seeds within which the history of one of them must show it, and the
+    /// anomalies it must show there. Every id of the L table but L14, which clients cannot see, T11, and those of queues that a broker can
+    /// break.
     /// </summary>
     public static TheoryData<string, string, int, string[]> VisibleBugs => new()
     {
@@ -101,7 +104,10 @@ public sealed class DeliberateBugTests
         { "delays", "TrustWallClock", 20, ["D1"] },
     };
 
-    /// <summary>Goal: the checker that judges real clusters finds what a broken broker does. Method: nothing is looked at from inside, only what clients saw.</summary>
+    /// <summary>
+    /// Goal: the checker that judges real clusters finds what a broken broker does. Method: nothing is looked at from inside, only what
+    /// clients saw.
+    /// </summary>
     [Theory]
     [MemberData(nameof(VisibleBugs))]
     public void A_deliberate_bug_is_caught_by_the_history_of_the_clients_alone(string scenario, string bug, int seeds, string[] anomalies)
@@ -128,7 +134,8 @@ public sealed class DeliberateBugTests
         for (int seed = 1; seed <= seeds; seed++)
         {
             SeedOutcome outcome = SeedRunner.Run(world, (ulong)seed, new RunOptions { Bug = bug });
-            if (outcome.Failure is { } failure && !failure.Detail.EndsWith("the run proves nothing", StringComparison.Ordinal)) // a bug may also leave nothing to look at
+            // a bug may also leave nothing to look at
+            if (outcome.Failure is { } failure && !failure.Detail.EndsWith("the run proves nothing", StringComparison.Ordinal))
             {
                 Assert.NotEqual("harness", failure.Rule);
                 Assert.NotEqual("determinism", failure.Rule);

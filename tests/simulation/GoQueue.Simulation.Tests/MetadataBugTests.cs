@@ -3,7 +3,10 @@ using GoQueue.Simulation.Scenarios;
 
 namespace GoQueue.Simulation.Tests;
 
-/// <summary>Each rule of the metadata (docs/anomalies.md, M1 to M7) has a bug that breaks it, and within a bounded number of seeds the check of that very rule says so.</summary>
+/// <summary>
+/// Each rule of the metadata (docs/anomalies.md, M1 to M7) has a bug that breaks it, and within a bounded number of seeds the check of that
+/// very rule says so.
+/// </summary>
 [Trait("Speed", "SeedSearch")]
 public sealed class MetadataBugTests
 {
@@ -21,7 +24,9 @@ public sealed class MetadataBugTests
         { "cluster", "ForgetTopic", "M6", 20 },
     };
 
-    /// <summary>Those of them that administrators can see. M7 is not among them: nobody is told who was counted, nor every membership that ever was.</summary>
+    /// <summary>
+    /// Those of them that administrators can see. M7 is not among them: nobody is told who was counted, nor every membership that ever was.
+    /// </summary>
     public static TheoryData<string, string, int> VisibleBugs => new()
     {
         { "SecondLeader", "M1", 30 },
@@ -32,7 +37,9 @@ public sealed class MetadataBugTests
         { "ForgetTopic", "M6", 20 },
     };
 
-    /// <summary>Method: nothing is looked at from inside; every node is asked through the API for administrators what it knows, ten times a second.</summary>
+    /// <summary>
+    /// Method: nothing is looked at from inside; every node is asked through the API for administrators what it knows, ten times a second.
+    /// </summary>
     [Theory]
     [MemberData(nameof(VisibleBugs))]
     public void A_bug_of_the_metadata_is_caught_by_what_the_nodes_tell(string bug, string rule, int seeds)

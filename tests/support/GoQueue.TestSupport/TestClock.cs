@@ -3,8 +3,9 @@ using Microsoft.Extensions.Time.Testing;
 namespace GoQueue.Testing;
 
 /// <summary>
-/// A clock that tests move while others work by it. The timers of <see cref="FakeTimeProvider"/> itself fail with a <see cref="NullReferenceException"/> when two threads end one at the same time,
-/// as a <c>Task.Delay</c> does that is over before its timer has been kept.
+/// A clock that tests move while others work by it. The timers of <see cref="FakeTimeProvider"/> itself fail with a
+/// <see cref="NullReferenceException"/> when two threads end one at the same time, as a <c>Task.Delay</c> does that is over before its
+/// timer has been kept.
 /// </summary>
 public sealed class TestClock : FakeTimeProvider
 {

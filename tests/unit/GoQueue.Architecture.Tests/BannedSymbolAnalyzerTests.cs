@@ -10,7 +10,8 @@ using RoslynText = Microsoft.CodeAnalysis.Text.SourceText;
 namespace GoQueue.Architecture.Tests;
 
 /// <summary>
-/// The compiler refuses what the list names. A misspelt line of the list would be ignored in silence, so every line is probed with code that uses it.
+/// The compiler refuses what the list names. A misspelt line of the list would be ignored in silence, so every line is probed with code
+/// that uses it.
 /// </summary>
 public sealed class BannedSymbolAnalyzerTests
 {

@@ -4,7 +4,10 @@ using GoQueue.Architecture.Tests.Rules;
 
 namespace GoQueue.Architecture.Tests;
 
-/// <summary>Rings 0-2 take time, disk, randomness and peers through ports: checked in the built assemblies, where no alias or generated code can hide.</summary>
+/// <summary>
+/// Rings 0-2 take time, disk, randomness and peers through ports: checked in the built assemblies, where no alias or generated code can
+/// hide.
+/// </summary>
 public sealed class BannedSymbolTests
 {
     private static readonly IReadOnlyList<string> Listed = BannedSymbols.Parse(Repository.Read(BannedSymbols.File));
@@ -31,7 +34,10 @@ public sealed class BannedSymbolTests
     public void A_simulated_project_calls_no_native_code(string name) =>
         Check.None(BannedSymbols.NativeIn(CompiledAssembly.OfProject(name), BannedSymbols.Exemptions));
 
-    /// <summary>The product runs on Alpine, too, whose C library lacks some names of glibc: pwrite64 and its like among them. Look the name up in both before you add it.</summary>
+    /// <summary>
+    /// The product runs on Alpine, too, whose C library lacks some names of glibc: pwrite64 and its like among them. Look the name up in
+    /// both before you add it.
+    /// </summary>
     [Fact]
     public void Native_functions_are_those_that_glibc_and_musl_both_have()
     {
@@ -125,7 +131,9 @@ public sealed class BannedSymbolTests
         Assert.NotEmpty(BannedSymbols.SilencedIn("src/GoQueue.Storage/Segments/Segment.cs", "#pragma warning disable RS0030", [exemption]));
     }
 
-    /// <summary>Whether the build gives this project the banned list: its name is in a ring condition, and the list hangs on having a ring.</summary>
+    /// <summary>
+    /// Whether the build gives this project the banned list: its name is in a ring condition, and the list hangs on having a ring.
+    /// </summary>
     internal static bool IsAttached(string props, string project) =>
         Regex.IsMatch(props, @"<GoQueueRing Condition=""[^""]*\$\(MSBuildProjectName\) == '" + Regex.Escape(project) + "'")
         && Regex.IsMatch(props, @"<ItemGroup Condition=""'\$\(GoQueueRing\)' != ''"">\s*<AdditionalFiles Include=""\$\(MSBuildThisFileDirectory\)src/BannedSymbols\.txt"" />");

@@ -11,7 +11,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests;
 
-/// <summary>Damage of stored bytes (docs/rules.md, storage rule 4): others take over, and the damaged replica begins anew from them; the last one keeps what it has.</summary>
+/// <summary>
+/// Damage of stored bytes (docs/rules.md, storage rule 4): others take over, and the damaged replica begins anew from them; the last one
+/// keeps what it has.
+/// </summary>
 public sealed class DamagedReplicaTests
 {
     private static readonly string[] Everything = ["0=a", "1=b", "2=c"];
@@ -44,7 +47,10 @@ public sealed class DamagedReplicaTests
         await ComesBackWholeAsync(cluster, node);
     }
 
-    /// <summary>Goal: damage that nobody would meet is found while others are sound. Method: a bit of a sealed segment flips behind a clean stop; nobody reads.</summary>
+    /// <summary>
+    /// Goal: damage that nobody would meet is found while others are sound. Method: a bit of a sealed segment flips behind a clean stop;
+    /// nobody reads.
+    /// </summary>
     [Fact]
     public async Task A_follower_whose_scrub_finds_damage_is_replaced_without_a_reader()
     {
@@ -109,7 +115,10 @@ public sealed class DamagedReplicaTests
         Assert.Equal(["1=b", "2=c"], Batches.Read(behind.Slices));
     }
 
-    /// <summary>Goal: nobody is in sync with less on its disk than it says (L14). Method: the file that a follower writes is cut under it; nobody reads, and publishing goes on.</summary>
+    /// <summary>
+    /// Goal: nobody is in sync with less on its disk than it says (L14). Method: the file that a follower writes is cut under it; nobody
+    /// reads, and publishing goes on.
+    /// </summary>
     [Fact]
     public async Task A_follower_whose_file_is_cut_under_it_leaves_the_in_sync_set_with_its_next_write_and_comes_back_whole()
     {

@@ -16,7 +16,10 @@ namespace GoQueue.Broker.Tests;
 [Trait("Speed", "Slow")]
 public sealed class DeletedTopicTests
 {
-    /// <summary>Everything that a topic has is in its log, and the log stays as it is. Method: the node restarts, or crashes, between the deletion and the restoration.</summary>
+    /// <summary>
+    /// Everything that a topic has is in its log, and the log stays as it is. Method: the node restarts, or crashes, between the deletion
+    /// and the restoration.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -147,7 +150,9 @@ public sealed class DeletedTopicTests
         Assert.Equal(isCommit ? ["a"] : [], (await new Worker(broker.Groups, "g", "orders").PollAsync()).Select(message => message.Value));
     }
 
-    /// <summary>Goal: a topic comes back from any replica that was in sync. Method: the leader crashes while it is deleted, and stays away.</summary>
+    /// <summary>
+    /// Goal: a topic comes back from any replica that was in sync. Method: the leader crashes while it is deleted, and stays away.
+    /// </summary>
     [Fact]
     public async Task Another_replica_leads_a_restored_topic_when_the_old_leader_is_gone()
     {
@@ -177,7 +182,8 @@ public sealed class DeletedTopicTests
         for (TimeSpan passed = TimeSpan.Zero; passed < time; passed += TimeSpan.FromMinutes(5))
         {
             broker.Time.Advance(TimeSpan.FromMinutes(5));
-            await broker.Topics.AlterAsync("orders", new() { MaxAttempts = (int)passed.TotalMinutes + 1 }, null, default); // a turn of the partition, behind what the time brought
+            // a turn of the partition, behind what the time brought
+            await broker.Topics.AlterAsync("orders", new() { MaxAttempts = (int)passed.TotalMinutes + 1 }, null, default);
         }
     }
 }

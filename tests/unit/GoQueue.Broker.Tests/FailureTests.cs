@@ -30,7 +30,10 @@ public sealed class FailureTests
         Assert.Equal(["0=a", "1=b"], await broker.ReadAllAsync(partition));
     }
 
-    /// <summary>The turn that fails closes the door behind itself: what came through it meanwhile is in the next turn, which must not end the process.</summary>
+    /// <summary>
+    /// The turn that fails closes the door behind itself: what came through it meanwhile is in the next turn, which must not end the
+    /// process.
+    /// </summary>
     [Fact]
     public async Task Batches_that_come_in_while_the_disk_fails_are_refused()
     {
@@ -85,8 +88,8 @@ public sealed class FailureTests
     }
 
     /// <summary>
-    /// Goal: a group that the disk takes only in part gives no duplicates. Method: the group crosses into a second segment, for which there is no
-    /// room; what was refused is repeated.
+    /// Goal: a group that the disk takes only in part gives no duplicates. Method: the group crosses into a second segment, for which there
+    /// is no room; what was refused is repeated.
     /// </summary>
     [Fact]
     public async Task I1_a_group_written_in_part_answers_the_written_part_and_takes_the_repeats_of_the_rest_once()

@@ -13,8 +13,9 @@ public sealed class FetchSessionTests
     private const int Partitions = 6;
 
     /// <summary>
-    /// Goal: a partition whose answer was lost is asked for again. Method: with two requests under way the answer of one is lost now and then and the other's arrives; before, the
-    /// latter brought the session back, and what the lost one had carried was never asked for again (found by power-all, seed 21, of the chaos runs).
+    /// Goal: a partition whose answer was lost is asked for again. Method: with two requests under way the answer of one is lost now and
+    /// then and the other's arrives; before, the latter brought the session back, and what the lost one had carried was never asked for
+    /// again (found by power-all, seed 21, of the chaos runs).
     /// </summary>
     [Fact]
     public async Task Every_partition_comes_level_after_answers_were_lost_one_at_a_time()
@@ -46,8 +47,8 @@ public sealed class FetchSessionTests
     }
 
     /// <summary>
-    /// Goal: one lost answer does not hold up a follower, and with it acknowledgements and the ends of transactions, until its request times out. Method: the answer that carries a message is lost without
-    /// a word, and requests have ten minutes.
+    /// Goal: one lost answer does not hold up a follower, and with it acknowledgements and the ends of transactions, until its request
+    /// times out. Method: the answer that carries a message is lost without a word, and requests have ten minutes.
     /// </summary>
     [Fact]
     public async Task A_follower_notices_a_lost_answer_before_its_request_times_out()

@@ -10,7 +10,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests;
 
-/// <summary>L12 of the start, with real retention over three nodes (ADR 0017). Nothing is published while it runs: fetches that wait for data must not keep promises waiting.</summary>
+/// <summary>
+/// L12 of the start, with real retention over three nodes (ADR 0017). Nothing is published while it runs: fetches that wait for data must
+/// not keep promises waiting.
+/// </summary>
 public sealed class LogStartTests
 {
     [Fact]
@@ -43,8 +46,8 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// Goal: a crash between the promise and its being shown loses nothing of it, and a new leader tells no start before it knows what the one before it told. Method: n3 is silent, so
-    /// n2 has promised what nobody told; it loses its power, comes back and leads.
+    /// Goal: a crash between the promise and its being shown loses nothing of it, and a new leader tells no start before it knows what the
+    /// one before it told. Method: n3 is silent, so n2 has promised what nobody told; it loses its power, comes back and leads.
     /// </summary>
     [Fact]
     public async Task L12_a_promise_outlives_a_crash_and_a_new_leader_that_has_not_heard_of_all_tells_no_start()
@@ -86,8 +89,9 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// Goal: a leader that itself began anew at S tells a follower that stands at S behind an older epoch where that epoch ended (E3, E6). Method: records of epoch 1 are retired up to
-    /// S while n3 is away; n3 begins anew there and leads; a follower asks from S on behind a record of epoch 0.
+    /// Goal: a leader that itself began anew at S tells a follower that stands at S behind an older epoch where that epoch ended (E3, E6).
+    /// Method: records of epoch 1 are retired up to S while n3 is away; n3 begins anew there and leads; a follower asks from S on behind a
+    /// record of epoch 0.
     /// </summary>
     [Fact]
     public async Task E3_a_leader_that_began_anew_judges_a_follower_at_its_first_offset_behind_an_older_epoch()
@@ -117,7 +121,10 @@ public sealed class LogStartTests
 
     private static readonly string[] Names = ["n1", "n2", "n3"];
 
-    /// <summary>Eight segments at everybody, of which retention would keep one or two; it is off. A fetch waits for ten minutes, the window is an hour.</summary>
+    /// <summary>
+    /// Eight segments at everybody, of which retention would keep one or two; it is off. A fetch waits for ten minutes, the window is an
+    /// hour.
+    /// </summary>
     private static async Task<TestCluster> FilledAsync()
     {
         TestCluster cluster = await TestCluster.StartAsync(configure: options => options with

@@ -41,7 +41,9 @@ public sealed class MaintenanceTests
         Assert.Equal(new Offset(1), (await broker.PublishAsync(partition, Batches.Of("b"))).BaseOffset);
     }
 
-    /// <summary>Method: messages go on coming, so the newest segment is never wholly expired, and too few to fill one of the usual size.</summary>
+    /// <summary>
+    /// Method: messages go on coming, so the newest segment is never wholly expired, and too few to fill one of the usual size.
+    /// </summary>
     [Theory]
     [InlineData(1 << 20, -1L, 100_000, 20)]
     [InlineData(-1, 4000L, 10, 70)]
@@ -98,8 +100,9 @@ public sealed class MaintenanceTests
     }
 
     /// <summary>
-    /// Goal (seed lone-16): a repeat is recognised although retention has taken the batch and the power went right after. Method: no roll ever wrote a snapshot, so what is left
-    /// of the log says nothing of the producer. The end that is known to be committed outlives it too.
+    /// Goal (seed lone-16): a repeat is recognised although retention has taken the batch and the power went right after. Method: no roll
+    /// ever wrote a snapshot, so what is left of the log says nothing of the producer. The end that is known to be committed outlives it
+    /// too.
     /// </summary>
     [Fact]
     public async Task I5_retention_takes_no_record_whose_producer_a_restart_would_forget()
@@ -200,11 +203,15 @@ public sealed class MaintenanceTests
         Assert.Equal(new Offset(30), (await broker.PublishAsync(partition, Batches.Of("next"))).BaseOffset);
     }
 
-    /// <summary>Goal: the rounds come to the other partitions. Method: the log fails while a compacted file waits for its swap, which no turn of that partition does any more.</summary>
+    /// <summary>
+    /// Goal: the rounds come to the other partitions. Method: the log fails while a compacted file waits for its swap, which no turn of
+    /// that partition does any more.
+    /// </summary>
     [Fact]
     public async Task A_log_that_fails_while_it_is_compacted_does_not_hold_up_the_rounds()
     {
-        await using TestBroker broker = TestBroker.Open(configure: options => options with { CompactionBytesPerSecond = 1024 }); // rests for a quarter of an hour before the swap
+        // rests for a quarter of an hour before the swap
+        await using TestBroker broker = TestBroker.Open(configure: options => options with { CompactionBytesPerSecond = 1024 });
         TopicPartition compacted = await broker.CreateAsync("orders", new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact });
         TopicPartition other = await broker.CreateAsync("payments", new() { RetentionMillis = 1000 });
         for (int i = 0; i < 30; i++)

@@ -27,7 +27,10 @@ public sealed class MemoryTests
         Assert.Equal(["0=a", "1=b"], await broker.ReadAllAsync(partition));
     }
 
-    /// <summary>Goal: a partition whose turn ran out of memory serves again by itself. Method: the runtime has none left between the write of a batch and its flush.</summary>
+    /// <summary>
+    /// Goal: a partition whose turn ran out of memory serves again by itself. Method: the runtime has none left between the write of a
+    /// batch and its flush.
+    /// </summary>
     [Fact]
     public async Task A_partition_that_ran_out_of_memory_goes_on_without_a_restart()
     {

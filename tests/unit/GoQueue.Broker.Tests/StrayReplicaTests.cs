@@ -9,8 +9,8 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>
-/// Files of replicas that moved away while their node was down: removed when that is certain, kept as long as it is not. In every test the last partition is certain. A round removes in
-/// order, so what is kept until the last one went was there to be removed in the same round.
+/// Files of replicas that moved away while their node was down: removed when that is certain, kept as long as it is not. In every test the
+/// last partition is certain. A round removes in order, so what is kept until the last one went was there to be removed in the same round.
 /// </summary>
 public sealed class StrayReplicaTests
 {
@@ -81,8 +81,8 @@ public sealed class StrayReplicaTests
     }
 
     /// <summary>
-    /// Rounds are made visible by two partitions that cannot be opened: each is opened by a round after it was repaired, and one task does everything, so the second opening proves that
-    /// the round of the first came to its end.
+    /// Rounds are made visible by two partitions that cannot be opened: each is opened by a round after it was repaired, and one task does
+    /// everything, so the second opening proves that the round of the first came to its end.
     /// </summary>
     [Fact]
     public async Task Nothing_is_removed_on_metadata_that_may_be_older_than_this_process()

@@ -24,7 +24,8 @@ public sealed class StuckReplicaTests
         await cluster.CreateAsync(); // its records are old: retention meets the full disk too
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("a"))).Replicas);
         cluster["n3"].Disk.Capacity = 1;
-        PublishReceipt receipt = await cluster.Leader.PublishAsync(Batches.Of(new string('b', 500_000))).WaitAsync(TimeSpan.FromSeconds(30)); // the window is an hour
+        // the window is an hour
+        PublishReceipt receipt = await cluster.Leader.PublishAsync(Batches.Of(new string('b', 500_000))).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.True(receipt.IsOk, receipt.Error.ToString());
         Assert.Equal(2, receipt.Replicas);
         Assert.Equal(2, cluster.Image.InSync.Count);
@@ -34,8 +35,8 @@ public sealed class StuckReplicaTests
     }
 
     /// <summary>
-    /// Goal: a leader whose log failed does not judge its followers. Method: its flush fails and nobody takes the report; before, it found the others slow after
-    /// the window, for they cannot fetch from it, and made itself the only one in sync.
+    /// Goal: a leader whose log failed does not judge its followers. Method: its flush fails and nobody takes the report; before, it found
+    /// the others slow after the window, for they cannot fetch from it, and made itself the only one in sync.
     /// </summary>
     [Fact]
     public async Task R9_a_leader_whose_flush_failed_proposes_nothing_and_says_so_until_it_is_heard()
@@ -87,8 +88,9 @@ public sealed class StuckReplicaTests
     }
 
     /// <summary>
-    /// Seed disks-1795296093124. Goal: a leadership that had to wait for room knows who came back meanwhile. Method: n2 is elected when the others are fenced, and has no room; they
-    /// are unfenced, and then there is room. It led with the others fenced for as long as nothing else changed, alone in its ISR, and took nothing.
+    /// Seed disks-1795296093124. Goal: a leadership that had to wait for room knows who came back meanwhile. Method: n2 is elected when the
+    /// others are fenced, and has no room; they are unfenced, and then there is room. It led with the others fenced for as long as nothing
+    /// else changed, alone in its ISR, and took nothing.
     /// </summary>
     [Fact]
     public async Task R5_a_leader_that_waited_for_room_takes_in_who_came_back_meanwhile()
@@ -115,7 +117,9 @@ public sealed class StuckReplicaTests
         await Eventually.TrueAsync(async () => (await next.PublishAsync(Batches.Of("b"))).Replicas == 3, "n2 leads all of them");
     }
 
-    /// <summary>Seed large-1795281098375: the checkpoint had no room when the partition was to be opened, and later no update of it had.</summary>
+    /// <summary>
+    /// Seed large-1795281098375: the checkpoint had no room when the partition was to be opened, and later no update of it had.
+    /// </summary>
     [Fact]
     public async Task A_replica_that_had_no_room_to_be_opened_is_opened_within_seconds_of_there_being_some()
     {
@@ -209,7 +213,9 @@ public sealed class StuckReplicaTests
         Assert.Equal(TimeSpan.Zero, throttle.WaitOut());
     }
 
-    /// <summary>2.8 MB at 2 MB/s for a fourth replica: at least 1.2 s, during which the three others acknowledge at their own pace.</summary>
+    /// <summary>
+    /// 2.8 MB at 2 MB/s for a fourth replica: at least 1.2 s, during which the three others acknowledge at their own pace.
+    /// </summary>
     private static async Task ThrottledMoveAsync(TestCluster cluster)
     {
         await cluster.CreateAsync(TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionMillis = -1 });

@@ -62,7 +62,10 @@ public sealed class DeletedTopicTests
         Assert.False(state.Image.IsRemoved(Id(2)));
     }
 
-    /// <summary>While a topic is deleted nothing is written to it, so who had everything keeps its place: also through restarts and crashes, as long as the disk is the same.</summary>
+    /// <summary>
+    /// While a topic is deleted nothing is written to it, so who had everything keeps its place: also through restarts and crashes, as long
+    /// as the disk is the same.
+    /// </summary>
     [Fact]
     public void Restarts_take_no_replica_of_a_deleted_topic_and_another_disk_does()
     {

@@ -220,7 +220,9 @@ public sealed class MetadataSnapshotTests
         return state;
     }
 
-    /// <summary>The same with a group in which one partition is on its way from one member to another, and a paused one without members.</summary>
+    /// <summary>
+    /// The same with a group in which one partition is on its way from one member to another, and a paused one without members.
+    /// </summary>
     private static MetadataState StateWithGroups()
     {
         MetadataState state = ClusterState();
@@ -241,7 +243,10 @@ public sealed class MetadataSnapshotTests
         return state;
     }
 
-    /// <summary>Besides, an idle transactional id, an open transaction, one being committed, one whose producer id is used up, and settings of nodes.</summary>
+    /// <summary>
+    /// Besides, an idle transactional id, an open transaction, one being committed, one whose producer id is used up, and settings of
+    /// nodes.
+    /// </summary>
     private static MetadataState StateWithTransactions()
     {
         MetadataState state = StateWithGroups();
@@ -279,7 +284,9 @@ public sealed class MetadataSnapshotTests
         return state;
     }
 
-    /// <summary>Besides, a subject with settings, a deleted version and a schema that references another one, which two subjects share.</summary>
+    /// <summary>
+    /// Besides, a subject with settings, a deleted version and a schema that references another one, which two subjects share.
+    /// </summary>
     private static MetadataState StateWithSchemas()
     {
         MetadataState state = StateWithTransactions();

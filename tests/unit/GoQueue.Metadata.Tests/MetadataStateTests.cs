@@ -236,7 +236,9 @@ public sealed class MetadataStateTests
         Assert.Throws<InvariantViolationException>(() => state.Apply(Create(2), 10));
     }
 
-    /// <summary>Each command shares all but a path of the trees with the image before: copying 10,000 topics each time would take some 1.6 GB.</summary>
+    /// <summary>
+    /// Each command shares all but a path of the trees with the image before: copying 10,000 topics each time would take some 1.6 GB.
+    /// </summary>
     [Fact]
     public void A_command_among_ten_thousand_topics_does_not_copy_them()
     {

@@ -17,9 +17,12 @@ public sealed class PartitionOriginTests
         Add(state, 1, position: 2);
         Assert.Equal([null, null, 0, 1, 0], Parents(state));
 
-        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(0)), new(1), new Offset(7), 5), 3).Error?.Code); // another leadership
-        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(2)), new(0), new Offset(7), 5), 4).Error?.Code); // nobody waits for it
-        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(0)), new(0), new Offset(7), 2), 5).Error?.Code); // of a leader that has not heard of any of them
+        // another leadership
+        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(0)), new(1), new Offset(7), 5), 3).Error?.Code);
+        // nobody waits for it
+        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(2)), new(0), new Offset(7), 5), 4).Error?.Code);
+        // of a leader that has not heard of any of them
+        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new EndSplitCommand(new(Id(1), new(0)), new(0), new Offset(7), 2), 5).Error?.Code);
         Assert.Null(state.Apply(new EndSplitCommand(new(Id(1), new(0)), new(0), new Offset(7), 5), 6).Error);
 
         Assert.Equal([Offset.None, new Offset(7), Offset.None, new Offset(7)], [Offset.None, .. Topic(state).Partitions.Skip(2).Select(partition => partition.Origin!.Value.End)]);

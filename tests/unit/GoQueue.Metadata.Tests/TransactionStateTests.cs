@@ -83,7 +83,8 @@ public sealed class TransactionStateTests
         Refused(ErrorCode.ConcurrentTransactions, new TransactionChange.Begin("a", 1000, true, string.Empty));
         Refused(ErrorCode.PreconditionFailed, new TransactionChange.Expire(Txn(0, 1)));
 
-        TransactionImage ended = Ok(new TransactionChange.End(Txn(0, 1), TransactionEnd.Committed) { KeepsPartitions = true }); // nobody had said that it began
+        // nobody had said that it began
+        TransactionImage ended = Ok(new TransactionChange.End(Txn(0, 1), TransactionEnd.Committed) { KeepsPartitions = true });
         Assert.Equal((TransactionState.Committing, Created), (ended.State, ended.StartedAt));
         Assert.Equal([P0], ended.Partitions);
         Ok(new TransactionChange.Complete(Txn(0, 2)));
@@ -167,7 +168,9 @@ public sealed class TransactionStateTests
         Ok(new TransactionChange.End(open, TransactionEnd.Committed));
     }
 
-    /// <summary>ADR 0043: a client that does not know of new epochs means the open transaction, as long as it has ended each before.</summary>
+    /// <summary>
+    /// ADR 0043: a client that does not know of new epochs means the open transaction, as long as it has ended each before.
+    /// </summary>
     [Fact]
     public void A_kept_identity_names_the_next_transaction_until_others_end_one()
     {

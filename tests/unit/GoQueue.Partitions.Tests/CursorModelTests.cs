@@ -87,7 +87,10 @@ public sealed class CursorModelTests
         Assert.Equal(1, log.State.Cursors.CountUnsettled(log.Cursor(Group), Offset.Zero, new Offset(log.End)));
     }
 
-    /// <summary>What stands before every group is only needed to count the lag of a new one that begins there: near is enough, and takes little room.</summary>
+    /// <summary>
+    /// What stands before every group is only needed to count the lag of a new one that begins there: near is enough, and takes little
+    /// room.
+    /// </summary>
     [Fact]
     public void Old_state_records_take_little_room_and_are_counted_nearly()
     {
@@ -140,7 +143,9 @@ public sealed class CursorModelTests
         Assert.False(log.State.Cursors.TryGet(Group, out _));
     }
 
-    /// <summary>A compacted log lacks the state records before the snapshot in it: who folds it from the start has the same places all the same.</summary>
+    /// <summary>
+    /// A compacted log lacks the state records before the snapshot in it: who folds it from the start has the same places all the same.
+    /// </summary>
     [Fact]
     public void A_snapshot_in_the_log_stands_for_the_state_records_before_it()
     {

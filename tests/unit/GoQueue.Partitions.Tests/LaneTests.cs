@@ -20,7 +20,9 @@ public sealed class LaneTests
         Assert.Equal(new PartitionState().Snapshot(Offset.Zero).Write().Length, Restored(state, 10).Snapshot(new Offset(10)).Write().Length);
     }
 
-    /// <summary>Goal: whoever follows a lane comes past all of its messages, and past few others. Method: random batches against a list of them.</summary>
+    /// <summary>
+    /// Goal: whoever follows a lane comes past all of its messages, and past few others. Method: random batches against a list of them.
+    /// </summary>
     [Theory]
     [InlineData(1, 300)]
     [InlineData(2, 3000)]

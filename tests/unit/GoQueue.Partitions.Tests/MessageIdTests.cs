@@ -56,7 +56,9 @@ public sealed class MessageIdTests
         Assert.Equal(log.Leader.Snapshot(log.End), log.Replica.Snapshot(log.End));
     }
 
-    /// <summary>An id counts for the window at least, and for a sixteenth of it longer at most, however rarely somebody publishes.</summary>
+    /// <summary>
+    /// An id counts for the window at least, and for a sixteenth of it longer at most, however rarely somebody publishes.
+    /// </summary>
     [Theory]
     [InlineData(Window - 1, true)]
     [InlineData(Window + (Window / 16), false)]
@@ -95,7 +97,10 @@ public sealed class MessageIdTests
         Assert.Null(log.Leader.MessageIds.Find(Log.Hash("b"), 0));
     }
 
-    /// <summary>Goal: all replicas seal the same ids at the same record. Method: more than fit into the memory, in groups of several batches, with restores on the way.</summary>
+    /// <summary>
+    /// Goal: all replicas seal the same ids at the same record. Method: more than fit into the memory, in groups of several batches, with
+    /// restores on the way.
+    /// </summary>
     [Fact]
     public void Many_ids_are_sealed_alike_and_found_where_they_are_kept()
     {

@@ -4,8 +4,8 @@ using GoQueue.Partitions.Producers;
 namespace GoQueue.Partitions.Tests;
 
 /// <summary>
-/// Goal: the fold decides as the naive model does over random histories of sends, repeats, gaps, overlaps, epochs, wrap, expiry, lost appends and
-/// restarts. Method: seeded walks; a failure names its seed.
+/// Goal: the fold decides as the naive model does over random histories of sends, repeats, gaps, overlaps, epochs, wrap, expiry, lost
+/// appends and restarts. Method: seeded walks; a failure names its seed.
 /// </summary>
 public sealed class ModelTests
 {

@@ -11,7 +11,10 @@ internal static class PartitionStateExtensions
 
     public static bool Apply(this PartitionState state, Batch batch) => state.ApplyAhead(batch.Header());
 
-    /// <summary>The mark that is due, as the leader would append it at this offset. Answers the offset below which it forgets producers; null when none is due.</summary>
+    /// <summary>
+    /// The mark that is due, as the leader would append it at this offset. Answers the offset below which it forgets producers; null when
+    /// none is due.
+    /// </summary>
     public static long? ApplyMark(this PartitionState state, long now, long idle, long offset)
     {
         using SharedBuffer? mark = state.ProducerMarkDue(new UnixMillis(now), TimeSpan.FromMilliseconds(idle));

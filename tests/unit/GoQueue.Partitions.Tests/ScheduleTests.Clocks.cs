@@ -6,7 +6,10 @@ namespace GoQueue.Partitions.Tests;
 /// <content>Leaders whose clocks are wrong for long (DL6).</content>
 public sealed partial class ScheduleTests
 {
-    /// <summary>Goal: a leader whose clock was a year ahead has delivered too much, and holds up nothing that is due later. Method: the right clock stands in the records behind that delivery.</summary>
+    /// <summary>
+    /// Goal: a leader whose clock was a year ahead has delivered too much, and holds up nothing that is due later. Method: the right clock
+    /// stands in the records behind that delivery.
+    /// </summary>
     [Fact]
     public void DL6_what_is_due_soon_does_not_wait_for_the_time_of_a_clock_that_was_ahead()
     {
@@ -20,7 +23,8 @@ public sealed partial class ScheduleTests
         long soon = log.Schedule(Now.Value + 1000, "soon");
         Assert.Equal([soon, far], log.Waiting());
         Assert.Equal(Now.Value + 1000, log.Find(soon).DueAt.Value);
-        Assert.False(log.State.Schedule.HadEffect(new Offset(log.Append(ScheduleRecords.Cancelled(gone, Now))))); // delivered before the clock was right again
+        // delivered before the clock was right again
+        Assert.False(log.State.Schedule.HadEffect(new Offset(log.Append(ScheduleRecords.Cancelled(gone, Now)))));
         log.Restart();
         Assert.Equal([soon, far], log.Waiting());
         log.Append(ScheduleRecords.Moved(log.Find(far), new UnixMillis(Now.Value + 2000), Now));
@@ -29,7 +33,10 @@ public sealed partial class ScheduleTests
         Assert.Equal(0, log.State.Schedule.Count);
     }
 
-    /// <summary>Goal: whatever clocks do, each message leaves once, and none waits for long behind its time. Method: random changes and deliveries by clocks that jump, against the messages that were left.</summary>
+    /// <summary>
+    /// Goal: whatever clocks do, each message leaves once, and none waits for long behind its time. Method: random changes and deliveries
+    /// by clocks that jump, against the messages that were left.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -86,7 +93,10 @@ public sealed partial class ScheduleTests
         }
     }
 
-    /// <summary>A message that is due at once by the right clock is published while the wrong one counts, and waits behind what that has delivered. It gets its own time when the clock is right, and can be cancelled before and after.</summary>
+    /// <summary>
+    /// A message that is due at once by the right clock is published while the wrong one counts, and waits behind what that has delivered.
+    /// It gets its own time when the clock is right, and can be cancelled before and after.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

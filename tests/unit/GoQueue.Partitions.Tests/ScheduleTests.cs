@@ -93,7 +93,10 @@ public sealed partial class ScheduleTests
         Assert.Equal(2, log.EntryCount);
     }
 
-    /// <summary>Goal: one message for each run, whatever a leader that dies leaves of its last write. Method: the record of the next run without the batch that shows the one before.</summary>
+    /// <summary>
+    /// Goal: one message for each run, whatever a leader that dies leaves of its last write. Method: the record of the next run without the
+    /// batch that shows the one before.
+    /// </summary>
     [Fact]
     public void DL9_a_schedule_goes_on_in_the_write_that_shows_its_run_and_in_half_of_it()
     {
@@ -103,7 +106,8 @@ public sealed partial class ScheduleTests
 
         log.Append(ScheduleRecords.RunAdvanced([Next(Recurring(), 200)], Now));
         Assert.Equal([id, id], log.Waiting()); // the leader dies here
-        log.Append(ScheduleRecords.RunAdvanced([Next(Recurring() with { DueAt = new UnixMillis(100) }, 200)], Now)); // one that does not know: nothing happens
+        // one that does not know: nothing happens
+        log.Append(ScheduleRecords.RunAdvanced([Next(Recurring() with { DueAt = new UnixMillis(100) }, 200)], Now));
         log.Deliver(1);
 
         Assert.Equal([id], log.Waiting());
@@ -121,7 +125,10 @@ public sealed partial class ScheduleTests
         RecurringSchedule Recurring() => Assert.Single(log.State.Schedule.Recurring.Values);
     }
 
-    /// <summary>Goal: equal logs give equal states and equal seals, whatever was restored on the way. Method: random changes with large messages, against a dictionary.</summary>
+    /// <summary>
+    /// Goal: equal logs give equal states and equal seals, whatever was restored on the way. Method: random changes with large messages,
+    /// against a dictionary.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

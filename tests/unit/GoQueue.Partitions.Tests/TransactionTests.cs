@@ -107,7 +107,8 @@ public sealed class TransactionTests
         {
             Assert.True(state.Decide(Transactional(Producer, epoch, 1), since: 2).IsAccept);
             Assert.Equal(ErrorCode.OutOfOrderSequence, state.Decide(Transactional(Producer, epoch, 2), since: 2).Error.Code);
-            Assert.Equal(ErrorCode.OutOfOrderSequence, state.Decide(Transactional(Producer, epoch, 0), since: 2).Error.Code); // late, or another message under its number: never called stored
+            // late, or another message under its number: never called stored
+            Assert.Equal(ErrorCode.OutOfOrderSequence, state.Decide(Transactional(Producer, epoch, 0), since: 2).Error.Code);
         }
 
         Assert.Equal(ErrorCode.InvalidProducerEpoch, state.Decide(Transactional(Producer, 2, 1), since: 2).Error.Code);

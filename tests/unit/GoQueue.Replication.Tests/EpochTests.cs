@@ -155,7 +155,9 @@ public sealed class EpochTests
             scene.Replica.ValidateReader(new LeaderEpoch(known), new Offset(from), new LeaderEpoch(last), scene.Log, out parting);
     }
 
-    /// <summary>A leadership that never wrote is not in the list of a sole replica; the reader must not wait for an answer for ever.</summary>
+    /// <summary>
+    /// A leadership that never wrote is not in the list of a sole replica; the reader must not wait for an answer for ever.
+    /// </summary>
     [Fact]
     public void E7_a_log_that_knows_only_older_epochs_than_the_reader_says_where_it_ends()
     {
@@ -166,7 +168,8 @@ public sealed class EpochTests
         Assert.Equal(ErrorCode.LogTruncated, replica.ValidateReader(LeaderEpoch.None, new Offset(11), new LeaderEpoch(5), log, out EpochEnd parting));
         Assert.Equal(new EpochEnd(new LeaderEpoch(2), new Offset(8)), parting);
         Assert.Equal(ErrorCode.LogTruncated, replica.ValidateReader(LeaderEpoch.None, new Offset(6), new LeaderEpoch(5), log, out parting));
-        Assert.Equal(new EpochEnd(new LeaderEpoch(2), new Offset(6)), parting); // the reader cuts to the end of its own epoch 2 and asks again
+        // the reader cuts to the end of its own epoch 2 and asks again
+        Assert.Equal(new EpochEnd(new LeaderEpoch(2), new Offset(6)), parting);
         Assert.Equal(ErrorCode.None, replica.ValidateReader(LeaderEpoch.None, new Offset(8), new LeaderEpoch(2), log, out _));
     }
 

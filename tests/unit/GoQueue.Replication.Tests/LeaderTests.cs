@@ -32,7 +32,10 @@ public sealed partial class LeaderTests
         Assert.Equal(3, scene.Replica.CountHolding(new Offset(8)));
     }
 
-    /// <summary>One turn may hear of a fetch, answer for it, and become a follower: who looks after the turn must still learn that this was counted, and by whom.</summary>
+    /// <summary>
+    /// One turn may hear of a fetch, answer for it, and become a follower: who looks after the turn must still learn that this was counted,
+    /// and by whom.
+    /// </summary>
     [Fact]
     public void R1_what_a_leader_counted_is_known_after_its_leadership_has_ended()
     {

@@ -29,7 +29,10 @@ public sealed class LogStartTests
         Assert.Equal((5, true), (Start(scene), scene.Replica.KnowsStart));
     }
 
-    /// <summary>Goal: whichever member of the in-sync set leads next, it tells no less. Method: the leader tells 4; each of the others takes over, with the set left to it.</summary>
+    /// <summary>
+    /// Goal: whichever member of the in-sync set leads next, it tells no less. Method: the leader tells 4; each of the others takes over,
+    /// with the set left to it.
+    /// </summary>
     [Theory]
     [InlineData(4, 4)]
     [InlineData(5, 4)]

@@ -17,7 +17,9 @@ public sealed class WideSchemaTests
             + $"'child':{{'oneOf':[{Link(7 * i)},{Link((7 * i) + 5)}]}},'kind':{{'const':{i}}},'value':{{'type':'{type}'}}}}}}")) + "}"));
     }
 
-    /// <summary>The new version has one more entry and the opposite order. Allocated bytes measure the work, independently of load.</summary>
+    /// <summary>
+    /// The new version has one more entry and the opposite order. Allocated bytes measure the work, independently of load.
+    /// </summary>
     [Theory]
     [InlineData(SchemaType.Json, "{'additionalProperties':false,'properties':{*}}", "'f#':{'type':'integer'}")]
     [InlineData(SchemaType.Json, "{'enum':[*]}", "#")]

@@ -5,9 +5,9 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Storage.Tests;
 
 /// <summary>
-/// Goal: whatever the moment of a crash, nothing flushed is lost, nothing is invented, and the log goes on. Method: run one scripted workload once to
-/// count its disk operations, then again for every operation, crash there, lose or tear what was not durable, open, and compare with what
-/// the script knows.
+/// Goal: whatever the moment of a crash, nothing flushed is lost, nothing is invented, and the log goes on. Method: run one scripted
+/// workload once to count its disk operations, then again for every operation, crash there, lose or tear what was not durable, open, and
+/// compare with what the script knows.
 /// </summary>
 public sealed class CrashTests
 {

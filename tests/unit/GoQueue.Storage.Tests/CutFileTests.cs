@@ -6,8 +6,9 @@ using GoQueue.Testing;
 namespace GoQueue.Storage.Tests;
 
 /// <summary>
-/// The file that is being written is cut short by something else (an operator, the repair of a file system). Goal: what is lost is damage before anything more counts as flushed, no write
-/// leaves a hole of zeros in its place, and the next opening marks it. Method: a hand that opens the same file beside a running log.
+/// The file that is being written is cut short by something else (an operator, the repair of a file system). Goal: what is lost is damage
+/// before anything more counts as flushed, no write leaves a hole of zeros in its place, and the next opening marks it. Method: a hand that
+/// opens the same file beside a running log.
 /// </summary>
 public sealed class CutFileTests : IDisposable
 {
@@ -62,7 +63,9 @@ public sealed class CutFileTests : IDisposable
         AssertMarked(lost, Count);
     }
 
-    /// <summary>1. The length is looked at. 2. The file is cut. 3. The write makes it longer again: there is a hole, and good batches behind it.</summary>
+    /// <summary>
+    /// 1. The length is looked at. 2. The file is cut. 3. The write makes it longer again: there is a hole, and good batches behind it.
+    /// </summary>
     [Fact]
     public void A_cut_that_a_write_ran_over_is_found_before_the_flush_counts()
     {
@@ -163,7 +166,9 @@ public sealed class CutFileTests : IDisposable
         AssertMarked(7, Count);
     }
 
-    /// <summary>The segment before the active one, whose rest of a roll is still to be done: cutting it to its size would make it longer.</summary>
+    /// <summary>
+    /// The segment before the active one, whose rest of a roll is still to be done: cutting it to its size would make it longer.
+    /// </summary>
     [Fact]
     public void A_segment_that_is_cut_before_it_is_sealed_is_damage_and_the_log_goes_on()
     {
@@ -215,7 +220,10 @@ public sealed class CutFileTests : IDisposable
         again.Flush();
     }
 
-    /// <summary>What is lost is refused, what is before it is served, and what comes next gets new offsets; if nothing that was flushed is lost, there is no damage.</summary>
+    /// <summary>
+    /// What is lost is refused, what is before it is served, and what comes next gets new offsets; if nothing that was flushed is lost,
+    /// there is no damage.
+    /// </summary>
     private void AssertMarked(int lost, int flushed)
     {
         using PartitionLog log = Open(Options);

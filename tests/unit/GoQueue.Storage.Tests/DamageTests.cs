@@ -23,7 +23,8 @@ public sealed class DamageTests
         using PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now);
         Assert.Equal(new Offset(9), log.EndOffset);
         Assert.Empty(log.Recovery.CorruptRanges);
-        Assert.InRange(log.Recovery.TruncatedBytes, positions[10] - positions[9] - 8, positions[10] - positions[9]); // zeros at its end do not count
+        // zeros at its end do not count
+        Assert.InRange(log.Recovery.TruncatedBytes, positions[10] - positions[9] - 8, positions[10] - positions[9]);
     }
 
     [Fact]

@@ -52,7 +52,10 @@ public sealed class DiskTroubleTests
         }
     }
 
-    /// <summary>Goal: a log that had no room to begin with is as good as another once it has. Method: every amount of room too small, then plenty, then none again.</summary>
+    /// <summary>
+    /// Goal: a log that had no room to begin with is as good as another once it has. Method: every amount of room too small, then plenty,
+    /// then none again.
+    /// </summary>
     [Fact]
     public void A_log_that_had_no_room_to_begin_takes_its_checkpoint_whole_before_it_opens()
     {

@@ -4,7 +4,9 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Storage.Tests;
 
-/// <summary>What retention and compaction leave of the epochs: enough to tell a follower where its log parts from this one (E1, E3).</summary>
+/// <summary>
+/// What retention and compaction leave of the epochs: enough to tell a follower where its log parts from this one (E1, E3).
+/// </summary>
 public sealed class EpochsKeptTests
 {
     private static readonly PartitionLogOptions Options = new() { SegmentBytes = 2000, TailCacheBytes = 0, IndexIntervalBytes = 512, ReserveBytes = 4096, RecycleSegments = false };
@@ -44,7 +46,8 @@ public sealed class EpochsKeptTests
         disk.Crash(CrashMode.DropUnflushed);
         using PartitionLog again = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now);
         Assert.Equal([before, new EpochStart(new LeaderEpoch(9), new Offset(49))], again.Epochs.Entries);
-        Assert.Equal(new Offset(45), again.Epochs.EndOffsetFor(new LeaderEpoch(7), again.EndOffset).StartOffset); // a follower at 48 behind a record of epoch 7 is told to cut
+        // a follower at 48 behind a record of epoch 7 is told to cut
+        Assert.Equal(new Offset(45), again.Epochs.EndOffsetFor(new LeaderEpoch(7), again.EndOffset).StartOffset);
         Assert.Equal(before, again.Epochs.Before(again.StartOffset));
         Assert.Equal(LeaderEpoch.None, again.Epochs.Before(new Offset(45)).Epoch);
     }

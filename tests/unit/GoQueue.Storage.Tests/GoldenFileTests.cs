@@ -8,8 +8,8 @@ using GoQueue.Storage.Recovery;
 namespace GoQueue.Storage.Tests;
 
 /// <summary>
-/// The bytes of every file, fixed and made from docs/internals by a separate encoder: a change of one is a new format version with a reader for the old one
-/// (docs/internals). <c>GOQUEUE_GOLDEN=write</c> writes them anew.
+/// The bytes of every file, fixed and made from docs/internals by a separate encoder: a change of one is a new format version with a reader
+/// for the old one (docs/internals). <c>GOQUEUE_GOLDEN=write</c> writes them anew.
 /// </summary>
 public sealed class GoldenFileTests
 {

@@ -190,7 +190,8 @@ public sealed class LogCleanerTests
         topic.FillSegment();
         topic.Clean();
         List<byte[]> batches = topic.Log.ReadAll();
-        List<byte[]> own = batches.FindAll(batch => new RecordBatchHeader(batch).ProducerId == new ProducerId(7)); // the first of them begins the epoch
+        // the first of them begins the epoch
+        List<byte[]> own = batches.FindAll(batch => new RecordBatchHeader(batch).ProducerId == new ProducerId(7));
         Assert.Equal(2, own.Count);
         RecordBatchHeader header = new(own[1]);
         Assert.Equal((0, 11, new Offset(1)), (header.RecordCount, header.BaseSequence, header.BaseOffset));
@@ -262,8 +263,8 @@ public sealed class LogCleanerTests
     }
 
     /// <summary>
-    /// Goal (seed disks-1795297120315): a swap that was decided and then met a failed flush is finished by the next opening with the file that it was decided on.
-    /// Method: every flush of a compaction fails once; the rounds go on with the log that failed; the process ends.
+    /// Goal (seed disks-1795297120315): a swap that was decided and then met a failed flush is finished by the next opening with the file
+    /// that it was decided on. Method: every flush of a compaction fails once; the rounds go on with the log that failed; the process ends.
     /// </summary>
     [Fact]
     public void L13_a_log_that_failed_in_a_swap_is_not_compacted_again_before_it_is_opened()
@@ -300,7 +301,9 @@ public sealed class LogCleanerTests
         Assert.True(failed > 10, $"only {failed} failures");
     }
 
-    /// <summary>Else a replica that starts again, and counts less as committed than when it compacted, shows neither the old record nor the new one.</summary>
+    /// <summary>
+    /// Else a replica that starts again, and counts less as committed than when it compacted, shows neither the old record nor the new one.
+    /// </summary>
     [Fact]
     public void L13_what_takes_the_place_of_a_record_is_known_to_be_committed_after_a_restart()
     {

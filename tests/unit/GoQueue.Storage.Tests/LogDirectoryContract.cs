@@ -41,7 +41,9 @@ public sealed class PhysicalLogDirectoryTests : LogDirectoryContract
         }
     }
 
-    /// <summary>The null device answers a flush with an error that .NET's own flush forgives, as it forgives a file system gone read-only.</summary>
+    /// <summary>
+    /// The null device answers a flush with an error that .NET's own flush forgives, as it forgives a file system gone read-only.
+    /// </summary>
     [Fact]
     public void A_flush_that_the_system_refuses_is_never_taken_for_done()
     {
@@ -67,7 +69,9 @@ public abstract class LogDirectoryContract : IDisposable
 
     public virtual void Dispose() => GC.SuppressFinalize(this);
 
-    /// <summary>Sizes around the block and around the memory a write is staged in, ends that are cut and gone on from, cached writes in between.</summary>
+    /// <summary>
+    /// Sizes around the block and around the memory a write is staged in, ends that are cut and gone on from, cached writes in between.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

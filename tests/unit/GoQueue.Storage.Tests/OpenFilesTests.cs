@@ -99,7 +99,10 @@ public sealed class OpenFilesTests : IDisposable
         Assert.Equal(1, shortages);
     }
 
-    /// <summary>Writes that nobody flushed are flushed when their file is closed. The null device refuses that, and the log must hear of it, or it would count what is lost.</summary>
+    /// <summary>
+    /// Writes that nobody flushed are flushed when their file is closed. The null device refuses that, and the log must hear of it, or it
+    /// would count what is lost.
+    /// </summary>
     [Fact]
     public void A_flush_that_fails_while_a_file_is_closed_is_told_to_the_next_writer()
     {

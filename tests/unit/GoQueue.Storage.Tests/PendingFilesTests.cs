@@ -86,7 +86,8 @@ public sealed class PendingFilesTests
     }
 
     /// <summary>
-    /// Goal: whatever cuts a write or a join, the entries of the seals that were finished are all there, once. Method: the disk dies at every counted operation; what was not durable is kept, lost or torn.
+    /// Goal: whatever cuts a write or a join, the entries of the seals that were finished are all there, once. Method: the disk dies at
+    /// every counted operation; what was not durable is kept, lost or torn.
     /// </summary>
     [Theory]
     [InlineData(CrashMode.KeepAll)]
@@ -185,7 +186,10 @@ public sealed class PendingFilesTests
         Assert.Equal(["1=a", "2=b"], Read(Open(there), PendingKey.Lowest, PendingKey.Highest));
     }
 
-    /// <summary>Goal: single keys are found, and most of those that are not there cost no read. Method: hashes in files that are joined, and other hashes.</summary>
+    /// <summary>
+    /// Goal: single keys are found, and most of those that are not there cost no read. Method: hashes in files that are joined, and other
+    /// hashes.
+    /// </summary>
     [Fact]
     public void Single_keys_are_found_and_the_filter_rules_out_nearly_all_others()
     {
@@ -281,7 +285,10 @@ public sealed class PendingFilesTests
         Assert.Equal("stored"u8.ToArray(), files.Find([entry.Key])?.ToArray());
     }
 
-    /// <summary>Made from docs/internals/formats/pending-files.md by a separate encoder, which compresses nothing: Snappy's own choices differ from processor to processor.</summary>
+    /// <summary>
+    /// Made from docs/internals/formats/pending-files.md by a separate encoder, which compresses nothing: Snappy's own choices differ from
+    /// processor to processor.
+    /// </summary>
     [Fact]
     public void The_golden_file_holds_what_is_written_today()
     {

@@ -91,7 +91,10 @@ public sealed class ScrubTests
         Assert.Equal(Offset.Zero, log.NextToScrub(Later(Interval), Interval)?.Segment);
     }
 
-    /// <summary>Goal: damage of the file that is written is found as in any other. Method: one segment, partly flushed, changed below and above the flushed end.</summary>
+    /// <summary>
+    /// Goal: damage of the file that is written is found as in any other. Method: one segment, partly flushed, changed below and above the
+    /// flushed end.
+    /// </summary>
     [Theory]
     [InlineData(1, false)]
     [InlineData(1000, true)]
@@ -177,7 +180,10 @@ public sealed class ScrubTests
         Assert.False(ScrubAll(log, 1000, Later(Interval)).IsDamaged);
     }
 
-    /// <summary>Found while the active segment came in: a pass went on in the file that compaction had put into the place of the one that it had begun with, between two of its batches.</summary>
+    /// <summary>
+    /// Found while the active segment came in: a pass went on in the file that compaction had put into the place of the one that it had
+    /// begun with, between two of its batches.
+    /// </summary>
     [Fact]
     public void What_compaction_replaces_between_two_steps_is_no_damage()
     {

@@ -182,8 +182,8 @@ public sealed class ShippingTests
     }
 
     /// <summary>
-    /// Goal: a crash at any disk operation of fetching and shipping leaves a log that is a prefix of the leader's, with everything that counted, and that goes on.
-    /// Method: as CrashTests, over a follower that begins by fetching, ships, fetches and ships again.
+    /// Goal: a crash at any disk operation of fetching and shipping leaves a log that is a prefix of the leader's, with everything that
+    /// counted, and that goes on. Method: as CrashTests, over a follower that begins by fetching, ships, fetches and ships again.
     /// </summary>
     [Theory]
     [InlineData(CrashMode.KeepAll, 1)]

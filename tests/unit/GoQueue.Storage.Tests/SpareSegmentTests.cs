@@ -56,7 +56,9 @@ public sealed class SpareSegmentTests
         CheckContent(log);
     }
 
-    /// <summary>Goal: spares and recycling never cost a flushed record. Method: the power goes at every operation, in three manners.</summary>
+    /// <summary>
+    /// Goal: spares and recycling never cost a flushed record. Method: the power goes at every operation, in three manners.
+    /// </summary>
     [Theory]
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.DropUnflushed)]

@@ -8,7 +8,8 @@ namespace GoQueue.Storage.Tests;
 
 /// <summary>
 /// Files with the sound bytes of another place: a misdirected write, a file restored where it does not belong. Goal: such a segment is
-/// damage as a whole, never served, counted or cut away, and such an index changes no answer. Method: two logs of one node with batches at the same offsets and positions.
+/// damage as a whole, never served, counted or cut away, and such an index changes no answer. Method: two logs of one node with batches at
+/// the same offsets and positions.
 /// </summary>
 public sealed class SwappedFileTests
 {
@@ -163,7 +164,10 @@ public sealed class SwappedFileTests
         Assert.Equal(active, log.FirstCorruptOffset);
     }
 
-    /// <summary>Both logs have batches of the same sizes, so every entry of the other index points to a batch here. Where gaps are allowed nothing else would show.</summary>
+    /// <summary>
+    /// Both logs have batches of the same sizes, so every entry of the other index points to a batch here. Where gaps are allowed nothing
+    /// else would show.
+    /// </summary>
     [Theory]
     [InlineData(".index")]
     [InlineData(".timeindex")]
@@ -197,7 +201,10 @@ public sealed class SwappedFileTests
         Assert.Equal(Offset.Zero, found.ApplyRetention(500_000, -1, found.EndOffset, new UnixMillis(now)));
     }
 
-    /// <summary>The fold of another partition, or of another offset, would forget producers and remember strangers; another epoch list would cut what is right.</summary>
+    /// <summary>
+    /// The fold of another partition, or of another offset, would forget producers and remember strangers; another epoch list would cut
+    /// what is right.
+    /// </summary>
     [Fact]
     public void Small_files_of_another_place_are_as_good_as_missing()
     {
@@ -286,7 +293,10 @@ public sealed class SwappedFileTests
 
     private ILogDirectory Theirs => disk.Root.Subdirectory("theirs");
 
-    /// <summary>In the metadata's directory stands a checkpoint of a version that nobody has, to keep older programs out. In a log it is damage like any other.</summary>
+    /// <summary>
+    /// In the metadata's directory stands a checkpoint of a version that nobody has, to keep older programs out. In a log it is damage like
+    /// any other.
+    /// </summary>
     [Fact]
     public void A_checkpoint_of_a_later_version_that_is_not_of_this_log_counts_as_none()
     {

@@ -5,9 +5,9 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Storage.Tests;
 
 /// <summary>
-/// Goal: a truncation happens whole or not at all, whatever cuts it (E8). Method: a log of several segments, epochs and snapshots is cut back over
-/// a segment boundary; the disk dies at every counted operation of that, what was not durable is kept, lost or torn, and the log is opened again,
-/// also with another death in the middle of the recovery.
+/// Goal: a truncation happens whole or not at all, whatever cuts it (E8). Method: a log of several segments, epochs and snapshots is cut
+/// back over a segment boundary; the disk dies at every counted operation of that, what was not durable is kept, lost or torn, and the log
+/// is opened again, also with another death in the middle of the recovery.
 /// </summary>
 public sealed class TruncationCrashTests
 {
@@ -71,7 +71,9 @@ public sealed class TruncationCrashTests
         }
     }
 
-    /// <summary>Goal: a disk without room refuses a truncation whole, at whatever step it runs out. Method: room for one byte more in each attempt.</summary>
+    /// <summary>
+    /// Goal: a disk without room refuses a truncation whole, at whatever step it runs out. Method: room for one byte more in each attempt.
+    /// </summary>
     [Fact]
     public void E8_a_truncation_on_a_full_disk_is_whole_or_refused_and_comes_about_when_there_is_room()
     {

@@ -4,7 +4,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads.Kafka;
 
-/// <summary>The same work as that of the native clients, done by a stock Kafka client (Confluent.Kafka, on librdkafka) through the Kafka listeners of the nodes.</summary>
+/// <summary>
+/// The same work as that of the native clients, done by a stock Kafka client (Confluent.Kafka, on librdkafka) through the Kafka listeners
+/// of the nodes.
+/// </summary>
 internal sealed class KafkaClients(Cluster cluster, WorkloadPlan plan, HistoryWriter recorder, Random seeds)
 {
     private const int PipelinedLanes = 8;

@@ -15,7 +15,9 @@ internal enum TopicAction : byte
     /// <summary>Observes that the topic does not exist.</summary>
     FindAbsent,
 
-    /// <summary>Sets a setting to <see cref="TopicOperation.Value"/>, when it was <see cref="TopicOperation.Expected"/> if that is given.</summary>
+    /// <summary>
+    /// Sets a setting to <see cref="TopicOperation.Value"/>, when it was <see cref="TopicOperation.Expected"/> if that is given.
+    /// </summary>
     Set,
 
     /// <summary>Finds <see cref="TopicOperation.Value"/> in a setting.</summary>
@@ -26,8 +28,8 @@ internal enum TopicAction : byte
 }
 
 /// <summary>
-/// An operation on a topic or its settings, which form one object. Errors that reveal the state count as reads; docs/internals/testing/history.md
-/// lists them.
+/// An operation on a topic or its settings, which form one object. Errors that reveal the state count as reads;
+/// docs/internals/testing/history.md lists them.
 /// </summary>
 /// <param name="Key">Setting; null where it is about the topic itself.</param>
 /// <param name="Call">Index of the invocation.</param>

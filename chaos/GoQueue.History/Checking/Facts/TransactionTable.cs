@@ -52,7 +52,9 @@ internal sealed class TransactionTable(CheckContext context)
     /// <summary>Final committed offsets by group and partition; null: nothing committed.</summary>
     public Dictionary<string, long?> FinalOffsets { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Groups and partitions whose offsets were reset, or committed outside transactions: they prove nothing about transactions.</summary>
+    /// <summary>
+    /// Groups and partitions whose offsets were reset, or committed outside transactions: they prove nothing about transactions.
+    /// </summary>
     public HashSet<string> OtherCommits { get; } = new(StringComparer.Ordinal);
 
     public static string CommitKey(string group, string topic, int partition) => $"{group} {topic}-{partition}";

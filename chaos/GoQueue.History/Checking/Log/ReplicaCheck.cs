@@ -10,7 +10,8 @@ namespace GoQueue.History.Checking.Log;
 internal sealed class ReplicaCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<int, SortedDictionary<string, Replica>> partitions = [];
-    private readonly Dictionary<int, (long LeaderEpoch, long PartitionEpoch, IReadOnlyList<string> InSync)> inSync = []; // newest of each partition
+    // newest of each partition
+    private readonly Dictionary<int, (long LeaderEpoch, long PartitionEpoch, IReadOnlyList<string> InSync)> inSync = [];
     private bool hasRecovered;
 
     public override void Observed(HistoryEvent seen)

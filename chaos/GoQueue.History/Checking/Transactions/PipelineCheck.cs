@@ -4,7 +4,10 @@ using GoQueue.History.Format;
 
 namespace GoQueue.History.Checking.Transactions;
 
-/// <summary>T9: every input of a consume-transform-produce pipeline below the committed offset has exactly one committed output, and none above it has one. Where the group has nothing left to do, that is every input.</summary>
+/// <summary>
+/// T9: every input of a consume-transform-produce pipeline below the committed offset has exactly one committed output, and none above it
+/// has one. Where the group has nothing left to do, that is every input.
+/// </summary>
 internal sealed class PipelineCheck(CheckContext context) : Check(context)
 {
     private readonly HashSet<(string Topic, string Group)> done = [];

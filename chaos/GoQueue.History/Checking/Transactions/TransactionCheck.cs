@@ -206,7 +206,10 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         }
     }
 
-    /// <summary>Committed offsets of this transaction that the dump at the end shows, or shows to be missing. Only where nothing but transactions commits.</summary>
+    /// <summary>
+    /// Committed offsets of this transaction that the dump at the end shows, or shows to be missing. Only where nothing but transactions
+    /// commits.
+    /// </summary>
     private (int Committed, int Open) Offsets(TransactionFacts transaction)
     {
         int committed = 0;

@@ -71,7 +71,8 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
 
     private void AddRecords(LaneBacklog backlog, ReadOnlySpan<byte> batch, OffsetRange wanted, long size, DeliveryAttempts attempts)
     {
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _); // it was checked when it was stored
+        // it was checked when it was stored
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         Offset passed = Offset.Max(wanted.First, reader.Header.BaseOffset);
         Offset end = Offset.Min(wanted.End, reader.Header.NextOffset);
         foreach (Record record in reader)

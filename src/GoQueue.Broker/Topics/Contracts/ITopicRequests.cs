@@ -37,9 +37,9 @@ public interface ITopicRequests
 
     /// <summary>
     /// Adds partitions by halving the widest key ranges. Keys of a moved half change their partition: see
-    /// docs/internals/formats/metadata-commands.md for what that means for their order. Errors: UnknownTopic, InvalidPartitionCount (also when not
-    /// more than there are), PreconditionFailed (only with a version), Overloaded (without one, when others keep changing the topic),
-    /// MetadataUnavailable.
+    /// docs/internals/formats/metadata-commands.md for what that means for their order. Errors: UnknownTopic, InvalidPartitionCount (also
+    /// when not more than there are), PreconditionFailed (only with a version), Overloaded (without one, when others keep changing the
+    /// topic), MetadataUnavailable.
     /// </summary>
     /// <param name="total">The new total partition count.</param>
     ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken);

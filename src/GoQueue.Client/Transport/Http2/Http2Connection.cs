@@ -72,7 +72,9 @@ internal sealed partial class Http2Connection : IDisposable
         await greeted.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Begins a call: its headers leave with the first data, or with <see cref="Flush"/>. False when this connection takes no more.</summary>
+    /// <summary>
+    /// Begins a call: its headers leave with the first data, or with <see cref="Flush"/>. False when this connection takes no more.
+    /// </summary>
     public bool TryBegin(Http2Call call, ReadOnlySpan<byte> head)
     {
         lock (gate)

@@ -2,7 +2,9 @@ using System.Net.Security;
 
 namespace GoQueue.Client.Transport.Http2;
 
-/// <summary>The user's TLS options for one connection, with what <see cref="SocketsHttpHandler"/> sets itself: the name of the server and HTTP/2.</summary>
+/// <summary>
+/// The user's TLS options for one connection, with what <see cref="SocketsHttpHandler"/> sets itself: the name of the server and HTTP/2.
+/// </summary>
 internal static class TlsOptions
 {
     public static SslClientAuthenticationOptions ForHttp2(SslClientAuthenticationOptions? given, string host)

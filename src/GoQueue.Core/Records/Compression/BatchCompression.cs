@@ -6,8 +6,8 @@ namespace GoQueue.Core.Records.Compression;
 internal static class BatchCompression
 {
     /// <summary>
-    /// Compresses <paramref name="records"/> into a buffer that begins with <paramref name="headerSize"/> free bytes. Null when that would not make
-    /// them smaller.
+    /// Compresses <paramref name="records"/> into a buffer that begins with <paramref name="headerSize"/> free bytes. Null when that would
+    /// not make them smaller.
     /// </summary>
     public static SharedBuffer? CompressAfter(int headerSize, CompressionCodec codec, ReadOnlySpan<byte> records)
     {

@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas.Compatibility;
 
-/// <summary>The work limit and the caches of one compatibility check. The caches keep the check linear in the size of the schemas.</summary>
+/// <summary>
+/// The work limit and the caches of one compatibility check. The caches keep the check linear in the size of the schemas.
+/// </summary>
 internal sealed class ComparisonContext(CompatibilityFindings findings)
 {
     private static readonly HashSet<string> Constraints =

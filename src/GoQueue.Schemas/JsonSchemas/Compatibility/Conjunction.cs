@@ -90,7 +90,9 @@ internal sealed class Conjunction(ComparisonContext context, IReadOnlyList<JsonS
             .OfType<JsonSubschema>());
     }
 
-    /// <summary>Validating the values of each branch against all other branches would be quadratic. Skipping it only enlarges the set.</summary>
+    /// <summary>
+    /// Validating the values of each branch against all other branches would be quadratic. Skipping it only enlarges the set.
+    /// </summary>
     private bool IsWideChoice(JsonSubschema subschema) =>
         chosenBranches.Any(branch => branch.Node.Parent is { Members.Count: > MaxValidatedBranches } list && list.Parent == subschema.Node);
 

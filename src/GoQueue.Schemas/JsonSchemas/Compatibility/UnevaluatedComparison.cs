@@ -22,7 +22,9 @@ internal sealed class UnevaluatedComparison(JsonComparison comparison, JsonSubsc
             || Array.Exists(covering, entry => Applies(entry, []));
     }
 
-    /// <summary>True if, whenever a subschema of the writer evaluates the member, the reader evaluates it too or accepts its value.</summary>
+    /// <summary>
+    /// True if, whenever a subschema of the writer evaluates the member, the reader evaluates it too or accepts its value.
+    /// </summary>
     private bool KeepsExemptions(Coverage ofWriter, Coverage.Entry[] covering, JsonMember member, JsonSubschema schema)
     {
         SimilarityIndex similar = new(covering.Length > 1 ? covering.Select(static entry => entry.Schema) : [], Context.Findings);

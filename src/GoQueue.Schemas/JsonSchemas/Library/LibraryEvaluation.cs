@@ -10,7 +10,9 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
 {
     public const string LinkKeyword = "link";
 
-    /// <summary>Replaces the assertions and the keywords that select properties by name, so that patterns are matched in bounded time.</summary>
+    /// <summary>
+    /// Replaces the assertions and the keywords that select properties by name, so that patterns are matched in bounded time.
+    /// </summary>
     public const string BoundedKeyword = "bounded";
 
     /// <summary>The library keeps a result object for each evaluation, so this limit bounds memory.</summary>

@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace GoQueue.Schemas.JsonSchemas.Library;
 
-/// <summary>Validates payloads with JsonSchema.Net. Used for the schemas that <see cref="JsonRuleCompiler"/> cannot compile exactly.</summary>
+/// <summary>
+/// Validates payloads with JsonSchema.Net. Used for the schemas that <see cref="JsonRuleCompiler"/> cannot compile exactly.
+/// </summary>
 internal sealed class LibraryValidator
 {
     private readonly ConcurrentDictionary<SchemaNode, LibrarySchema> schemas = [];

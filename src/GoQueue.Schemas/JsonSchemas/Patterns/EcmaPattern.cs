@@ -3,7 +3,9 @@ using System.Text;
 
 namespace GoQueue.Schemas.JsonSchemas.Patterns;
 
-/// <summary>Translates an ECMA-262 pattern in Unicode mode, which matches code points, to a .NET pattern, which matches UTF-16 units.</summary>
+/// <summary>
+/// Translates an ECMA-262 pattern in Unicode mode, which matches code points, to a .NET pattern, which matches UTF-16 units.
+/// </summary>
 internal sealed class EcmaPattern
 {
     /// <summary>Limits the size of the translation, because a property escape expands to hundreds of ranges.</summary>

@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>
-/// TLS for clients. Every connection takes the newest certificate. With authorities for clients, a certificate that a request brings
-/// (<see cref="ConnectionInfo.ClientCertificate"/>) was made by one of them and is valid; <see cref="Protocols.Connections.TlsRequirementMiddleware"/> keeps out anything else.
+/// Configures TLS for client listeners. Each new connection uses the latest certificate. If client CAs are configured, a request's
+/// <see cref="ConnectionInfo.ClientCertificate"/> is valid and was issued by one of them;
+/// <see cref="Protocols.Connections.TlsRequirementMiddleware"/> rejects all other certificates.
 /// </summary>
 /// <param name="source">The server certificate and the client CAs.</param>
 /// <param name="isCertificateRequired">Whether clients without a certificate are rejected.</param>

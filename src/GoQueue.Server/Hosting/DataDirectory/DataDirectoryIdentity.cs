@@ -6,8 +6,8 @@ using GoQueue.Core;
 namespace GoQueue.Server.Hosting.DataDirectory;
 
 /// <summary>
-/// The contents of <c>node.identity</c>: the owner and layout of a data directory (docs/internals/formats/data-directory.md). Written at first
-/// start and checked at every start, so a node never opens the data of another node or a newer version.
+/// The contents of <c>node.identity</c>: the owner and layout of a data directory (docs/internals/formats/data-directory.md). Written at
+/// first start and checked at every start, so a node never opens the data of another node or a newer version.
 /// </summary>
 /// <param name="LayoutVersion">Version of everything below the directory; raised when an older program could misread it.</param>
 /// <param name="Node">The node that owns the directory.</param>

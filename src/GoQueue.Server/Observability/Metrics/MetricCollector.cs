@@ -52,7 +52,9 @@ internal sealed class MetricCollector : IDisposable
     /// <summary>Registers a callback that runs before every scrape.</summary>
     public void BeforeEach(Action read) => registry.AddBeforeCollectCallback(read);
 
-    /// <summary>Reads the observed instruments now and writes everything in the text format of Prometheus (0.0.4) or OpenMetrics (1.0.0).</summary>
+    /// <summary>
+    /// Reads the observed instruments now and writes everything in the text format of Prometheus (0.0.4) or OpenMetrics (1.0.0).
+    /// </summary>
     public Task WriteAsync(Stream to, bool isOpenMetrics, CancellationToken cancellationToken) =>
         registry.CollectAndExportAsTextAsync(to, isOpenMetrics ? ExpositionFormat.OpenMetricsText : ExpositionFormat.PrometheusText, cancellationToken);
 

@@ -6,8 +6,8 @@ using GoQueue.Server.Peers.Protocol;
 namespace GoQueue.Server.Peers.Authentication;
 
 /// <summary>
-/// Mutual challenge-response between the hello and the welcome (docs/internals/protocols/peer-protocol.md). The caller proves its secret first,
-/// so the listener gives an unauthenticated caller nothing but a random nonce. Each MAC covers the role, both nonces and the hello.
+/// Mutual challenge-response between the hello and the welcome (docs/internals/protocols/peer-protocol.md). The caller proves its secret
+/// first, so the listener gives an unauthenticated caller nothing but a random nonce. Each MAC covers the role, both nonces and the hello.
 /// A MAC is therefore useless on another connection, in the other direction, or for another node id.
 /// </summary>
 internal static class SecretExchange

@@ -20,7 +20,9 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
     /// <summary>The number of connections rejected by the per-address limit.</summary>
     public long Refused => Volatile.Read(ref refused);
 
-    /// <summary>Registers a connection. Returns null, with the reason in <paramref name="reason"/>, if its address is at the limit.</summary>
+    /// <summary>
+    /// Registers a connection. Returns null, with the reason in <paramref name="reason"/>, if its address is at the limit.
+    /// </summary>
     public ClientConnection? TryBegin(ConnectionContext connection, out string reason)
     {
         reason = string.Empty;

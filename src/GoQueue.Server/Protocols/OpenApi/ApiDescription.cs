@@ -7,7 +7,9 @@ using Microsoft.OpenApi;
 
 namespace GoQueue.Server.Protocols.OpenApi;
 
-/// <summary>Fills the OpenAPI document from <see cref="EndpointDoc"/>s: parameters, bodies, examples, and problems as the shape of every failure.</summary>
+/// <summary>
+/// Fills the OpenAPI document from <see cref="EndpointDoc"/>s: parameters, bodies, examples, and problems as the shape of every failure.
+/// </summary>
 internal static class ApiDescription
 {
     public static void Configure(OpenApiOptions options)

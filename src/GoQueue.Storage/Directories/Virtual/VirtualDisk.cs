@@ -13,7 +13,9 @@ public sealed class VirtualDisk(int seed = 0)
     private int boot;
     private bool isCrashed;
 
-    /// <summary>Operations that change something, counted from 1: create, write, reserve, set length, flush, rename, delete, sync.</summary>
+    /// <summary>
+    /// Operations that change something, counted from 1: create, write, reserve, set length, flush, rename, delete, sync.
+    /// </summary>
     public long Operations { get; private set; }
 
     public long Writes { get; private set; }

@@ -6,7 +6,10 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Demo.Readers;
 
-/// <summary>Reads by <c>Subscribe</c> in the plain message format, with nothing but HTTP/2 and the generated messages: what a stranger's client would do.</summary>
+/// <summary>
+/// Reads by <c>Subscribe</c> in the plain message format, with nothing but HTTP/2 and the generated messages: what a stranger's client
+/// would do.
+/// </summary>
 internal sealed class GrpcReader(Uri address) : ITopicReader, IDisposable
 {
     private static readonly MediaTypeHeaderValue Grpc = new("application/grpc");

@@ -5,7 +5,8 @@ namespace GoQueue.Demo.Verdicts;
 
 /// <summary>
 /// What was sent against what is stored. Every acknowledged message is exactly where its acknowledgement says, once; nothing is stored that
-/// nobody sent; messages of a key stand in one partition in the order of sending. A message without an acknowledgement may be there once or not at all.
+/// nobody sent; messages of a key stand in one partition in the order of sending. A message without an acknowledgement may be there once or
+/// not at all.
 /// </summary>
 internal static class Comparison
 {

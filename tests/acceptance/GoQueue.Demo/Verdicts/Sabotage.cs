@@ -2,7 +2,9 @@ using GoQueue.Demo.Readers;
 
 namespace GoQueue.Demo.Verdicts;
 
-/// <summary>Shows that the comparison can fail: damages what was read in each way that matters and asks whether the damage is seen.</summary>
+/// <summary>
+/// Shows that the comparison can fail: damages what was read in each way that matters and asks whether the damage is seen.
+/// </summary>
 internal static class Sabotage
 {
     /// <summary>The kinds of damage that were not seen; empty when the comparison is worth something.</summary>

@@ -6,7 +6,9 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Benchmarks;
 
-/// <summary>Cost per 1 KiB record of appending (not flushed) and of reading, in batches of 60. Goal: well under 1 byte allocated per record.</summary>
+/// <summary>
+/// Cost per 1 KiB record of appending (not flushed) and of reading, in batches of 60. Goal: well under 1 byte allocated per record.
+/// </summary>
 [MemoryDiagnoser]
 public class PartitionLogBenchmarks
 {
@@ -83,8 +85,8 @@ public class PartitionLogBenchmarks
 
     private void AppendTo(PartitionLog target)
     {
-        // The tail cache keeps references to the very buffers that are stamped anew here; a broker never does that, and nobody reads them as
-        // data in a benchmark.
+        // The tail cache keeps references to the very buffers that are stamped anew here; a broker never does that, and nobody reads them
+        // as data in a benchmark.
         Offset next = target.EndOffset;
         foreach (SharedBuffer batch in batches)
         {

@@ -4,7 +4,10 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Fuzz.Kafka;
 
-/// <summary>The two halves of the judge <c>kafka-batches</c>: files <c>NAME.bin</c> with one batch, and beside each <c>NAME.json</c> with what it says.</summary>
+/// <summary>
+/// The two halves of the judge <c>kafka-batches</c>: files <c>NAME.bin</c> with one batch, and beside each <c>NAME.json</c> with what it
+/// says.
+/// </summary>
 internal static class BatchFiles
 {
     private static readonly string[] HeaderKeys = ["h", "trace-id", "schlüssel", "鍵", "🔑", new('k', 200)];
@@ -24,7 +27,9 @@ internal static class BatchFiles
         Console.WriteLine($"{count} batches written");
     }
 
-    /// <summary>Reads every batch of a folder and compares it with its description. Answers the number of differences; an empty folder is one.</summary>
+    /// <summary>
+    /// Reads every batch of a folder and compares it with its description. Answers the number of differences; an empty folder is one.
+    /// </summary>
     public static int Read(string folder)
     {
         string[] files = Directory.GetFiles(folder, "*.bin");

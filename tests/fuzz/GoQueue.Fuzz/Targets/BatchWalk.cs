@@ -6,7 +6,9 @@ namespace GoQueue.Fuzz.Targets;
 /// <summary>Reads all of a batch and writes it again, as consumers and compaction do.</summary>
 internal static class BatchWalk
 {
-    /// <summary>False when the batch is refused. When it is not, every field of every record is touched and the batch is rewritten.</summary>
+    /// <summary>
+    /// False when the batch is refused. When it is not, every field of every record is touched and the batch is rewritten.
+    /// </summary>
     public static bool TryWalk(ReadOnlySpan<byte> batch, RecordReadLimits limits)
     {
         RecordBatchReader reader = RecordBatchReader.Open(batch, limits, out Error? error);

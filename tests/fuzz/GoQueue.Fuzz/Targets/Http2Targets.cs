@@ -31,7 +31,8 @@ internal sealed class HeaderBlockTarget : IFuzzTarget
 }
 
 /// <summary>
-/// All that a server sends after its greeting, on a connection with a call that is being answered. The first byte says in which pieces it comes; what is read out of it does not depend on them.
+/// All that a server sends after its greeting, on a connection with a call that is being answered. The first byte says in which pieces it
+/// comes; what is read out of it does not depend on them.
 /// </summary>
 internal sealed class Http2FramesTarget : IFuzzTarget
 {

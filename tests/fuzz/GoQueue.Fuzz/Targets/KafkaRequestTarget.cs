@@ -4,12 +4,16 @@ using GoQueue.Kafka.Records;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Requests of Kafka clients, in every version that is spoken: read or refused, without a throw, and never with more items than bytes.</summary>
+/// <summary>
+/// Requests of Kafka clients, in every version that is spoken: read or refused, without a throw, and never with more items than bytes.
+/// </summary>
 internal sealed class KafkaRequestTarget : IFuzzTarget
 {
     public string Name => "kafka-request";
 
-    /// <summary>Of each request the oldest and the newest version, filled with zeros, ones and twos, which are lengths in both encodings.</summary>
+    /// <summary>
+    /// Of each request the oldest and the newest version, filled with zeros, ones and twos, which are lengths in both encodings.
+    /// </summary>
     public IEnumerable<byte[]> Seeds { get; } = [.. Api.All.SelectMany(static api => new[] { api.Oldest, api.Newest }.SelectMany(version => new byte[] { 0, 1, 2 }.Select(fill => Request(api, version, fill))))];
 
     public void Run(ReadOnlySpan<byte> input)

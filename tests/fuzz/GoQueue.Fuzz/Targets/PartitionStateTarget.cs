@@ -7,7 +7,9 @@ using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Partition-state snapshots, as given and with the checksum made right: refused, or a state that can be written and read for ever.</summary>
+/// <summary>
+/// Partition-state snapshots, as given and with the checksum made right: refused, or a state that can be written and read for ever.
+/// </summary>
 internal sealed class PartitionStateTarget : IFuzzTarget
 {
     public static readonly Offset End = new(1 << 20);

@@ -7,7 +7,10 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>What stands before every payload between nodes, as given and with the checksum made right: refused, or canonical and within the channel's bounds.</summary>
+/// <summary>
+/// What stands before every payload between nodes, as given and with the checksum made right: refused, or canonical and within the
+/// channel's bounds.
+/// </summary>
 internal sealed class PeerFrameTarget : IFuzzTarget
 {
     private const int ChecksumAt = 20;
@@ -52,7 +55,10 @@ internal sealed class PeerFrameTarget : IFuzzTarget
     }
 }
 
-/// <summary>The first exchange on a connection between nodes, as given and with length and checksum made right: refused, or the same after writing it again.</summary>
+/// <summary>
+/// The first exchange on a connection between nodes, as given and with length and checksum made right: refused, or the same after writing
+/// it again.
+/// </summary>
 internal sealed class PeerGreetingTarget : IFuzzTarget
 {
     private const int LengthAt = 8;

@@ -6,7 +6,10 @@ using GoQueue.Storage.Pending;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Arbitrary bytes as a file of pending entries, and the same with the checksums made right: refused, or read in order and joined with another.</summary>
+/// <summary>
+/// Arbitrary bytes as a file of pending entries, and the same with the checksums made right: refused, or read in order and joined with
+/// another.
+/// </summary>
 internal sealed class PendingFileTarget : IFuzzTarget
 {
     private const string Name1 = "3-0000000001-0000000001.pending";

@@ -3,7 +3,9 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Whole batches: as they come, and once more with length, magic and CRC made right so that the later checks are reached.</summary>
+/// <summary>
+/// Whole batches: as they come, and once more with length, magic and CRC made right so that the later checks are reached.
+/// </summary>
 internal sealed class RecordBatchTarget : IFuzzTarget
 {
     private const int MaxBatchBytes = 1 << 20;

@@ -10,8 +10,8 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Fuzz.Targets;
 
 /// <summary>
-/// Arbitrary records of delayed messages and schedules through the fold: it takes whatever they say, and a replica restored half way is the same in the end. The input is a row of records: type from 120
-/// on (1 byte), length of the value (1), value.
+/// Arbitrary records of delayed messages and schedules through the fold: it takes whatever they say, and a replica restored half way is the
+/// same in the end. The input is a row of records: type from 120 on (1 byte), length of the value (1), value.
 /// </summary>
 internal sealed class ScheduleRecordTarget : IFuzzTarget
 {
@@ -82,7 +82,10 @@ internal sealed class ScheduleRecordTarget : IFuzzTarget
     }
 }
 
-/// <summary>What leaders are asked of delayed messages and schedules, their answers, and rules as people type them: refused, or written back the same.</summary>
+/// <summary>
+/// What leaders are asked of delayed messages and schedules, their answers, and rules as people type them: refused, or written back the
+/// same.
+/// </summary>
 internal sealed class ScheduleCallTarget : IFuzzTarget
 {
     private static readonly UnixMillis Now = new(1_767_225_600_000);

@@ -4,7 +4,9 @@ using GoQueue.Schemas;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Texts of schemas: refused with a reason, or understood and compatible with themselves. The first byte says in which language.</summary>
+/// <summary>
+/// Texts of schemas: refused with a reason, or understood and compatible with themselves. The first byte says in which language.
+/// </summary>
 internal sealed class SchemaTextTarget : IFuzzTarget
 {
     public string Name => "schema-text";

@@ -3,7 +3,9 @@ using GoQueue.Replication.Wire;
 
 namespace GoQueue.Fuzz.Targets;
 
-/// <summary>Manifests and parts of shipped segments: refused, or canonical; a part is taken only when its bytes are those that were summed.</summary>
+/// <summary>
+/// Manifests and parts of shipped segments: refused, or canonical; a part is taken only when its bytes are those that were summed.
+/// </summary>
 internal sealed class SegmentFetchTarget : IFuzzTarget
 {
     private static readonly SegmentRequester Asker = new(new TopicPartition(new TopicId(new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(3)), new LeaderEpoch(1), new BrokerEpoch(9));

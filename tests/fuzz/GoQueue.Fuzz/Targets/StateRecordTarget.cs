@@ -6,8 +6,8 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Fuzz.Targets;
 
 /// <summary>
-/// Arbitrary state records through the fold: it takes whatever they say, can be saved and restored, and a replica restored half way is the same in the end. The input
-/// is a row of records: type from 100 on, or that of message ids (1 byte), length of the value (1), value.
+/// Arbitrary state records through the fold: it takes whatever they say, can be saved and restored, and a replica restored half way is the
+/// same in the end. The input is a row of records: type from 100 on, or that of message ids (1 byte), length of the value (1), value.
 /// </summary>
 internal sealed class StateRecordTarget : IFuzzTarget
 {

@@ -114,7 +114,10 @@ internal sealed class SegmentIndexTarget : IFuzzTarget
     }
 }
 
-/// <summary>Arbitrary bytes as a segment file, header and all: refused by version, or damage as a whole, or the log's own; and the same with the header's checksum made right.</summary>
+/// <summary>
+/// Arbitrary bytes as a segment file, header and all: refused by version, or damage as a whole, or the log's own; and the same with the
+/// header's checksum made right.
+/// </summary>
 internal sealed class SegmentHeaderTarget : IFuzzTarget
 {
     private const string Name0 = "00000000000000000000.log";
@@ -163,7 +166,9 @@ internal sealed class SegmentHeaderTarget : IFuzzTarget
     }
 }
 
-/// <summary>Arbitrary bytes as the batches of a segment of a log that was not closed: what is recovered is sound, and the log goes on.</summary>
+/// <summary>
+/// Arbitrary bytes as the batches of a segment of a log that was not closed: what is recovered is sound, and the log goes on.
+/// </summary>
 internal sealed class LogRecoveryTarget : IFuzzTarget
 {
     public string Name => "log-recovery";

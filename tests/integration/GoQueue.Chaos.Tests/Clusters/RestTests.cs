@@ -9,8 +9,8 @@ public sealed class RestTests : IDisposable
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);
 
     /// <summary>
-    /// Found by a run of kill-all: a DELETE was carried out, the node was killed, and the runtime repeated the request on a new connection, which was refused. "No connection" was
-    /// then taken for "never sent", and the deleted topic for an anomaly.
+    /// Found by a run of kill-all: a DELETE was carried out, the node was killed, and the runtime repeated the request on a new connection,
+    /// which was refused. "No connection" was then taken for "never sent", and the deleted topic for an anomaly.
     /// </summary>
     [Fact]
     public async Task A_request_that_was_received_never_counts_as_unsent()

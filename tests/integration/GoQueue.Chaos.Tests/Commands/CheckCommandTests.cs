@@ -8,8 +8,8 @@ using GoQueue.History.Mutation;
 namespace GoQueue.Chaos.Tests.Commands;
 
 /// <summary>
-/// <c>check</c> as its user meets it: files that are no whole history, by exit code and words. What cannot be read is told of with its line, what is left is judged, and the
-/// verdict is unknown at best.
+/// <c>check</c> as its user meets it: files that are no whole history, by exit code and words. What cannot be read is told of with its
+/// line, what is left is judged, and the verdict is unknown at best.
 /// </summary>
 public sealed class CheckCommandTests : IDisposable
 {
@@ -123,7 +123,10 @@ public sealed class CheckCommandTests : IDisposable
         AssertUnknown(lines, "line 61: time 0 is before");
     }
 
-    /// <summary>Goal: whatever is wrong with a file, the answer is a verdict, and never that a promise was broken. Method: lines of a sound one lost, doubled, moved and torn at random.</summary>
+    /// <summary>
+    /// Goal: whatever is wrong with a file, the answer is a verdict, and never that a promise was broken. Method: lines of a sound one
+    /// lost, doubled, moved and torn at random.
+    /// </summary>
     [Fact]
     public void No_damage_to_the_file_is_taken_for_a_broken_promise()
     {

@@ -6,8 +6,8 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Tests.Workloads;
 
 /// <summary>
-/// A client in a process of its own, with nobody at the address it is given: it sends all the same, and hears nothing. What is looked at is its history: it must be one, whatever
-/// happens to the process.
+/// A client in a process of its own, with nobody at the address it is given: it sends all the same, and hears nothing. What is looked at is
+/// its history: it must be one, whatever happens to the process.
 /// </summary>
 public sealed class ClientHostTests : IAsyncDisposable
 {

@@ -4,7 +4,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-/// <summary>A real broker, started by the real <c>goqueue dev</c> on free ports, shared by the tests of a class. Each test has topics of its own.</summary>
+/// <summary>
+/// A real broker, started by the real <c>goqueue dev</c> on free ports, shared by the tests of a class. Each test has topics of its own.
+/// </summary>
 public sealed class RunningBroker : IAsyncLifetime
 {
     private GoQueueProcess? dev;

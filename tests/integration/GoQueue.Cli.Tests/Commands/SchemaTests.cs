@@ -16,7 +16,8 @@ public sealed class SchemaTests(RunningBroker broker) : IClassFixture<RunningBro
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1", "--schema-validation", "enforce");
         string subject = topic + "-value";
-        string good = Save("order.json", """{"type":"object","required":["id"],"properties":{"id":{"type":"integer"}}}""", Encoding.Unicode); // as Windows saves it
+        // as Windows saves it
+        string good = Save("order.json", """{"type":"object","required":["id"],"properties":{"id":{"type":"integer"}}}""", Encoding.Unicode);
         string other = Save("other.json", """{"type":"object","required":["id"],"properties":{"id":{"type":"string"}}}""", Encoding.UTF8);
 
         JsonElement made = JsonDocument.Parse((await broker.RunAsync("schema", "register", subject, good, "-o", "json")).Output).RootElement;

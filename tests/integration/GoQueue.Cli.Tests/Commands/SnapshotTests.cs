@@ -13,7 +13,8 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2", "--timestamps", "append");
 
-        // By a command of its own, to be the first in the log as it is for the group: what a group has done out of order comes again after a restore.
+        // By a command of its own, to be the first in the log as it is for the group: what a group has done out of order comes again after
+        // a restore.
         await broker.RunWithInputAsync("""{"key":"a","value":"one","headers":{"trace":["x",null]},"priority":"high"}"""u8.ToArray(), "produce", topic, "--input", "json");
         await broker.RunWithInputAsync(
             """
@@ -95,7 +96,8 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         }
 
         Assert.Contains("acme", (await other.RunAsync("tenant", "list")).Text, StringComparison.Ordinal);
-        Assert.Equal(3 + 1, JsonDocument.Parse((await other.RunAsync("delayed", "stats", topic, "-o", "json")).Output).RootElement.GetProperty("pending").GetInt64()); // and the next run of the schedule
+        // and the next run of the schedule
+        Assert.Equal(3 + 1, JsonDocument.Parse((await other.RunAsync("delayed", "stats", topic, "-o", "json")).Output).RootElement.GetProperty("pending").GetInt64());
         await other.DisposeAsync();
     }
 

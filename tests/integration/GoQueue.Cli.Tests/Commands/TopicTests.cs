@@ -129,7 +129,8 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
         string shown = (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "2", "--dry-run")).Text;
         Assert.Equal(["1", "0", "2", "2"], shown.Split('\n')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[..4]);
         Assert.Equal("a\nb\nc\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--max", "3")).Text);
-        Assert.Equal(1, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "1", "--plan", shown.Split(' ')[^1].Trim())).Code); // it has shown something else
+        // it has shown something else
+        Assert.Equal(1, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "1", "--plan", shown.Split(' ')[^1].Trim())).Code);
         Assert.Equal(0, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "2", "--plan", shown.Split(' ')[^1].Trim())).Code);
         Assert.Equal("c\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--max", "1")).Text);
         Assert.Equal(1, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "4")).Code);

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace GoQueue.Cli.Tests.Running;
 
-/// <summary>The built goqueue as a process of its own; neither the machine's contexts nor variables of whoever runs the tests decide anything.</summary>
+/// <summary>
+/// The built goqueue as a process of its own; neither the machine's contexts nor variables of whoever runs the tests decide anything.
+/// </summary>
 internal sealed class GoQueueProcess : IDisposable
 {
     // Far above what any of these commands takes; reached only by one that hangs.

@@ -4,7 +4,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Client.Tests.Consuming;
 
-/// <summary>Three nodes in three racks, all in sync; n1 leads. A consumer that names its rack reads there, and nothing is lost or doubled when that ends.</summary>
+/// <summary>
+/// Three nodes in three racks, all in sync; n1 leads. A consumer that names its rack reads there, and nothing is lost or doubled when that
+/// ends.
+/// </summary>
 public sealed class RackTests : IAsyncLifetime
 {
     private const int Count = 60;

@@ -7,7 +7,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Client.Tests.Consuming;
 
-/// <summary>E7: a log that lost what a consumer read is told of, exactly, and nothing is skipped or delivered again as if nothing had happened.</summary>
+/// <summary>
+/// E7: a log that lost what a consumer read is told of, exactly, and nothing is skipped or delivered again as if nothing had happened.
+/// </summary>
 public sealed class TruncationTests
 {
     [Fact]
@@ -164,7 +166,8 @@ public sealed class TruncationTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         Stored(fixture, (1, "a"), (4, "b"), (4, "c"));
         GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t" });
-        Assert.Equal("b", (await consumer.ReadAsync().Skip(1).FirstAsync()).ValueText); // reading goes on at the third message, behind epoch 4
+        // reading goes on at the third message, behind epoch 4
+        Assert.Equal("b", (await consumer.ReadAsync().Skip(1).FirstAsync()).ValueText);
         Assert.Equal("c", (await consumer.ReadAsync().FirstAsync()).ValueText);
         SubscribeRequestsAre(fixture, (0, -1), (2, 4));
     }

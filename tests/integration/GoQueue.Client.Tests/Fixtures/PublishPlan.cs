@@ -19,7 +19,9 @@ internal enum PublishStep
     /// <summary>Refuses with <see cref="PublishPlan.Code"/>.</summary>
     Refuse,
 
-    /// <summary>Ends the call with <see cref="PublishPlan.Code"/> instead of an answer, as for a message that is not taken at all.</summary>
+    /// <summary>
+    /// Ends the call with <see cref="PublishPlan.Code"/> instead of an answer, as for a message that is not taken at all.
+    /// </summary>
     End,
 
     /// <summary>Stores the batch and answers <see cref="PublishPlan.Code"/>.</summary>

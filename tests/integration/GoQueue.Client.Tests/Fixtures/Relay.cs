@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace GoQueue.Client.Tests.Fixtures;
 
-/// <summary>Something between client and server: passes bytes on in small pieces, and may break connections of the client's own HTTP/2.</summary>
+/// <summary>
+/// Something between client and server: passes bytes on in small pieces, and may break connections of the client's own HTTP/2.
+/// </summary>
 internal sealed class Relay : IAsyncDisposable
 {
     /// <summary>How frames of 256 KiB are announced, which <see cref="HttpClient"/> does not do.</summary>

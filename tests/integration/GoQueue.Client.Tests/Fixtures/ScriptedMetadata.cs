@@ -3,7 +3,10 @@ using GoQueue.Contracts.V1;
 
 namespace GoQueue.Client.Tests.Fixtures;
 
-/// <summary>What the scripted servers of one cluster share: topics with their stored partitions, who leads them, and a version that every change raises.</summary>
+/// <summary>
+/// What the scripted servers of one cluster share: topics with their stored partitions, who leads them, and a version that every change
+/// raises.
+/// </summary>
 internal sealed class ScriptedMetadata
 {
     private readonly Lock gate = new();

@@ -62,7 +62,8 @@ public sealed class GroupConsumerTests
     public async Task Another_consumer_gets_what_was_given_back_in_order()
     {
         await using ClientFixture fixture = await StartAsync(50, systemTime: false);
-        GoQueueGroupConsumer first = fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], PrefetchMessages = 10 }); // so that its last poll finds something
+        // so that its last poll finds something
+        GoQueueGroupConsumer first = fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], PrefetchMessages = 10 });
         await foreach (GroupMessage message in first.ReadAsync())
         {
             if (message.Offset == 20)
@@ -300,7 +301,9 @@ public sealed class GroupConsumerTests
         Assert.Equal(0, least); // a new batch now and then allocates, and when one begins depends on the sender
     }
 
-    /// <param name="systemTime">False: no clock cuts off a poll that is under way when a consumer stops, however slow the machine is.</param>
+    /// <param name="systemTime">
+    /// False: no clock cuts off a poll that is under way when a consumer stops, however slow the machine is.
+    /// </param>
     internal static async Task<ClientFixture> StartAsync(int messages, bool systemTime = true)
     {
         ClientFixture fixture = await ClientFixture.StartAsync(systemTime);

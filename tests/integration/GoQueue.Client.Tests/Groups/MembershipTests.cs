@@ -6,7 +6,9 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Tests.Groups;
 
-/// <summary>Members of exclusive groups: partitions come, go when what was handed out is settled, and are lost when others have them.</summary>
+/// <summary>
+/// Members of exclusive groups: partitions come, go when what was handed out is settled, and are lost when others have them.
+/// </summary>
 public sealed class MembershipTests
 {
     private readonly ConcurrentQueue<string> told = new();
@@ -93,7 +95,10 @@ public sealed class MembershipTests
         Assert.Equal([0L], fixture.Server.Group.Acked(0));
     }
 
-    /// <summary>Goal: the other partitions do not wait for the membership. Method: messages of a partition that was given back arrive, and no sign of life is answered any more.</summary>
+    /// <summary>
+    /// Goal: the other partitions do not wait for the membership. Method: messages of a partition that was given back arrive, and no sign
+    /// of life is answered any more.
+    /// </summary>
     [Fact]
     public async Task Late_messages_of_a_partition_that_was_given_back_hold_up_nothing()
     {

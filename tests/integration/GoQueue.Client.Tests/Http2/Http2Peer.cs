@@ -6,7 +6,8 @@ using GoQueue.Testing;
 namespace GoQueue.Client.Tests.Http2;
 
 /// <summary>
-/// The server's end of a connection in memory. What it sends reaches the client in pieces of a chosen size; what the client sends is taken apart here, by code of its own.
+/// The server's end of a connection in memory. What it sends reaches the client in pieces of a chosen size; what the client sends is taken
+/// apart here, by code of its own.
 /// </summary>
 internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
 {

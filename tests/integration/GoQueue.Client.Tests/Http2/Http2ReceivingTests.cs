@@ -270,7 +270,9 @@ public sealed class Http2ReceivingTests
         Assert.Equal("v", answers.Response.Headers.GetValues("x-padded").Single());
     }
 
-    /// <summary>One with everything that may stand in and between: early hints, padding, parts of headers, pings, frames of unknown type.</summary>
+    /// <summary>
+    /// One with everything that may stand in and between: early hints, padding, parts of headers, pings, frames of unknown type.
+    /// </summary>
     private static byte[] Response(int maxDataBytes, byte[][]? answers = null)
     {
         byte[] headers = [.. GoodHeaders, .. Header("x-padded", "v")];

@@ -4,7 +4,10 @@ using static GoQueue.Client.Tests.Http2.Http2Peer;
 
 namespace GoQueue.Client.Tests.Http2;
 
-/// <summary>What the client sends: no more than the server has room for, in frames that it takes, and a question now and then whether it is still there.</summary>
+/// <summary>
+/// What the client sends: no more than the server has room for, in frames that it takes, and a question now and then whether it is still
+/// there.
+/// </summary>
 public sealed class Http2SendingTests
 {
     [Fact]

@@ -11,8 +11,9 @@ public sealed class AddedPartitionTests
     private const int Messages = 1000;
 
     /// <summary>
-    /// A producer that hears of the new partitions only after readers were told that none of their keys comes to the old ones any more: 1. A part of the messages is stored. 2. The others wait,
-    /// as if this process stood still. 3. Partitions are added, and what is late is refused. 4. All goes on.
+    /// A producer that hears of the new partitions only after readers were told that none of their keys comes to the old ones any more: 1.
+    /// A part of the messages is stored. 2. The others wait, as if this process stood still. 3. Partitions are added, and what is late is
+    /// refused. 4. All goes on.
     /// </summary>
     [Theory]
     [InlineData(false, ProducerAcks.All)]
@@ -45,7 +46,8 @@ public sealed class AddedPartitionTests
         await producer.FlushAsync(); // waits for what goes elsewhere, too
 
         List<string>[] values = [.. stored.Select(partition => partition.Values())];
-        int[] inOrder = [.. values.SelectMany(of => of).Select(value => int.Parse(value, CultureInfo.InvariantCulture))]; // the old partitions first, as their readers do
+        // the old partitions first, as their readers do
+        int[] inOrder = [.. values.SelectMany(of => of).Select(value => int.Parse(value, CultureInfo.InvariantCulture))];
         Assert.Equal(Enumerable.Range(0, Messages), inOrder.Order());
         Assert.All(inOrder.GroupBy(number => number % Keys), key => Assert.Equal(key.Order(), key));
         Assert.NotEmpty(values[2]);
@@ -57,8 +59,8 @@ public sealed class AddedPartitionTests
     }
 
     /// <summary>
-    /// One of two partitions has no leader while partitions are added: 1. A message for it waits. 2. The topic gets four. 3. Keys of the other one and of its new half go on; those that share keys with the first wait
-    /// behind its message. 4. It has a leader again.
+    /// One of two partitions has no leader while partitions are added: 1. A message for it waits. 2. The topic gets four. 3. Keys of the
+    /// other one and of its new half go on; those that share keys with the first wait behind its message. 4. It has a leader again.
     /// </summary>
     [Fact]
     public async Task Z4_only_partitions_that_share_keys_with_one_without_a_leader_wait_for_it()

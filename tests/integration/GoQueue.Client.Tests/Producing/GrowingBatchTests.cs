@@ -5,7 +5,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Client.Tests.Producing;
 
-/// <summary>Batches that are ready while earlier ones of their partition have to go first. The clock stands still, so nothing leaves because it lingered.</summary>
+/// <summary>
+/// Batches that are ready while earlier ones of their partition have to go first. The clock stands still, so nothing leaves because it
+/// lingered.
+/// </summary>
 public sealed class GrowingBatchTests
 {
     private static readonly ProducerOptions OneInFlight = new() { BatchMessages = 10, MaxInFlightPerPartition = 1 };
@@ -65,11 +68,14 @@ public sealed class GrowingBatchTests
         Assert.Equal(15, stored[0].Headers().Max(header => header.Records)); // of 511 bytes, beside a header of 61
     }
 
-    /// <summary>Goal: a leader that is gone does not collect the messages that others could take. Method: partition 0 is never answered.</summary>
+    /// <summary>
+    /// Goal: a leader that is gone does not collect the messages that others could take. Method: partition 0 is never answered.
+    /// </summary>
     [Fact]
     public async Task Messages_without_a_key_go_past_a_partition_whose_batches_have_to_wait()
     {
-        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true); // disposing waits for partition 0, for its time
+        // disposing waits for partition 0, for its time
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", partitions: 3);
         fixture.Server.OnPublish = (_, request) => request.Partition == 0 ? new PublishPlan(PublishStep.Ignore) : PublishPlan.Store;
         GoQueueProducer producer = fixture.Producer(OneInFlight with { Linger = TimeSpan.FromMinutes(1), CloseTimeout = TimeSpan.FromMilliseconds(1) });
@@ -106,7 +112,8 @@ public sealed class GrowingBatchTests
         }
 
         long idle = pool.IdleBytes;
-        Assert.InRange(idle, BuilderPool.MaxIdleBytes - (1 << 20), BuilderPool.MaxIdleBytes); // an array that another test has left may be up to twice as long
+        // an array that another test has left may be up to twice as long
+        Assert.InRange(idle, BuilderPool.MaxIdleBytes - (1 << 20), BuilderPool.MaxIdleBytes);
         Assert.Same(grown[0], pool.Rent(PriorityLane.Normal, CompressionCodec.None));
         Assert.Equal(idle - grown[0].Capacity, pool.IdleBytes);
     }

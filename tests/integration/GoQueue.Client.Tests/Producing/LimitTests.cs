@@ -146,7 +146,8 @@ public sealed class LimitTests
         await Eventually.TrueAsync(
             () =>
             {
-                fixture.Time.Advance(TimeSpan.FromMilliseconds(10)); // little beside the delivery time-out, enough for the pause between tries
+                // little beside the delivery time-out, enough for the pause between tries
+                fixture.Time.Advance(TimeSpan.FromMilliseconds(10));
                 return fixture.Server.Calls.Count(call => call == "InitProducer") >= 2;
             },
             "it asks again, so it has read the first refusal");

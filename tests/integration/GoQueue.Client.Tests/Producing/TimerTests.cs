@@ -7,8 +7,9 @@ namespace GoQueue.Client.Tests.Producing;
 public sealed class TimerTests
 {
     /// <summary>
-    /// Goal: a producer sleeps until a linger ends. The system's timers drop fractions of a millisecond, so one set to less fires at once, and the loop
-    /// would go round until the time has come. Method: drafts that begin and end between the milliseconds, every due time noted.
+    /// Goal: a producer sleeps until a linger ends. The system's timers drop fractions of a millisecond, so one set to less fires at once,
+    /// and the loop would go round until the time has come. Method: drafts that begin and end between the milliseconds, every due time
+    /// noted.
     /// </summary>
     [Fact]
     public async Task The_loop_waits_in_whole_milliseconds()

@@ -4,7 +4,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Client.Tests.Producing;
 
-/// <summary>Two batches are stored without the producer being told so, and the first is given up. The second must keep its sequence, or it is stored twice.</summary>
+/// <summary>
+/// Two batches are stored without the producer being told so, and the first is given up. The second must keep its sequence, or it is stored
+/// twice.
+/// </summary>
 public sealed class UnknownOutcomeTests
 {
     [Theory]

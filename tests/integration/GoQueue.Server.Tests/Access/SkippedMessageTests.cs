@@ -4,7 +4,9 @@ using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Access;
 
-/// <summary>The state of a message says whose reset moved a group past it. The topic has messages at the offsets 0 to 3, and records no lives.</summary>
+/// <summary>
+/// The state of a message says whose reset moved a group past it. The topic has messages at the offsets 0 to 3, and records no lives.
+/// </summary>
 public sealed class SkippedMessageTests : IAsyncLifetime
 {
     private SecureNode node = null!;
@@ -28,7 +30,8 @@ public sealed class SkippedMessageTests : IAsyncLifetime
         await ResetAsync("latest");
 
         Assert.Equal("done, ann, done, ann", await StatesAsync());
-        Assert.Empty((await SendAsync("GET", "/v1/traces")).GetProperty("messages").EnumerateArray()); // a reset makes no lives of its offsets
+        // a reset makes no lives of its offsets
+        Assert.Empty((await SendAsync("GET", "/v1/traces")).GetProperty("messages").EnumerateArray());
     }
 
     [Fact]

@@ -34,7 +34,8 @@ public sealed class TokenTests : IDisposable
 
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(Token(right), "GET", "/v1/admin/keys")).Status);
         Assert.Equal(HttpStatusCode.Forbidden, (await node.SendAsync(Token(right, role: "devs"), "GET", "/v1/admin/keys")).Status);
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(Token(right, from: -3600, to: -20), "GET", "/v1/topics")).Status); // clocks differ a little
+        // clocks differ a little
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(Token(right, from: -3600, to: -20), "GET", "/v1/topics")).Status);
 
         await RefusedAsync("expired", Token(right, from: -3600, to: -60));
         await RefusedAsync("not valid before", Token(right, from: 60, to: 3600));

@@ -9,7 +9,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Tests.Access;
 
-/// <summary>Batches name the producer of their transaction and not its transactional id. Whoever guesses that number still writes nothing.</summary>
+/// <summary>
+/// Batches name the producer of their transaction and not its transactional id. Whoever guesses that number still writes nothing.
+/// </summary>
 public sealed class TransactionAccessTests
 {
     [Fact]

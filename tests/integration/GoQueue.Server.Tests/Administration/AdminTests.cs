@@ -9,7 +9,9 @@ using Grpc.Core;
 
 namespace GoQueue.Server.Tests.Administration;
 
-/// <summary>Administration of the cluster over REST and gRPC: both translate to and from the same port. What the port does is tested where it is.</summary>
+/// <summary>
+/// Administration of the cluster over REST and gRPC: both translate to and from the same port. What the port does is tested where it is.
+/// </summary>
 public sealed class AdminTests : IAsyncLifetime
 {
     private readonly ScriptedCluster cluster = new();
@@ -207,7 +209,8 @@ public sealed class AdminTests : IAsyncLifetime
         Assert.Equal(tags.Distinct(), tags);
         Assert.Contains("Topics", tags);
         Assert.DoesNotContain(tags, static tag => tag.EndsWith("Extensions", StringComparison.Ordinal));
-        Assert.Equal(["..", $"http://{Node.Host.Addresses.Http}/"], document.GetProperty("servers").EnumerateArray().Select(static server => server.GetProperty("url").GetString())); // relative to where the description is
+        // relative to where the description is
+        Assert.Equal(["..", $"http://{Node.Host.Addresses.Http}/"], document.GetProperty("servers").EnumerateArray().Select(static server => server.GetProperty("url").GetString()));
         Assert.Contains("voter", schemas.GetProperty("QuorumMember").GetProperty("properties").GetProperty("role").GetProperty("enum").ToString(), StringComparison.Ordinal);
     }
 

@@ -214,7 +214,10 @@ public sealed class ConfigurationTests : IDisposable
         Assert.True(!lines.Except(page).Any(), $"these lines are missing in docs/configuration.md:\n{string.Join('\n', lines.Except(page))}");
     }
 
-    /// <summary>What a node meets when nobody has set anything: a stop is cut after 10 s, and load balancers keep idle connections for up to 10 minutes.</summary>
+    /// <summary>
+    /// What a node meets when nobody has set anything: a stop is cut after 10 s, and load balancers keep idle connections for up to 10
+    /// minutes.
+    /// </summary>
     [Fact]
     public void The_defaults_fit_common_containers_and_load_balancers()
     {

@@ -9,8 +9,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Server.Tests.Fakes;
 
 /// <summary>
-/// The three ports over lists in memory, for tests of the layers above them. Answers publishes on the thread pool like the real one; a test may
-/// hold answers back with <see cref="HoldAnswers"/>, and count buffers that were not released.
+/// The three ports over lists in memory, for tests of the layers above them. Answers publishes on the thread pool like the real one; a test
+/// may hold answers back with <see cref="HoldAnswers"/>, and count buffers that were not released.
 /// </summary>
 internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProducerRequests
 {

@@ -151,7 +151,8 @@ public sealed class DnsTests
         DnsPeerFinder finder = new(new Endpoint("gq.example", other.Endpoint.Port), resolver, self, NullLogger.Instance);
         Assert.Equal([PeerNodes.AddressOf(other)], await finder.FindAsync(CancellationToken.None));
 
-        resolver.Services = [new ServiceRecord("127.0.0.1", 1), new ServiceRecord("127.0.0.1", self.Endpoint.Port)]; // a node answers at its own port: that counts
+        // a node answers at its own port: that counts
+        resolver.Services = [new ServiceRecord("127.0.0.1", 1), new ServiceRecord("127.0.0.1", self.Endpoint.Port)];
         Assert.Equal([PeerNodes.AddressOf(self)], await finder.FindAsync(CancellationToken.None));
     }
 

@@ -12,7 +12,10 @@ namespace GoQueue.Server.Tests.Formation;
 
 public sealed class PeerDirectoryTests
 {
-    /// <summary>The leader of a cluster whose first members are all gone or follow is none of those that a new node was told of, and waits for an answer to its first message.</summary>
+    /// <summary>
+    /// The leader of a cluster whose first members are all gone or follow is none of those that a new node was told of, and waits for an
+    /// answer to its first message.
+    /// </summary>
     [Fact]
     public async Task A_node_with_an_empty_log_makes_a_link_to_whoever_of_its_cluster_calls_it()
     {

@@ -9,7 +9,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Forwarding;
 
-/// <summary>Any node answers for any partition: one hop over real connections, refused where nobody leads, never sent twice when nobody knows.</summary>
+/// <summary>
+/// Any node answers for any partition: one hop over real connections, refused where nobody leads, never sent twice when nobody knows.
+/// </summary>
 public sealed class ForwardingTests
 {
     private static readonly NodeId N1 = ForwardingWorld.Names[0];

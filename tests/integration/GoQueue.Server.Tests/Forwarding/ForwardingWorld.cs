@@ -15,8 +15,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace GoQueue.Server.Tests.Forwarding;
 
 /// <summary>
-/// Three nodes with real connections between them and a list in memory for each partition. The metadata is the real fold; each node sees of it what
-/// the test shows it.
+/// Three nodes with real connections between them and a list in memory for each partition. The metadata is the real fold; each node sees of
+/// it what the test shows it.
 /// </summary>
 internal sealed class ForwardingWorld : IAsyncDisposable
 {

@@ -7,7 +7,9 @@ using System.Diagnostics;
 
 namespace GoQueue.Server.Tests.Forwarding;
 
-/// <summary>The partitions of one node: served while its view of the metadata says that it leads, refused else. Answers may be held back.</summary>
+/// <summary>
+/// The partitions of one node: served while its view of the metadata says that it leads, refused else. Answers may be held back.
+/// </summary>
 internal sealed class LedPartition(ForwardingNode node) : IPartitionRequests
 {
     private readonly InMemoryPartition log = new() { MaxBatchBytes = TopicSettings.LargestMessageBytes };

@@ -3,7 +3,10 @@ using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Grpc;
 
-/// <summary>Message ids through the .NET client, against a whole node: whichever way a repeat is sent, it is reported as one, with the offset of the first.</summary>
+/// <summary>
+/// Message ids through the .NET client, against a whole node: whichever way a repeat is sent, it is reported as one, with the offset of the
+/// first.
+/// </summary>
 public sealed class ClientMessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [Fact]

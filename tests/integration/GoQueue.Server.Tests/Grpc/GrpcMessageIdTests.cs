@@ -37,7 +37,9 @@ public sealed class GrpcMessageIdTests : IClassFixture<NodeFixture>, IDisposable
         Assert.Equal(results, (await PublishAsync(request)).Results.Select(static (result, i) => i == 20 ? new PublishResult(result) { Duplicate = false } : result));
     }
 
-    /// <summary>Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.</summary>
+    /// <summary>
+    /// Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.
+    /// </summary>
     [Fact]
     public async Task A_repeat_is_recognised_after_partitions_were_added()
     {

@@ -187,7 +187,8 @@ public sealed class GrpcPublishStreamTests
             }
 
             await Eventually.TrueAsync(() => host.Broker.Publishes == 4);
-            await host.Client.UnaryAsync<ListTopicsResponse>("ListTopics", new ListTopicsRequest()); // the server has had the time to take more
+            // the server has had the time to take more
+            await host.Client.UnaryAsync<ListTopicsResponse>("ListTopics", new ListTopicsRequest());
             Assert.Equal(4, host.Broker.Publishes);
         }
 
@@ -214,7 +215,8 @@ public sealed class GrpcPublishStreamTests
         await idle.Response;
         await using GrpcDuplex stuck = await host.Client.OpenAsync(PublishStream);
         await stuck.WriteAsync([0, 0]);
-        Assert.Equal(StatusCode.DeadlineExceeded, (await stuck.EndAsync()).Status); // longer than the time-out has passed for the idle one too
+        // longer than the time-out has passed for the idle one too
+        Assert.Equal(StatusCode.DeadlineExceeded, (await stuck.EndAsync()).Status);
         await idle.WriteAsync(Request(1, GrpcBytes.Batch("v"), topic: "t"));
         Assert.Equal(0, (await idle.ReadAsync<PublishStreamResponse>())!.BaseOffset);
     }
@@ -222,10 +224,13 @@ public sealed class GrpcPublishStreamTests
     [Theory]
     [InlineData(new byte[] { 0, 0x04, 0x10, 0x00, 0x01 }, (int)StatusCode.ResourceExhausted, "MESSAGE_TOO_LARGE")] // one byte over 65 MiB
     [InlineData(new byte[] { 0, 0x7F, 0xFF, 0xFF, 0xFF }, (int)StatusCode.ResourceExhausted, "MESSAGE_TOO_LARGE")]
-    [InlineData(new byte[] { 0, 0xFF, 0xFF, 0xFF, 0xFF }, (int)StatusCode.InvalidArgument, "MALFORMED_REQUEST")] // no message has more than 2 GiB
+    // no message has more than 2 GiB
+    [InlineData(new byte[] { 0, 0xFF, 0xFF, 0xFF, 0xFF }, (int)StatusCode.InvalidArgument, "MALFORMED_REQUEST")]
     [InlineData(new byte[] { 2, 0, 0, 0, 0 }, (int)StatusCode.InvalidArgument, "MALFORMED_REQUEST")]
-    [InlineData(new byte[] { 0, 0, 0, 0, 2, 0x2A, 0x7F }, (int)StatusCode.InvalidArgument, "MALFORMED_REQUEST")] // a batch of 127 bytes that is not there
-    [InlineData(new byte[] { 1, 0, 0, 0, 1, 0 }, (int)StatusCode.Internal, "MALFORMED_REQUEST")] // compressed, and grpc-encoding names nothing
+    // a batch of 127 bytes that is not there
+    [InlineData(new byte[] { 0, 0, 0, 0, 2, 0x2A, 0x7F }, (int)StatusCode.InvalidArgument, "MALFORMED_REQUEST")]
+    // compressed, and grpc-encoding names nothing
+    [InlineData(new byte[] { 1, 0, 0, 0, 1, 0 }, (int)StatusCode.Internal, "MALFORMED_REQUEST")]
     public async Task A_frame_that_cannot_be_taken_ends_the_call_after_the_answers_before_it(byte[] bad, int status, string? error)
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);
@@ -277,8 +282,8 @@ public sealed class GrpcPublishStreamTests
     }
 
     /// <summary>
-    /// Goal: a client that resets its stream is no failure of the node and is not logged as one. Method: many resets, each at another moment of
-    /// the call; which of the two Kestrel tells first, the read that fails or the request that is aborted, is a matter of luck.
+    /// Goal: a client that resets its stream is no failure of the node and is not logged as one. Method: many resets, each at another
+    /// moment of the call; which of the two Kestrel tells first, the read that fails or the request that is aborted, is a matter of luck.
     /// </summary>
     [Fact]
     public async Task Streams_reset_by_their_client_are_no_errors_of_the_node()
@@ -340,8 +345,8 @@ public sealed class GrpcPublishStreamTests
             await call.WriteAsync(Request(1, GrpcBytes.Batch("v"), topic: "t"));
             await Eventually.TrueAsync(() => host.Broker.Publishes == 1);
 
-            // With its own side closed the client sees the whole answer before the end of the connection; a client that still has its side open
-            // may look at the closed connection first and drop what it has buffered (SocketsHttpHandler does).
+            // With its own side closed the client sees the whole answer before the end of the connection; a client that still has its side
+            // open may look at the closed connection first and drop what it has buffered (SocketsHttpHandler does).
             call.CompleteWriting();
             stopping = host.StopAsync();
         }

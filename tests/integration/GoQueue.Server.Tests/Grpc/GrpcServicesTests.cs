@@ -109,7 +109,8 @@ public sealed class GrpcServicesTests
         {
             await call.WriteAsync(new ServerReflectionRequest { FileContainingSymbol = service });
             ServerReflectionResponse? files = await call.ReadAsync<ServerReflectionResponse>();
-            IEnumerable<ByteString> inOrder = files!.FileDescriptorResponse.FileDescriptorProto.Reverse(); // what a file imports comes after it
+            // what a file imports comes after it
+            IEnumerable<ByteString> inOrder = files!.FileDescriptorResponse.FileDescriptorProto.Reverse();
             Assert.Contains(FileDescriptor.BuildFromByteStrings(inOrder).SelectMany(file => file.Services), built => built.FullName == service);
         }
 

@@ -53,7 +53,10 @@ public sealed class BlockPoolTests
         Array.ForEach(blocks, block => block.Dispose());
     }
 
-    /// <summary>Goal: connections hold memory only while they say something. Method: callers stop in the middle of a request, then end it and stay connected.</summary>
+    /// <summary>
+    /// Goal: connections hold memory only while they say something. Method: callers stop in the middle of a request, then end it and stay
+    /// connected.
+    /// </summary>
     [Fact]
     public async Task Idle_connections_hold_no_block()
     {

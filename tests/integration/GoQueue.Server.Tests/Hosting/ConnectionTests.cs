@@ -23,7 +23,9 @@ public sealed class ConnectionTests
         }));
     }
 
-    /// <summary>The gRPC listener speaks HTTP/2 only: what begins otherwise, or does not go on, has the header time-out and no more.</summary>
+    /// <summary>
+    /// The gRPC listener speaks HTTP/2 only: what begins otherwise, or does not go on, has the header time-out and no more.
+    /// </summary>
     [Fact]
     public async Task Callers_of_grpc_without_an_http2_preface_are_cut_after_the_header_timeout()
     {
@@ -164,8 +166,8 @@ public sealed class ConnectionTests
     }
 
     /// <summary>
-    /// Goal: a caller that asks for much and reads a byte now and then is cut, and what was read for it is given back. Method: an answer beyond what the
-    /// kernel's buffers take, every buffer noted on its way; the tail cache is off, so that nobody else holds them.
+    /// Goal: a caller that asks for much and reads a byte now and then is cut, and what was read for it is given back. Method: an answer
+    /// beyond what the kernel's buffers take, every buffer noted on its way; the tail cache is off, so that nobody else holds them.
     /// </summary>
     [Fact]
     public async Task A_reader_that_takes_next_to_nothing_is_cut_and_holds_no_memory()

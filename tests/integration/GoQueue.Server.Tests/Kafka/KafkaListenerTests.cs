@@ -9,7 +9,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Kafka;
 
-/// <summary>What stock clients do not send: wrong versions, strange requests, half a login. The clients themselves are judged in tests/acceptance/kafka.</summary>
+/// <summary>
+/// What stock clients do not send: wrong versions, strange requests, half a login. The clients themselves are judged in
+/// tests/acceptance/kafka.
+/// </summary>
 public sealed class KafkaListenerTests
 {
     private const short ListOffsets = 2;
@@ -166,8 +169,10 @@ public sealed class KafkaListenerTests
         await node.SendAsync("POST", "/v1/groups/billing/commit", """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}""");
 
         Assert.Equal(0, BinaryPrimitives.ReadInt16BigEndian((await client.AskAsync(OffsetDelete, 0, PartitionOf("billing")))!.AsSpan(^2)));
-        Assert.Equal(-1, BinaryPrimitives.ReadInt64BigEndian((await client.AskAsync(OffsetFetch, 1, PartitionOf("billing")))!.AsSpan(^12))); // before the note and the error
-        Assert.Equal(69, BinaryPrimitives.ReadInt16BigEndian((await client.AskAsync(OffsetDelete, 0, PartitionOf("nobody")))!)); // there is no such group
+        // before the note and the error
+        Assert.Equal(-1, BinaryPrimitives.ReadInt64BigEndian((await client.AskAsync(OffsetFetch, 1, PartitionOf("billing")))!.AsSpan(^12)));
+        // there is no such group
+        Assert.Equal(69, BinaryPrimitives.ReadInt16BigEndian((await client.AskAsync(OffsetDelete, 0, PartitionOf("nobody")))!));
 
         static Action<ArrayBufferWriter<byte>> PartitionOf(string group) => body =>
         {

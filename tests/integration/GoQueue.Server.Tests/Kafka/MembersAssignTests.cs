@@ -9,7 +9,9 @@ public sealed class MembersAssignTests
 {
     private const string Group = "totals";
 
-    /// <summary>As Kafka Streams does: it subscribes to a topic that its leader has yet to make, and names a strategy that the broker does not have.</summary>
+    /// <summary>
+    /// As Kafka Streams does: it subscribes to a topic that its leader has yet to make, and names a strategy that the broker does not have.
+    /// </summary>
     [Fact]
     public async Task A_consumer_with_a_strategy_of_its_own_leads_and_commits_what_it_gave_itself()
     {

@@ -14,7 +14,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Kafka;
 
-/// <summary>Transactions of clients that have an identity for each (KIP-890): they tell nobody of the partitions before they write to them.</summary>
+/// <summary>
+/// Transactions of clients that have an identity for each (KIP-890): they tell nobody of the partitions before they write to them.
+/// </summary>
 public sealed class NewestTransactionTests : IAsyncLifetime
 {
     private const string Id = "copies";

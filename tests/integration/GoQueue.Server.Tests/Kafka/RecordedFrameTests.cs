@@ -10,7 +10,9 @@ using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Kafka;
 
-/// <summary>Requests as stock clients sent them (recorded-frames.txt: client, key, version, bytes), one of each client, kind and version.</summary>
+/// <summary>
+/// Requests as stock clients sent them (recorded-frames.txt: client, key, version, bytes), one of each client, kind and version.
+/// </summary>
 public sealed class RecordedFrameTests
 {
     private static readonly (string Client, short Key, short Version, byte[] Bytes)[] Frames =

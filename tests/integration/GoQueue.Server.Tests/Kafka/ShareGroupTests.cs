@@ -34,7 +34,8 @@ public sealed class ShareGroupTests
             KafkaWire.Int32(body, 10);
         }, offset: null))!;
         Assert.Equal(0, ErrorOf(fetched));
-        Assert.Equal([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0], fetched[^23..]); // offsets 0 to 0 for the first time, and nothing behind it
+        // offsets 0 to 0 for the first time, and nothing behind it
+        Assert.Equal([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0], fetched[^23..]);
 
         Assert.Equal(InvalidSessionEpoch, ErrorOf(await AcknowledgeAsync(epoch: 7, offset: 0)));
         Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 1, offset: 5)));

@@ -13,7 +13,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Server.Tests.Peers;
 
-/// <summary>DotNext has no port of its own: what it says travels on the peer port, behind its certificates and its checks of cluster and disk.</summary>
+/// <summary>
+/// DotNext has no port of its own: what it says travels on the peer port, behind its certificates and its checks of cluster and disk.
+/// </summary>
 public sealed class DotNextOverPeersTests : IDisposable
 {
     private readonly TempFolder folder = new();

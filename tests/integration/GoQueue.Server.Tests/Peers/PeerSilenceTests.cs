@@ -8,7 +8,9 @@ namespace GoQueue.Server.Tests.Peers;
 /// <summary>What is not taken for the silence of another node.</summary>
 public sealed class PeerSilenceTests
 {
-    /// <summary>A thread pool without a free thread lets the ticks pile up; then they come at once, before anything that was received meanwhile.</summary>
+    /// <summary>
+    /// A thread pool without a free thread lets the ticks pile up; then they come at once, before anything that was received meanwhile.
+    /// </summary>
     [Fact]
     public async Task Ticks_that_come_in_a_burst_are_not_silence()
     {

@@ -44,7 +44,8 @@ public sealed class PeerTlsTests : IDisposable
         using TestAuthority theirs = new(folder.Path, "theirs");
         await using PeerNodes nodes = new();
         PeerTransport good = await nodes.StartAsync("good", tls: TlsOf(ours, ours, "good"));
-        PeerTransport bad = await nodes.StartAsync("bad", tls: TlsOf(theirs, ours, "bad")); // it trusts our authority, ours does not trust its certificate
+        // it trusts our authority, ours does not trust its certificate
+        PeerTransport bad = await nodes.StartAsync("bad", tls: TlsOf(theirs, ours, "bad"));
         Func<NodeId, PeerLinkState?> fromGood = PeerNodes.Watch(good);
         Func<NodeId, PeerLinkState?> fromBad = PeerNodes.Watch(bad);
         good.SetPeers([PeerNodes.AddressOf(bad)]);
@@ -120,7 +121,9 @@ public sealed class PeerTlsTests : IDisposable
         Assert.True((await a.ProbeAsync("127.0.0.1", b.Endpoint.Port, CancellationToken.None)).IsOk);
     }
 
-    /// <summary>Whoever is no node gets nothing from the peer port: neither without a certificate, nor with one for clients of another authority.</summary>
+    /// <summary>
+    /// Whoever is no node gets nothing from the peer port: neither without a certificate, nor with one for clients of another authority.
+    /// </summary>
     [Fact]
     public async Task An_ordinary_client_gets_nothing_from_the_peer_port()
     {

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace GoQueue.Server.Tests.Peers;
 
-/// <summary>A port that stays the same while what is behind it comes and goes. While silent it takes connections and bytes, and passes nothing on.</summary>
+/// <summary>
+/// A port that stays the same while what is behind it comes and goes. While silent it takes connections and bytes, and passes nothing on.
+/// </summary>
 internal sealed class Relay
 {
     private readonly Lock gate = new();

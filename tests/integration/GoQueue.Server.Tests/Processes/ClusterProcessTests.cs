@@ -7,7 +7,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
-/// <summary>Three real processes on loopback are one cluster: they form it by themselves, agree on what is decided, and survive the loss of the one that leads.</summary>
+/// <summary>
+/// Three real processes on loopback are one cluster: they form it by themselves, agree on what is decided, and survive the loss of the one
+/// that leads.
+/// </summary>
 [Trait("Speed", "Slow")]
 public sealed class ClusterProcessTests : IDisposable
 {
@@ -117,7 +120,10 @@ public sealed class ClusterProcessTests : IDisposable
         await InForceAsync(("n1", "2m"), ("n2", "2m"), ("n3", "3m"));
     }
 
-    /// <summary>Each publish costs minutes of its client's quota, so that counts decide and not the time. Of a dozen clients every node counts for some.</summary>
+    /// <summary>
+    /// Each publish costs minutes of its client's quota, so that counts decide and not the time. Of a dozen clients every node counts for
+    /// some.
+    /// </summary>
     [Fact]
     public async Task A_quota_holds_over_all_nodes_and_still_does_when_one_that_counts_is_killed()
     {
@@ -148,7 +154,8 @@ public sealed class ClusterProcessTests : IDisposable
         await running["n3"].EndAsync();
         string[] rest = ["n1", "n2"];
         await Eventually.TrueAsync(async () => await PublishAsync("n1", "after") == HttpStatusCode.OK, "the partition is led again");
-        Assert.All(await CountAsync(importers, rest), static stored => Assert.InRange(stored, 0, 2)); // what the lost node knew is forgotten: one more by each node, and no more
+        // what the lost node knew is forgotten: one more by each node, and no more
+        Assert.All(await CountAsync(importers, rest), static stored => Assert.InRange(stored, 0, 2));
         Assert.All(await CountAsync(importers, rest), static stored => Assert.Equal(0, stored));
     }
 

@@ -5,7 +5,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
-/// <summary>Three real processes in three racks, and the client library: where readers read, and what they are told when what they read is gone.</summary>
+/// <summary>
+/// Three real processes in three racks, and the client library: where readers read, and what they are told when what they read is gone.
+/// </summary>
 [Trait("Speed", "Slow")]
 public sealed class ReaderProcessTests : IAsyncLifetime
 {

@@ -88,7 +88,9 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Contains("deduplicationWindow", refused.Detail, StringComparison.Ordinal);
     }
 
-    /// <summary>Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.</summary>
+    /// <summary>
+    /// Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.
+    /// </summary>
     [Fact]
     public async Task A_repeat_of_a_delayed_publish_is_recognised_after_partitions_were_added()
     {
@@ -145,7 +147,9 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.False((await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":1,"messageId":"a"}""")).Json.TryGetProperty("duplicate", out _));
     }
 
-    /// <summary>Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.</summary>
+    /// <summary>
+    /// Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.
+    /// </summary>
     [Fact]
     public async Task A_repeat_is_recognised_after_partitions_were_added()
     {

@@ -20,7 +20,8 @@ public sealed class PriorityTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await node.SendAsync("POST", "/v1/topics/urgent/batch", """{"messages":[{"value":"a","priority":"Low"},{"value":"b"},{"value":"c","priority":" HIGH "},{"value":"d","priority":"critical"},{"value":"e","priority":"low"}]}""");
 
         Assert.Equal(["d", "c", "b", "a", "e"], await PollAsync("urgent", 10));
-        Assert.Equal(["a", "b", "c", "d", "e"], (await node.ReadAsync("urgent")).GetProperty("messages").EnumerateArray().Select(Value).Order()); // offset readers see the log
+        // offset readers see the log
+        Assert.Equal(["a", "b", "c", "d", "e"], (await node.ReadAsync("urgent")).GetProperty("messages").EnumerateArray().Select(Value).Order());
     }
 
     [Fact]

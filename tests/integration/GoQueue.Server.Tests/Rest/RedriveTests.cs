@@ -89,7 +89,8 @@ public sealed class RedriveTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         JsonElement[] stored = [.. (await node.ReadAsync("known")).GetProperty("messages").EnumerateArray()];
         Assert.Equal(2, stored.Length);
         Assert.All(stored, static one => Assert.Equal("order-4711", one.GetProperty("headers").GetProperty("goqueue-message-id").GetString()));
-        Assert.Equal(stored[0].GetProperty("offset").GetInt64(), (await node.SendAsync("POST", "/v1/topics/known/publish", Message)).Json.GetProperty("offset").GetInt64()); // a publisher is still told of the first
+        // a publisher is still told of the first
+        Assert.Equal(stored[0].GetProperty("offset").GetInt64(), (await node.SendAsync("POST", "/v1/topics/known/publish", Message)).Json.GetProperty("offset").GetInt64());
     }
 
     [Fact]

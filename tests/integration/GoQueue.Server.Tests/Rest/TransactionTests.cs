@@ -119,7 +119,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         JsonElement blocked = Assert.Single((await node.SendAsync("GET", "/v1/transactions/stuck")).Json.GetProperty("partitions").EnumerateArray());
         Assert.Equal((topic, 0, 2), (blocked.GetProperty("topic").GetString(), blocked.GetProperty("readableTo").GetInt64(), blocked.GetProperty("messagesBehind").GetInt64()));
 
-        (await node.SendAsync("POST", "/v1/transactions/stuck/abort?epoch=30000")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED"); // not the one that was looked at
+        // not the one that was looked at
+        (await node.SendAsync("POST", "/v1/transactions/stuck/abort?epoch=30000")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("POST", "/v1/transactions/stuck/abort")).Status);
 
         Assert.Equal(["behind it"], await ValuesAsync(topic, string.Empty));

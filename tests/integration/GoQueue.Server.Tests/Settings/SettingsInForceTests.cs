@@ -11,7 +11,9 @@ public sealed class SettingsInForceTests
     private static readonly NodeId Self = new("n1");
     private static readonly string[] Candidates = ["debug", "1234", "2m", "2MiB", "200MiB", "7s", "write"];
 
-    /// <summary>The catalogue puts a value where the start puts it: else a change would do something else than a restart with the same value.</summary>
+    /// <summary>
+    /// The catalogue puts a value where the start puts it: else a change would do something else than a restart with the same value.
+    /// </summary>
     [Fact]
     public void A_change_leaves_the_options_as_a_start_with_the_same_value_does()
     {

@@ -133,7 +133,8 @@ public sealed class ListenerTlsTests : IDisposable
                 Assert.Equal(isRequired, (await RefusalAsync(address, null))?.Contains("no certificate was presented", StringComparison.Ordinal) ?? false);
             }
 
-            Assert.Null(await RefusalAsync($"https://{node.Host.Addresses.Http}/health", foreign)); // what watches a node often has no certificate
+            // what watches a node often has no certificate
+            Assert.Null(await RefusalAsync($"https://{node.Host.Addresses.Http}/health", foreign));
         }
     }
 

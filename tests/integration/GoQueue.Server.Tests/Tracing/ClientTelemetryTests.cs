@@ -51,7 +51,8 @@ public sealed class ClientTelemetryTests
             [("send spans", ActivityKind.Producer), ("send spans", ActivityKind.Client), ("create spans", ActivityKind.Producer)],
             ours.Where(static span => span.DisplayName[0] is 's' or 'c').Select(static span => (span.DisplayName, span.Kind)));
         Assert.Equal([ours[0].SpanId.ToHexString(), "00f067aa0ba902b7", ours[2].SpanId.ToHexString()], got.Select(static message => message.TraceContext!.Value.SpanId.ToHexString()));
-        Assert.Equal(other.Value.ToArray(), got[1].Headers.Single(static header => header.Key == "traceparent").Value.ToArray()); // W4: never rewritten
+        // W4: never rewritten
+        Assert.Equal(other.Value.ToArray(), got[1].Headers.Single(static header => header.Key == "traceparent").Value.ToArray());
 
         Activity[] processed = [.. ours.Where(static span => span.DisplayName == "process spans")];
         Assert.Equal(got.Select(static message => message.TraceContext!.Value.SpanId), processed.Select(static span => Assert.Single(span.Links).Context.SpanId));

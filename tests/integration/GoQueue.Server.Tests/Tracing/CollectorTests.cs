@@ -53,7 +53,8 @@ public sealed class CollectorTests
             }
 
             await Eventually.TrueAsync(async () => await MetricAsync(node, "goqueue_tracing_export_dropped_total") > 0, "what did not fit is counted");
-            Assert.Equal(1, (await node.SendAsync("GET", "/v1/traces?limit=1")).Json.GetProperty("messages").GetArrayLength()); // the node has it all the same
+            // the node has it all the same
+            Assert.Equal(1, (await node.SendAsync("GET", "/v1/traces?limit=1")).Json.GetProperty("messages").GetArrayLength());
         }
 
         never.SetResult();

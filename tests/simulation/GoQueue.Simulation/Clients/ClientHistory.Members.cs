@@ -27,8 +27,8 @@ internal sealed partial class ClientHistory
         Begin(client, Operation.Poll, new PollValue { Partitions = [], Group = ExclusiveGroup, Generation = member.Epoch, Member = member.Id });
 
     /// <summary>
-    /// Where a partition begins again, because its leases went with a leader or an answer, the member goes back, as readers may. Forwards it may not leave anything out, but for what it
-    /// committed itself without an answer.
+    /// Where a partition begins again, because its leases went with a leader or an answer, the member goes back, as readers may. Forwards
+    /// it may not leave anything out, but for what it committed itself without an answer.
     /// </summary>
     public OperationValue Polled(OperationValue asked, MemberView member, IEnumerable<LeasedMessage> messages) => (PollValue)asked with
     {

@@ -12,8 +12,8 @@ using MessageId = GoQueue.History.Events.MessageId;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// What the clients of a run asked and were told, as a history in memory, judged at the end by the checker that judges real clusters. It knows nothing of what goes on
-/// inside: what it finds, a user could have found. Times are simulated; topics are named by their ids.
+/// What the clients of a run asked and were told, as a history in memory, judged at the end by the checker that judges real clusters. It
+/// knows nothing of what goes on inside: what it finds, a user could have found. Times are simulated; topics are named by their ids.
 /// </summary>
 internal sealed partial class ClientHistory(SimulationLoop loop)
 {
@@ -38,7 +38,8 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
     public void Created(TopicImage topic, bool hasOrderedKeys)
     {
         TopicConfiguration known = Describe(topic);
-        topics.TryAdd(topic.Id, known with { HasOrderedKeys = hasOrderedKeys && known is { Cleanup: TopicCleanup.Delete, RetentionMillis: null } }); // else messages go unsettled
+        // else messages go unsettled
+        topics.TryAdd(topic.Id, known with { HasOrderedKeys = hasOrderedKeys && known is { Cleanup: TopicCleanup.Delete, RetentionMillis: null } });
         Begin(NobodyInParticular, Operation.Create, new TopicValue { Topic = Name(topic.Id), Id = Name(topic.Id) }).Ok();
     }
 
@@ -70,7 +71,9 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
         Operation.FinalRead,
         new FinalReadValue { Topic = Name(partition.Topic), Partition = partition.Partition.Value, Records = records, Start = start.Value, End = end.Value, IsLast = true });
 
-    /// <summary>The cluster is not well again within the bound after the last fault, as the harness of a real cluster would have noticed.</summary>
+    /// <summary>
+    /// The cluster is not well again within the bound after the last fault, as the harness of a real cluster would have noticed.
+    /// </summary>
     public void NotWell(string what) => list.Record(HistoryProcess.Harness, EventType.Info, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, what);
 
     /// <summary>What a node says of a partition.</summary>
@@ -90,7 +93,9 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
         },
         node.Value);
 
-    /// <summary>How far a node has applied the metadata, and the term in which it says that it leads the quorum; -1 when it does not.</summary>
+    /// <summary>
+    /// How far a node has applied the metadata, and the term in which it says that it leads the quorum; -1 when it does not.
+    /// </summary>
     public void Metadata(NodeId node, string boot, long version, long led)
     {
         list.Observe(Operation.Metadata, new MetadataValue { Version = version, Boot = boot }, node.Value);

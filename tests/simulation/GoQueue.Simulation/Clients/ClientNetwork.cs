@@ -35,7 +35,9 @@ internal sealed class ClientNetwork(SimulationLoop loop, IReadOnlyList<Simulated
     /// <summary>Calls per million that arrive a second time, when their client may have gone on long ago.</summary>
     public int RepeatedPerMillion { get; set; }
 
-    /// <summary>Runs <paramref name="work"/> inside the node's process. The task never fails; it ends at the latest after the time-out.</summary>
+    /// <summary>
+    /// Runs <paramref name="work"/> inside the node's process. The task never fails; it ends at the latest after the time-out.
+    /// </summary>
     public Task<ClientAnswer<T>> CallAsync<T>(SimulatedProcess client, int host, Func<INodeProgram, ValueTask<T>> work, TimeSpan timeout)
     {
         Call<T> call = new(this, client, host, work);

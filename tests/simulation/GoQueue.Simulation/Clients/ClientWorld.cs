@@ -9,7 +9,9 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Clients;
 
-/// <summary>What the clients of one run share: the way to the nodes, the topics made so far, and what has been learnt of each partition.</summary>
+/// <summary>
+/// What the clients of one run share: the way to the nodes, the topics made so far, and what has been learnt of each partition.
+/// </summary>
 internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts)
 {
     private readonly SortedDictionary<TopicPartition, PartitionHistory> histories = [];

@@ -6,8 +6,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// Reads partitions from an offset on, at leaders and at followers, and asks where they end; what it saw once must be there for every later reader (L2, L3, L8, L9), no end
-/// may be older than the question (L11), none goes back (L12).
+/// Reads partitions from an offset on, at leaders and at followers, and asks where they end; what it saw once must be there for every later
+/// reader (L2, L3, L8, L9), no end may be older than the question (L11), none goes back (L12).
 /// </summary>
 internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedClient(world, number, "consumer")
 {
@@ -47,7 +47,10 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         }
     }
 
-    /// <summary>Only the leader answers, when it knows and has proved that it still leads: so the answer is no older than the question, and neither end nor start goes back.</summary>
+    /// <summary>
+    /// Only the leader answers, when it knows and has proved that it still leads: so the answer is no older than the question, and neither
+    /// end nor start goes back.
+    /// </summary>
     private async Task AskEndAsync(TopicPartition partition)
     {
         long acknowledged = World.HistoryOf(partition).AcknowledgedEnd;
@@ -98,7 +101,8 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         if (!result.IsOk)
         {
             call.Refused(result.Error);
-            CheckRefusal(result, partition, position, acknowledged); // also of one that was deposed: it has to find out before it says so (ADR 0013)
+            // also of one that was deposed: it has to find out before it says so (ADR 0013)
+            CheckRefusal(result, partition, position, acknowledged);
             TryAnotherHost(partition);
             return result.Error.Code == ErrorCode.OffsetOutOfRange && position < result.LogStartOffset ? (result.LogStartOffset, null) : (position, last);
         }
@@ -115,7 +119,9 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         return (result.NextOffset, result.LastEpoch == LeaderEpoch.None ? null : result.LastEpoch);
     }
 
-    /// <summary>An offset that was acknowledged before the question was asked cannot be out of range, unless the partition begins behind it.</summary>
+    /// <summary>
+    /// An offset that was acknowledged before the question was asked cannot be out of range, unless the partition begins behind it.
+    /// </summary>
     private void CheckRefusal(FetchResult result, TopicPartition partition, Offset position, long acknowledged)
     {
         World.Unless(

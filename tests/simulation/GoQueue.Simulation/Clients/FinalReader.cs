@@ -5,7 +5,10 @@ using GoQueue.Simulation.Clients.Groups;
 
 namespace GoQueue.Simulation.Clients;
 
-/// <summary>After healing: publishes once more to every partition, then reads each from the start and compares with all that was ever known (L1, L15).</summary>
+/// <summary>
+/// After healing: publishes once more to every partition, then reads each from the start and compares with all that was ever known (L1,
+/// L15).
+/// </summary>
 internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClient(world, number, "final")
 {
     private string stuckOn = "nothing";
@@ -39,7 +42,10 @@ internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClie
         }
     }
 
-    /// <summary>A partition that takes a message again has a leader, enough replicas and a moving high watermark. None when the topic is gone, as it may be.</summary>
+    /// <summary>
+    /// A partition that takes a message again has a leader, enough replicas and a moving high watermark. None when the topic is gone, as it
+    /// may be.
+    /// </summary>
     private async Task<Offset> WriteAsync(TopicPartition partition)
     {
         using Core.Records.RecordBatchBuilder builder = new();

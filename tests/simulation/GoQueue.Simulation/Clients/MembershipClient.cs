@@ -7,8 +7,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// Takes nodes out of the cluster for good and brings machines in, the way an operator does: drains a node, stops it, has it forgotten, and starts it again with an
-/// empty disk, as another member (M7). Three nodes always stay.
+/// Takes nodes out of the cluster for good and brings machines in, the way an operator does: drains a node, stops it, has it forgotten, and
+/// starts it again with an empty disk, as another member (M7). Three nodes always stay.
 /// </summary>
 internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyList<SimulatedHost> hosts) : SimulatedClient(world, number, "membership")
 {
@@ -16,7 +16,9 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(6);
 
-    /// <summary>No disk is being lost, and the cluster bears that a node goes for good: an operator looks before he takes one away.</summary>
+    /// <summary>
+    /// No disk is being lost, and the cluster bears that a node goes for good: an operator looks before he takes one away.
+    /// </summary>
     public required Func<bool> IsHealthy { get; init; }
 
     /// <summary>Told of every disk that the cluster said it has forgotten.</summary>
@@ -32,7 +34,8 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
             await PauseAsync(1500);
             SimulatedHost victim = Random.Pick(hosts);
             bool mayGo = victim.HasServed && hosts.Count(host => !host.IsRetired) > FewestNodes;
-            // Looked at again in the moment of the removal: while the cluster was not healthy, somebody may have let the node back in and put replicas on it.
+            // Looked at again in the moment of the removal: while the cluster was not healthy, somebody may have let the node back in and
+            // put replicas on it.
             if (mayGo && !World.IsStopping && await DrainAsync(victim.Node) && await AwaitHealthAsync() && IsEmpty(victim.Node))
             {
                 await RemoveAsync(victim);
@@ -81,7 +84,9 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
         return false;
     }
 
-    /// <summary>Once begun it is brought to its end, also while the run ends: half of a removal is nothing that an operator leaves behind.</summary>
+    /// <summary>
+    /// Once begun it is brought to its end, also while the run ends: half of a removal is nothing that an operator leaves behind.
+    /// </summary>
     private async Task RemoveAsync(SimulatedHost victim)
     {
         Guid disk = victim.Incarnation;

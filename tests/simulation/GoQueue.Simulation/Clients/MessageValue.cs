@@ -4,13 +4,17 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Simulation.Clients;
 
-/// <summary>The body of every simulated message: who sent it and the how-manieth it is, so that no two are alike and none is guessed.</summary>
+/// <summary>
+/// The body of every simulated message: who sent it and the how-manieth it is, so that no two are alike and none is guessed.
+/// </summary>
 internal static class MessageValue
 {
     public const int Size = 16;
     private const int KeysOfClient = 5;
 
-    /// <summary>From this counter on every message has a key of its own: for a client that writes to many partitions, where a key has only one.</summary>
+    /// <summary>
+    /// From this counter on every message has a key of its own: for a client that writes to many partitions, where a key has only one.
+    /// </summary>
     public const long FirstWithOwnKey = 1L << 32;
 
     public static long Of(int client, long counter) => ((long)client << 40) | counter;
@@ -66,7 +70,8 @@ internal static class MessageValue
     {
         Span<byte> body = stackalloc byte[Size];
         Span<byte> key = stackalloc byte[2];
-        builder.Reset(lane: hasPriorities ? LaneOf(firstValue) : PriorityLane.Normal, isTransactional: isTransactional); // the same when it is repeated
+        // the same when it is repeated
+        builder.Reset(lane: hasPriorities ? LaneOf(firstValue) : PriorityLane.Normal, isTransactional: isTransactional);
         for (int i = 0; i < count; i++)
         {
             long value = firstValue + i;

@@ -10,8 +10,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// Asks every node now and then what it knows of the cluster, as anybody can by the API for administrators, and writes the answers into the history (M1, M2, M3, M6). It asks between
-/// two steps and makes no event of its own: a run with it and one without it are the same.
+/// Asks every node now and then what it knows of the cluster, as anybody can by the API for administrators, and writes the answers into the
+/// history (M1, M2, M3, M6). It asks between two steps and makes no event of its own: a run with it and one without it are the same.
 /// </summary>
 internal sealed class MetadataObserver(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts, ClientHistory history)
 {

@@ -5,8 +5,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// Somebody who administers the cluster while it is used and while it breaks: moves leaders, one after the other in quick succession at times, moves replicas, drains
-/// nodes and takes that back.
+/// Somebody who administers the cluster while it is used and while it breaks: moves leaders, one after the other in quick succession at
+/// times, moves replicas, drains nodes and takes that back.
 /// </summary>
 internal sealed class OperatorClient(ClientWorld world, int number) : SimulatedClient(world, number, "operator")
 {
@@ -56,9 +56,9 @@ internal sealed class OperatorClient(ClientWorld world, int number) : SimulatedC
     }
 
     /// <summary>
-    /// Three leaderships, the first and the last of a node that the one between never spoke to: 1. the leader is cut off and goes on writing what nobody gets; 2. another
-    /// leads and writes something else there; 3. the first one leads again before it knew. Its log and that of the other have ends of epochs that the other side
-    /// never heard of, and one round of truncation is not enough (E4, KIP-279).
+    /// Three leaderships, the first and the last of a node that the one between never spoke to: 1. the leader is cut off and goes on
+    /// writing what nobody gets; 2. another leads and writes something else there; 3. the first one leads again before it knew. Its log and
+    /// that of the other have ends of epochs that the other side never heard of, and one round of truncation is not enough (E4, KIP-279).
     /// </summary>
     private async Task SucceedAsync(TopicImage topic, int partition)
     {

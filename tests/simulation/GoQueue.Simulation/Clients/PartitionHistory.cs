@@ -7,8 +7,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// All that anybody outside has learnt about one partition: which value stands at which offset. Every acknowledgement and every read is held against
-/// it at once, and the whole of it against the logs at the end. Ids of the anomalies are those of docs/anomalies.md.
+/// All that anybody outside has learnt about one partition: which value stands at which offset. Every acknowledgement and every read is
+/// held against it at once, and the whole of it against the logs at the end. Ids of the anomalies are those of docs/anomalies.md.
 /// </summary>
 internal sealed class PartitionHistory(TopicPartition partition, bool isCompacted, Func<Offset> committedEnd, CommittedBatches committed)
 {
@@ -40,7 +40,9 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
     /// <summary>Everything below was acknowledged or read: it must be there for ever.</summary>
     public long KnownEnd => valueAt.Count;
 
-    /// <summary>Highest offset that was acknowledged, and one more: no leader may report an end below it to a call made later (L11).</summary>
+    /// <summary>
+    /// Highest offset that was acknowledged, and one more: no leader may report an end below it to a call made later (L11).
+    /// </summary>
     public long AcknowledgedEnd { get; private set; }
 
     /// <summary>Where a message was read; null when nobody has.</summary>
@@ -169,7 +171,9 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
     /// <summary>What an aborted transaction wrote comes without its records: nobody may ever be shown what stands there.</summary>
     private static bool IsHidden(in RecordBatchHeader batch) => batch is { IsTransactional: true, IsControl: false, RecordCount: 0 };
 
-    /// <summary>After the final read up to <paramref name="end"/>: everything that was ever known is below it, and every offset was seen.</summary>
+    /// <summary>
+    /// After the final read up to <paramref name="end"/>: everything that was ever known is below it, and every offset was seen.
+    /// </summary>
     public void CheckComplete(long start, long end)
     {
         Unless(end >= KnownEnd, "L1", $"{Partition} ends at {end}, but offsets up to {KnownEnd - 1} were acknowledged or read ({At(end)})");

@@ -9,9 +9,9 @@ namespace GoQueue.Simulation.Clients;
 
 /// <summary>
 /// Publishes batches to one partition after another and repeats each until it is acknowledged. With an identity every message must then be
-/// there exactly once (I1-I5); without one a message is sent once and its outcome taken as it is. With weaker acks than all nothing is promised but that a message
-/// stands where it was acknowledged, if it is there; they leave ends of logs behind that no other replica has. With message ids it repeats as with an identity, and also what
-/// was acknowledged long ago (U2, U3).
+/// there exactly once (I1-I5); without one a message is sent once and its outcome taken as it is. With weaker acks than all nothing is
+/// promised but that a message stands where it was acknowledged, if it is there; they leave ends of logs behind that no other replica has.
+/// With message ids it repeats as with an identity, and also what was acknowledged long ago (U2, U3).
 /// </summary>
 internal sealed class ProducerClient(ClientWorld world, int number, bool isIdempotent, Acks acks, bool hasIds = false) : SimulatedClient(world, number, "producer")
 {
@@ -46,7 +46,8 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
                 continue;
             }
 
-            known = World.Topics.Find(topic => topic.Id == partition.Topic)?.Partitions.Count ?? 0; // as long as it writes here: it hears late of others
+            // as long as it writes here: it hears late of others
+            known = World.Topics.Find(topic => topic.Id == partition.Topic)?.Partitions.Count ?? 0;
             int batches = 1 + Random.Below(40);
             int sequence = 0;
             for (int i = 0; i < batches && !World.IsStopping; i++)
@@ -111,7 +112,8 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
                 return true;
             }
 
-            if (answer.IsKnown && IsBreach(receipt.Error)) // also of a leader that was deposed and does not know it: it has to find out before it says so (ADR 0013)
+            // also of a leader that was deposed and does not know it: it has to find out before it says so (ADR 0013)
+            if (answer.IsKnown && IsBreach(receipt.Error))
             {
                 call.Refused(receipt.Error);
                 World.Unless(false, "T11", $"{Process.Name} was refused by {partition}: {receipt.Error}");
@@ -119,7 +121,8 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
             }
 
             mayBeStored |= !answer.IsKnown || IsUnknown(receipt.Error.Code);
-            if (!IsRepeatable || receipt.Error.Code is ErrorCode.DuplicateSequence or ErrorCode.PreconditionFailed) // the last: other partitions have its keys
+            // the last: other partitions have its keys
+            if (!IsRepeatable || receipt.Error.Code is ErrorCode.DuplicateSequence or ErrorCode.PreconditionFailed)
             {
                 if (mayBeStored)
                 {
@@ -196,7 +199,9 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
         }
     }
 
-    /// <summary>An acknowledgement of the leader alone, of a message that may arrive twice, says nothing: one copy may be lost and the other stay.</summary>
+    /// <summary>
+    /// An acknowledgement of the leader alone, of a message that may arrive twice, says nothing: one copy may be lost and the other stay.
+    /// </summary>
     private SendAcks Promised(bool mayRepeat) => acks == Acks.All ? SendAcks.All : acks == Acks.Leader && !mayRepeat ? SendAcks.Leader : SendAcks.None;
 
     private void Take(PartitionHistory history, long first, int count, in PublishReceipt receipt)

@@ -6,8 +6,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>
-/// What administrators were told of topics. Creation, change and deletion are one register for each topic whose values are its versions: a change that began after
-/// another was answered comes after it (M5), and what was created is there until somebody asks to delete it (M6).
+/// What administrators were told of topics. Creation, change and deletion are one register for each topic whose values are its versions: a
+/// change that began after another was answered comes after it (M5), and what was created is there until somebody asks to delete it (M6).
 /// </summary>
 internal sealed class TopicLedger
 {

@@ -4,14 +4,16 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Faults;
 
 /// <summary>
-/// The wall clock of a machine is wrong for some seconds: up to an hour ahead, or some minutes behind. Delayed messages must not come early for that (DL6). A machine sets its clock when it starts, or begins with
-/// one that is far ahead while no other is: then it has to go by those of the others. All may be ahead at once while their processes began with the right time.
+/// The wall clock of a machine is wrong for some seconds: up to an hour ahead, or some minutes behind. Delayed messages must not come early
+/// for that (DL6). A machine sets its clock when it starts, or begins with one that is far ahead while no other is: then it has to go by
+/// those of the others. All may be ahead at once while their processes began with the right time.
 /// </summary>
 internal sealed class ClockSlips(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts)
 {
     private readonly SeededStream random = new(loop.Seed, "clock-slips");
     private readonly TimeSpan[] slips = new TimeSpan[hosts.Count];
-    private readonly bool[] beganWrong = new bool[hosts.Count]; // the process that runs now: where its clock was once, it may return at once
+    // the process that runs now: where its clock was once, it may return at once
+    private readonly bool[] beganWrong = new bool[hosts.Count];
     private bool isOver;
 
     private bool IsAnyAhead => Array.Exists(slips, static slip => slip > TimeSpan.Zero);
@@ -47,7 +49,8 @@ internal sealed class ClockSlips(SimulationLoop loop, IReadOnlyList<SimulatedHos
         SimulatedHost host = random.Pick(hosts);
         if (slips[host.Index] == default && host.Program is { IsServing: true })
         {
-            // What a clock may be corrected by at once (5 s) is no jump ahead. By one that is minutes behind, runs that begin there would be missed ones later.
+            // What a clock may be corrected by at once (5 s) is no jump ahead. By one that is minutes behind, runs that begin there would
+            // be missed ones later.
             TimeSpan slip = TimeSpan.FromMilliseconds(random.Coin() && (!IsAnyAhead || !beganWrong.Contains(true)) ? random.Between(6000, 3_600_000) : -random.Between(1, random.Coin() ? 5000 : 200_000));
             slips[host.Index] = slip;
             host.Clock.JumpWall(slip);

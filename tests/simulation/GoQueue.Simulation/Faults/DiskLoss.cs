@@ -9,8 +9,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Simulation.Faults;
 
 /// <summary>
-/// The loss of one disk, within what the cluster promises to bear: every partition of that node has all its replicas in sync and no change of that is under way, no
-/// loss before is unrepaired, and until the cluster knows of it nothing else breaks. From then on anything may.
+/// The loss of one disk, within what the cluster promises to bear: every partition of that node has all its replicas in sync and no change
+/// of that is under way, no loss before is unrepaired, and until the cluster knows of it nothing else breaks. From then on anything may.
 /// </summary>
 internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<MetadataImage> newest)
 {
@@ -31,7 +31,10 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
 
     public bool MayHappen() => !HasHappened && Victim is { IsUp: true, IsStopping: false } && hosts.All(host => !host.IsRetired) && IsWhole() && PartitionsAreWhole();
 
-    /// <summary>Every node that is in service is there under its present disk, and nothing of the quorum is under way: it bears that one of them goes.</summary>
+    /// <summary>
+    /// Every node that is in service is there under its present disk, and nothing of the quorum is under way: it bears that one of them
+    /// goes.
+    /// </summary>
     public bool IsWhole() => AllAreThere() && QuorumIsWhole();
 
     public void Happen(CrashMode mode)
@@ -66,8 +69,9 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
     }
 
     /// <summary>
-    /// Three voters or more, none of them with a disk that is gone, and all agree on that: no change of them is under way. Nothing else is, either: what a node has asked for may
-    /// take away the other replica. (A disk was full when a partition came, and the node reported that; the image says nothing of it until the report is decided.)
+    /// Three voters or more, none of them with a disk that is gone, and all agree on that: no change of them is under way. Nothing else is,
+    /// either: what a node has asked for may take away the other replica. (A disk was full when a partition came, and the node reported
+    /// that; the image says nothing of it until the report is decided.)
     /// </summary>
     private bool QuorumIsWhole()
     {
@@ -94,8 +98,9 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
     }
 
     /// <summary>
-    /// A replica that could not be opened, on a full disk for one, stands in the ISR until that is reported. A leader that has asked for an ISR of itself alone, where the
-    /// minimum is one, may be the only one in it before anybody sees that: with its disk the partition is gone then, and stays offline, as it has to (ADR 0009).
+    /// A replica that could not be opened, on a full disk for one, stands in the ISR until that is reported. A leader that has asked for an
+    /// ISR of itself alone, where the minimum is one, may be the only one in it before anybody sees that: with its disk the partition is
+    /// gone then, and stays offline, as it has to (ADR 0009).
     /// </summary>
     private bool HasOpen(NodeId node, TopicPartition partition) => hosts.Any(host =>
         host.Node == node && host.Program is ClusterBroker { Broker: { } broker } && broker.Replicas.Any(loop => loop.Partition == partition && !loop.HasEnded && loop.Replica.PendingProposal is null));

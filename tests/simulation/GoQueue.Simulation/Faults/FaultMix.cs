@@ -39,7 +39,9 @@ internal sealed record FaultMix
 
     public bool FullQueues { get; init; }
 
-    /// <summary>An operator at work: leaders are moved, replicas reassigned, nodes drained and, where there are enough of them, added and removed.</summary>
+    /// <summary>
+    /// An operator at work: leaders are moved, replicas reassigned, nodes drained and, where there are enough of them, added and removed.
+    /// </summary>
     public bool Administration { get; init; }
 
     /// <summary>More than a minority may be down at once. Nothing acknowledged may be lost even then.</summary>

@@ -17,7 +17,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
     public DiskLoss? DiskLoss { get; init; }
 
     /// <summary>
-    /// Now and then everything works for a while. What consumers of groups do takes several requests: where faults come faster than they end, nothing is ever done that the next one could undo.
+    /// Now and then everything works for a while. What consumers of groups do takes several requests: where faults come faster than they
+    /// end, nothing is ever done that the next one could undo.
     /// </summary>
     public bool HasRests { get; init; }
 
@@ -219,7 +220,9 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         }
     }
 
-    /// <summary>One of the next flushes fails. The log concerned stops; the node is started again after a while, as an operator would.</summary>
+    /// <summary>
+    /// One of the next flushes fails. The log concerned stops; the node is started again after a while, as an operator would.
+    /// </summary>
     private void FailFlush()
     {
         if (PickUp() is { } host)
@@ -279,7 +282,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
     }
 
     /// <summary>
-    /// A disk is lost for good: a fault that the others must be whole for. So the world calms down first, and other faults go on once the cluster knows of the loss.
+    /// A disk is lost for good: a fault that the others must be whole for. So the world calms down first, and other faults go on once the
+    /// cluster knows of the loss.
     /// </summary>
     private void LoseDisk()
     {
@@ -314,7 +318,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
                 int other = (victim.Index + 1 + random.Below(hosts.Count - 1)) % hosts.Count;
                 if (random.Coin())
                 {
-                    // It comes back and registers, and one of the others knows that and has not heard of it: what its old disk proved there counts no more (R6).
+                    // It comes back and registers, and one of the others knows that and has not heard of it: what its old disk proved there
+                    // counts no more (R6).
                     CutFor(victim.Index, other, isOneWay: false, random.Between(2, 10) * TimeSpan.TicksPerSecond);
                 }
             }

@@ -7,8 +7,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Hosts;
 
 /// <summary>
-/// A metadata log with one bug: it shows other images than the real log makes, or proposes other commands than it is asked to. What it shows depends on nothing but the real
-/// image (and the node, where only one is to be wrong), so that nodes with the same bug agree with each other.
+/// A metadata log with one bug: it shows other images than the real log makes, or proposes other commands than it is asked to. What it
+/// shows depends on nothing but the real image (and the node, where only one is to be wrong), so that nodes with the same bug agree with
+/// each other.
 /// </summary>
 /// <remarks>One thread, as everything in the simulator.</remarks>
 internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, NodeId self) : IMetadataLog
@@ -47,7 +48,9 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
         _ => log.ProposeAsync(command, cancellationToken),
     };
 
-    /// <summary>Completes with the log; only whoever looks at <see cref="Image"/> is shown an old one, or he would be woken for it for ever.</summary>
+    /// <summary>
+    /// Completes with the log; only whoever looks at <see cref="Image"/> is shown an old one, or he would be woken for it for ever.
+    /// </summary>
     public async ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken)
     {
         MetadataImage next = await log.WaitForChangeAsync(seenVersion, cancellationToken);
@@ -107,7 +110,10 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
         return now with { Registry = rest.Build(0) ?? rest.Build(now.PartitionCount)! };
     }
 
-    /// <summary>A new leader is one that is there and out of sync, if there is any; the election is called forced, which the rules of the log let pass.</summary>
+    /// <summary>
+    /// A new leader is one that is there and out of sync, if there is any; the election is called forced, which the rules of the log let
+    /// pass.
+    /// </summary>
     private PartitionChange ElectAny(PartitionChange change)
     {
         if (change.Election != ElectionKind.Clean || change.Leader is null || !log.Image.TryGetPartition(change.Partition, out PartitionImage? before) || change.Leader == before.Leader)

@@ -1,6 +1,9 @@
 namespace GoQueue.Simulation.Hosts;
 
-/// <summary>Deliberate bugs of the metadata, each breaking one rule of docs/anomalies.md. They stand before the real log (<see cref="FaultyMetadata"/>), not in it.</summary>
+/// <summary>
+/// Deliberate bugs of the metadata, each breaking one rule of docs/anomalies.md. They stand before the real log
+/// (<see cref="FaultyMetadata"/>), not in it.
+/// </summary>
 internal enum MetadataFault
 {
     None,
@@ -11,7 +14,10 @@ internal enum MetadataFault
     /// <summary>What a node knows goes back to an older state now and then (M2).</summary>
     OldImage,
 
-    /// <summary>Leaders come from all replicas, in sync or not, and nobody is told (M3). Against a clean election the rules of the log stand, so it takes two bugs: forced elections, and no events.</summary>
+    /// <summary>
+    /// Leaders come from all replicas, in sync or not, and nobody is told (M3). Against a clean election the rules of the log stand, so it
+    /// takes two bugs: forced elections, and no events.
+    /// </summary>
     ElectAnyReplica,
 
     /// <summary>A deletion is answered and never takes place: the topic is there again (M6).</summary>

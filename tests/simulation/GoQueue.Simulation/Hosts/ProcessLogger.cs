@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Simulation.Hosts;
 
 /// <summary>
-/// What one process logs. Warnings and worse stand in the trace; everything does when somebody looks. A broken invariant that the product caught, logged
-/// and survived is a finding all the same, and so is any exception but those that disks and cancellations bring.
+/// What one process logs. Warnings and worse stand in the trace; everything does when somebody looks. A broken invariant that the product
+/// caught, logged and survived is a finding all the same, and so is any exception but those that disks and cancellations bring.
 /// </summary>
 internal sealed class ProcessLogger(SimulatedProcess process) : ILogger
 {

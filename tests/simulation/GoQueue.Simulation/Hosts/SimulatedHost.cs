@@ -91,7 +91,10 @@ internal sealed class SimulatedHost
         process.Start(() => RunAsync(process), "start");
     }
 
-    /// <summary>Asks the process to stop as an operator does; <paramref name="stopped"/> is told when it is gone, by itself or by a crash inside the stop.</summary>
+    /// <summary>
+    /// Asks the process to stop as an operator does; <paramref name="stopped"/> is told when it is gone, by itself or by a crash inside the
+    /// stop.
+    /// </summary>
     public void Stop(CrashMode afterwards, Action stopped)
     {
         if (Process is not { } process || IsStopping || Program is not { IsServing: true } program)

@@ -1,8 +1,8 @@
 namespace GoQueue.Simulation.Invariants;
 
 /// <summary>
-/// When the records of one replica came in, at the earliest that its node may take them for: by its wall clock, which jumps. What came in while the clock was ahead counts from when that
-/// is seen, so the lowest time since counts here.
+/// When the records of one replica came in, at the earliest that its node may take them for: by its wall clock, which jumps. What came in
+/// while the clock was ahead counts from when that is seen, so the lowest time since counts here.
 /// </summary>
 internal sealed class Arrivals
 {

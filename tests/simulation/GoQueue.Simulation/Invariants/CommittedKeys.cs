@@ -6,8 +6,9 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Invariants;
 
 /// <summary>
-/// Every record that was ever committed of a compacted partition. Whoever counts it as committed first has it whole, because compaction touches sealed segments below the
-/// high watermark only. Later some may be missing, none may be another or stand elsewhere, and what is folded by key must come out the same (L13, X2).
+/// Every record that was ever committed of a compacted partition. Whoever counts it as committed first has it whole, because compaction
+/// touches sealed segments below the high watermark only. Later some may be missing, none may be another or stand elsewhere, and what is
+/// folded by key must come out the same (L13, X2).
 /// </summary>
 internal sealed class CommittedKeys(TopicPartition partition)
 {
@@ -35,7 +36,9 @@ internal sealed class CommittedKeys(TopicPartition partition)
         seenEnd = Math.Max(seenEnd, header.NextOffset.Value);
     }
 
-    /// <summary>L13 of one replica: of every key the latest value is there; a tombstone is there, or is gone with all that was before it.</summary>
+    /// <summary>
+    /// L13 of one replica: of every key the latest value is there; a tombstone is there, or is gone with all that was before it.
+    /// </summary>
     /// <param name="batches">All it has below <paramref name="end"/>.</param>
     public void CheckFold(IEnumerable<ReadOnlyMemory<byte>> batches, long end, string where)
     {

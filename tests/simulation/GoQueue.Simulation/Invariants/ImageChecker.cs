@@ -27,7 +27,8 @@ internal sealed class ImageChecker(SimulationLoop loop)
 
         applied[host] = image;
         SimulationFailure.Unless(
-            before is null || image.Version > before.Version || (image.Version == before.Version && image.NextProducerId.Value >= before.NextProducerId.Value), // transactions change it without a new version
+            // transactions change it without a new version
+            before is null || image.Version > before.Version || (image.Version == before.Version && image.NextProducerId.Value >= before.NextProducerId.Value),
             "M2",
             $"the image of node {host} goes from version {before?.Version} to {image.Version}, and the next producer id from {before?.NextProducerId} to {image.NextProducerId}");
         ulong digest = DigestOf(image);

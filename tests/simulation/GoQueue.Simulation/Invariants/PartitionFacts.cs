@@ -74,12 +74,14 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         bool isReopened = !ReferenceEquals(loops[host], loop);
         if (isReopened)
         {
-            // Opened anew after a restart; or, within one life of the process, on an empty log after the replica was taken away and given back.
+            // Opened anew after a restart; or, within one life of the process, on an empty log after the replica was taken away and given
+            // back.
             seen[host] = loops[host] is null ? seen[host] : Seen.Nothing;
             compared[host] = 0;
             counts[host] = default;
             loops[host] = loop;
-            starts[host] = loop.FirstKept.Value; // a start over on an empty log skips what the leader retired; what a crash cut short was not seen
+            // a start over on an empty log skips what the leader retired; what a crash cut short was not seen
+            starts[host] = loop.FirstKept.Value;
         }
 
         if (hosts[host].Process is { } running)
@@ -114,7 +116,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
             now.HighWatermark <= CommittedEnd.Value, "R1", $"{Name(host)} takes everything below {now.HighWatermark} for committed, and no leader ever counted more than {CommittedEnd}");
         SimulationFailure.Unless(
             now.HighWatermark <= now.Durable, "rule 1", $"{Name(host)} counts everything below {now.HighWatermark} as committed and has flushed up to {now.Durable}");
-        SeesStart(host, isReopened ? before with { Promised = 0 } : before, now, newest); // opened anew it may be another log; whether it keeps what counts is looked at
+        // opened anew it may be another log; whether it keeps what counts is looked at
+        SeesStart(host, isReopened ? before with { Promised = 0 } : before, now, newest);
         if (now.Role == ReplicaRole.Leader)
         {
             Leads(host, before, now, replica.View, newest);
@@ -123,7 +126,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         if (now.IsLive && hosts[host].Process?.HasDied?.Invoke() != true)
         {
             Compare(host, loop, now);
-            bool isComparable = loop.HasWholeState && Committed.Keys is null; // rebuilt from a compacted log it knows the last batch of each producer and not the four before
+            // rebuilt from a compacted log it knows the last batch of each producer and not the four before
+            bool isComparable = loop.HasWholeState && Committed.Keys is null;
             if (isComparable && now.HighWatermark == now.End && (before.End != now.End || before.HighWatermark != now.HighWatermark))
             {
                 Committed.CheckState(now.End, loop.State.Snapshot(loop.EndOffset).Write().Span, Name(host));
@@ -132,8 +136,9 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
     }
 
     /// <summary>
-    /// What a leader counted since it was looked at, whatever became of it in the same step: 1. a turn counts, and answers for it; 2. behind that in the same turn the
-    /// leadership ends, or the log fails, or the process dies; 3. after the step nothing leads there, and the others have what was told.
+    /// What a leader counted since it was looked at, whatever became of it in the same step: 1. a turn counts, and answers for it; 2.
+    /// behind that in the same turn the leadership ends, or the log fails, or the process dies; 3. after the step nothing leads there, and
+    /// the others have what was told.
     /// </summary>
     public void Counts(int host, PartitionLoop loop, MetadataImage newest)
     {
@@ -163,8 +168,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
     }
 
     /// <summary>
-    /// The metadata changed. Whoever it would elect, at once or when the others are gone, holds everything that was ever committed: the ISR (R1) and those that left it while
-    /// nothing could be committed (L2).
+    /// The metadata changed. Whoever it would elect, at once or when the others are gone, holds everything that was ever committed: the ISR
+    /// (R1) and those that left it while nothing could be committed (L2).
     /// </summary>
     public void ImageChanged(MetadataImage newest)
     {
@@ -197,8 +202,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
     }
 
     /// <summary>
-    /// L12 and L13 of the start (ADR 0017): a leader promises only what the topic's settings say and what is committed; the start that it tells is promised by everybody who may
-    /// lead after it; promises are kept.
+    /// L12 and L13 of the start (ADR 0017): a leader promises only what the topic's settings say and what is committed; the start that it
+    /// tells is promised by everybody who may lead after it; promises are kept.
     /// </summary>
     private void SeesStart(int host, in Seen before, in Seen now, MetadataImage newest)
     {
@@ -223,7 +228,9 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         CheckPromises(newest);
     }
 
-    /// <summary>Whoever the metadata would elect, at once or when the others are gone, tells no lower start than any leader before.</summary>
+    /// <summary>
+    /// Whoever the metadata would elect, at once or when the others are gone, tells no lower start than any leader before.
+    /// </summary>
     private void CheckPromises(MetadataImage newest)
     {
         if (Start == Offset.Zero || !newest.TryGetPartition(partition, out PartitionImage? image))

@@ -4,7 +4,9 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Invariants;
 
-/// <summary>M7 of whole brokers: a leader of the metadata quorum changes one voter at a time, and counts on no disk that it said it has forgotten.</summary>
+/// <summary>
+/// M7 of whole brokers: a leader of the metadata quorum changes one voter at a time, and counts on no disk that it said it has forgotten.
+/// </summary>
 internal sealed class QuorumChecker
 {
     private readonly Dictionary<int, QuorumStatus> seen = [];

@@ -9,8 +9,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Invariants;
 
 /// <summary>
-/// What must hold of the replicas of all nodes together, checked after every step for what the step changed. It sees all disks at once, which no node does.
-/// Ids: docs/rules.md and docs/anomalies.md.
+/// What must hold of the replicas of all nodes together, checked after every step for what the step changed. It sees all disks at once,
+/// which no node does. Ids: docs/rules.md and docs/anomalies.md.
 /// </summary>
 internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts)
 {
@@ -140,7 +140,9 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
         }
     }
 
-    /// <summary>The disk of a host lost what was not flushed, or everything: what was durable is looked up again when its process is back.</summary>
+    /// <summary>
+    /// The disk of a host lost what was not flushed, or everything: what was durable is looked up again when its process is back.
+    /// </summary>
     public void Wiped(int host)
     {
         disks[host] = new BrokerEpoch(long.MaxValue);

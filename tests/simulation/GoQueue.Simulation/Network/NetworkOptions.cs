@@ -30,6 +30,8 @@ internal sealed record NetworkOptions
     /// <summary>Bytes of the same.</summary>
     public long MaxQueuedBytes { get; init; } = 4 << 20;
 
-    /// <summary>Whether a handler may throw, as the contract of the port allows. In a simulation of the product that is a finding.</summary>
+    /// <summary>
+    /// Whether a handler may throw, as the contract of the port allows. In a simulation of the product that is a finding.
+    /// </summary>
     public bool MayHandlersThrow { get; init; }
 }

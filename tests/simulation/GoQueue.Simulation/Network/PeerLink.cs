@@ -4,8 +4,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Network;
 
 /// <summary>
-/// The connection between two hosts. One event per beat keeps it: while down it tries to connect, while up it notices silence. What each end
-/// believes is kept apart, because the two learn of a break at different moments.
+/// The connection between two hosts. One event per beat keeps it: while down it tries to connect, while up it notices silence. What each
+/// end believes is kept apart, because the two learn of a break at different moments.
 /// </summary>
 internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
 {
@@ -142,7 +142,8 @@ internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
             if (wasUp)
             {
                 Down();
-                TellIfReached(host, Other(host), PeerLinkState.Closed); // it closes its side; whether the other hears that is another question
+                // it closes its side; whether the other hears that is another question
+                TellIfReached(host, Other(host), PeerLinkState.Closed);
             }
 
             Tell(host, PeerLinkState.Silent);

@@ -5,8 +5,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Network;
 
 /// <summary>
-/// The network between the nodes: links that come up, carry messages late, lose them, fall silent and break. Hosts are told apart by index and
-/// outlive the processes on them: a host without its process refuses connections, a host without power is silent.
+/// The network between the nodes: links that come up, carry messages late, lose them, fall silent and break. Hosts are told apart by index
+/// and outlive the processes on them: a host without its process refuses connections, a host without power is silent.
 /// </summary>
 internal sealed class SimulatedNetwork
 {

@@ -6,8 +6,8 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Raft;
 
 /// <summary>
-/// What must hold of all members together, after every step of one of them. Only what the step changed is looked at. Names of the properties are those of
-/// the paper's figure 3; M ids are those of docs/anomalies.md.
+/// What must hold of all members together, after every step of one of them. Only what the step changed is looked at. Names of the
+/// properties are those of the paper's figure 3; M ids are those of docs/anomalies.md.
 /// </summary>
 internal sealed class RaftChecker
 {
@@ -87,7 +87,10 @@ internal sealed class RaftChecker
         }
     }
 
-    /// <summary>State machine safety: what one member takes for decided is decided for all, and stays so. A leader decides only what a majority has on its devices.</summary>
+    /// <summary>
+    /// State machine safety: what one member takes for decided is decided for all, and stays so. A leader decides only what a majority has
+    /// on its devices.
+    /// </summary>
     public void Decides(RaftMember member, long from, long to, IReadOnlyList<RaftMember> members)
     {
         RaftCore core = member.Core!;
@@ -153,8 +156,8 @@ internal sealed class RaftChecker
         index >= toldBefore, "M5", $"{member.Core!.Self} serves a read at {index}; when it was asked for, {toldBefore} was known to be decided (stale read)");
 
     /// <summary>
-    /// M7: one voter more or less at a time, and every majority of the new members meets every majority of those that were decided last before them: else two parts of the
-    /// group could decide without each other, even if each step by itself was a small one.
+    /// M7: one voter more or less at a time, and every majority of the new members meets every majority of those that were decided last
+    /// before them: else two parts of the group could decide without each other, even if each step by itself was a small one.
     /// </summary>
     public void Changes(RaftCore core, long index)
     {
@@ -182,8 +185,8 @@ internal sealed class RaftChecker
     }
 
     /// <summary>
-    /// Counted on the devices themselves: an entry that is decided survives the loss of power of everybody. Only the members count that the leader has in its log now, decided
-    /// or not (paper section 6): M7 where a majority of those before them has it, and not one of theirs.
+    /// Counted on the devices themselves: an entry that is decided survives the loss of power of everybody. Only the members count that the
+    /// leader has in its log now, decided or not (paper section 6): M7 where a majority of those before them has it, and not one of theirs.
     /// </summary>
     private void CheckMajority(RaftCore core, in RaftEntry entry, IReadOnlyList<RaftMember> members)
     {

@@ -7,7 +7,9 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Simulation.Raft;
 
-/// <summary>One member: the production core, and around it the thinnest shell that does what the effects say on a model of a disk.</summary>
+/// <summary>
+/// One member: the production core, and around it the thinnest shell that does what the effects say on a model of a disk.
+/// </summary>
 internal sealed class RaftMember
 {
     private readonly RaftWorld world;

@@ -6,7 +6,9 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Simulation.Raft;
 
-/// <summary>Faults upon the members of a group. Disks are lost only as far as Raft can bear: a majority of every configuration keeps what it had.</summary>
+/// <summary>
+/// Faults upon the members of a group. Disks are lost only as far as Raft can bear: a majority of every configuration keeps what it had.
+/// </summary>
 internal sealed class RaftNemesis
 {
     private readonly SeededStream random;

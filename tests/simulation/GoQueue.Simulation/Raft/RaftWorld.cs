@@ -92,7 +92,8 @@ internal sealed class RaftWorld
     }
 
     /// <summary>
-    /// Carries one message: late, twice, behind later ones, or not at all. Raft needs none of the order that the port of the product promises.
+    /// Carries one message: late, twice, behind later ones, or not at all. Raft needs none of the order that the port of the product
+    /// promises.
     /// </summary>
     public void Carry(RaftMember from, MemberId to, byte[] bytes)
     {
@@ -204,7 +205,9 @@ internal sealed class RaftWorld
         }
     }
 
-    /// <summary>Somebody does not wait for the first change to be decided. Both may not be under way together (M7); a leader refuses the second.</summary>
+    /// <summary>
+    /// Somebody does not wait for the first change to be decided. Both may not be under way together (M7); a leader refuses the second.
+    /// </summary>
     private void ChangeInHaste(RaftMember leader)
     {
         for (int i = 0; i < Members.Count && leader.Core is { Role: RaftRole.Leader } core; i++)

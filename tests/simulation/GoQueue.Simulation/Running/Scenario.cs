@@ -33,5 +33,7 @@ internal sealed record RunOptions
 
 /// <summary>A world that can be built from a seed and run.</summary>
 /// <param name="Name">Lower case, part of the seed's name on the command line.</param>
-/// <param name="Run">Throws <see cref="World.SimulationFailure"/> when a rule is broken; reports what it had done so far through the second argument.</param>
+/// <param name="Run">
+/// Throws <see cref="World.SimulationFailure"/> when a rule is broken; reports what it had done so far through the second argument.
+/// </param>
 internal sealed record Scenario(string Name, string Description, Func<ulong, RunOptions, Action<World.SimulationLoop>, RunReport> Run);

@@ -4,8 +4,9 @@ using GoQueue.Simulation.Scenarios;
 namespace GoQueue.Simulation.Running;
 
 /// <summary>
-/// The console: <c>[SEED] [--scenario NAME] [--count N] [--from N] [--fresh] [--seconds S] [--steps N] [--jobs J] [--bug NAME] [--lines N] [--history FILE] [--watch] [--verbose]</c>. SEED is a number, for
-/// every scenario, or <c>scenario-number</c>, which is what a failure prints.
+/// The console: <c>[SEED] [--scenario NAME] [--count N] [--from N] [--fresh] [--seconds S] [--steps N] [--jobs J] [--bug NAME] [--lines N]
+/// [--history FILE] [--watch] [--verbose]</c>. SEED is a number, for every scenario, or <c>scenario-number</c>, which is what a failure
+/// prints.
 /// </summary>
 internal static class SimulationCommand
 {

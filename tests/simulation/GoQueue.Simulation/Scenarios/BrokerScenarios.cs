@@ -37,7 +37,10 @@ internal static class BrokerScenarios
         "three whole brokers, members of a group have partitions of their own",
         (seed, options, built) => Run("members", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Exclusive));
 
-    /// <summary>Clocks stay right: by one that is wrong for long, messages come early. What a jump does is a matter of the clock that they are due by.</summary>
+    /// <summary>
+    /// Clocks stay right: by one that is wrong for long, messages come early. What a jump does is a matter of the clock that they are due
+    /// by.
+    /// </summary>
     public static readonly Scenario Delays = new(
         "delays",
         "three whole brokers, messages are published for later",

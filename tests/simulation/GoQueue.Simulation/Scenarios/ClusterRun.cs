@@ -23,7 +23,9 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Scenarios;
 
-/// <summary>Whole brokers, one or several: boots them, lets clients work under faults, heals, and holds everything against what was promised.</summary>
+/// <summary>
+/// Whole brokers, one or several: boots them, lets clients work under faults, heals, and holds everything against what was promised.
+/// </summary>
 internal sealed class ClusterRun
 {
     /// <summary>Members come and go within a run.</summary>
@@ -74,7 +76,8 @@ internal sealed class ClusterRun
             hosts.Add(new SimulatedHost(loop, network, i, new NodeId($"n{i}"), launch => new ClusterBroker(launch, cluster!)) { Neighbours = hosts });
         }
 
-        hasCleaning &= !options.IsJudgedByHistoryAlone && transactions == TransactionLoad.None; // the newest value of a key may be an aborted one; and whether retention might take a record is known from inside only
+        // the newest value of a key may be an aborted one; and whether retention might take a record is known from inside only
+        hasCleaning &= !options.IsJudgedByHistoryAlone && transactions == TransactionLoad.None;
         clockSlips = hasDelays ? new ClockSlips(loop, hosts) : null;
         busyMachines = transactions == TransactionLoad.Many ? new BusyMachines(loop.Seed) : null;
         cluster = Shape(options);
@@ -83,7 +86,8 @@ internal sealed class ClusterRun
         {
             CommittedEnd = options.IsJudgedByHistoryAlone ? static _ => new Offset(long.MaxValue) : checker.CommittedEnd,
             CommittedOf = checker.CommittedOf,
-            StartOf = options.IsJudgedByHistoryAlone ? static _ => new Offset(long.MaxValue) : checker.StartOf, // by the history alone a broker is believed where it begins
+            // by the history alone a broker is believed where it begins
+            StartOf = options.IsJudgedByHistoryAlone ? static _ => new Offset(long.MaxValue) : checker.StartOf,
             NewestImage = options.IsJudgedByHistoryAlone ? NewestKnown : () => checker.Newest,
             HasCleaning = hasCleaning,
             GroupLoad = groups,
@@ -112,7 +116,8 @@ internal sealed class ClusterRun
         SeededStream ids = new(loop.Seed, "message ids");
         for (int i = 0; i < workers; i++)
         {
-            bool isIdempotent = shape.Below(4) > 0 || groups != GroupLoad.None; // a queue knows messages by their names: none may stand there twice
+            // a queue knows messages by their names: none may stand there twice
+            bool isIdempotent = shape.Below(4) > 0 || groups != GroupLoad.None;
             Acks acks = isIdempotent ? Acks.All : (Acks)shape.Below(3);
             bool hasIds = ids.Below(3) == 0;
             clients.Add(new ProducerClient(world, clients.Count, isIdempotent && !hasIds, hasIds ? Acks.All : acks, hasIds));
@@ -216,7 +221,9 @@ internal sealed class ClusterRun
         observer.LookAtTheEnd();
     }
 
-    /// <summary>T9: once every partition is led, readers of committed messages wait behind what clients left open for the time-out and 2 s at most.</summary>
+    /// <summary>
+    /// T9: once every partition is led, readers of committed messages wait behind what clients left open for the time-out and 2 s at most.
+    /// </summary>
     private void AwaitOpenTransactions()
     {
         if (!clients.Exists(static client => client is TransactionClient))
@@ -254,7 +261,8 @@ internal sealed class ClusterRun
         Verdict verdict = world.History.Judge();
         Anomaly? worst = verdict.Errors.FirstOrDefault();
         SimulationFailure.Unless(worst is null, $"{worst?.Definition.Id}", $"the history of the clients shows it: {verdict}; {worst?.Evidence[0]}");
-        string? doubt = verdict.Reasons.FirstOrDefault(static reason => !reason.StartsWith("the linearizability search for", StringComparison.Ordinal)); // many commits without an answer fit in too many orders
+        // many commits without an answer fit in too many orders
+        string? doubt = verdict.Reasons.FirstOrDefault(static reason => !reason.StartsWith("the linearizability search for", StringComparison.Ordinal));
         SimulationFailure.Unless(doubt is null || world.History.Asked == 0, "harness", $"the history is none: {doubt}");
     }
 
@@ -306,7 +314,8 @@ internal sealed class ClusterRun
             MaxSegmentBytes = shape.Below(2) == 0 ? 2048 << shape.Below(4) : hasCleaning ? 8192 : 1 << 30,
             Groups = groups == GroupLoad.Exclusive ? ShortSessions : new GroupOptions { MaxInFlight = GroupSettler.MaxInFlight },
             MaintenanceInterval = hasCleaning ? TimeSpan.FromMilliseconds(300) : TimeSpan.FromSeconds(2),
-            ProducerIdle = mix.ClockJump || clockSlips is not null ? TimeSpan.FromDays(1) : TimeSpan.FromMilliseconds(Math.Max(30_000, 3 * options.Steps)), // longer than the faults make a client repeat a request
+            // longer than the faults make a client repeat a request
+            ProducerIdle = mix.ClockJump || clockSlips is not null ? TimeSpan.FromDays(1) : TimeSpan.FromMilliseconds(Math.Max(30_000, 3 * options.Steps)),
         };
     }
 }

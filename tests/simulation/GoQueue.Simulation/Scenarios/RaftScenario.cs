@@ -8,7 +8,9 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Scenarios;
 
-/// <summary>The Raft core by itself, on a network that loses, repeats and reorders, and on a model of disks that forget what was not flushed.</summary>
+/// <summary>
+/// The Raft core by itself, on a network that loses, repeats and reorders, and on a model of disks that forget what was not flushed.
+/// </summary>
 internal static class RaftScenario
 {
     public static readonly Scenario Scenario = new("raft", "3 to 7 Raft cores under every fault that Raft bears", Run);
@@ -48,7 +50,9 @@ internal static class RaftScenario
         return new RunReport(Scenario.Name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary);
     }
 
-    /// <summary>One leader, and every member of its configuration that is there under that incarnation knows the same to be decided.</summary>
+    /// <summary>
+    /// One leader, and every member of its configuration that is there under that incarnation knows the same to be decided.
+    /// </summary>
     private static bool IsQuiet(RaftWorld world)
     {
         if (world.Leader is not { Core: { HasCommittedInTerm: true } leader })

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace GoQueue.Simulation.World;
 
 /// <summary>
-/// One stream of pseudo-random numbers (xoshiro256**, seeded through splitmix64). Each concern has its own, so that a change in how one concern
-/// draws does not shift what the others get from the same seed.
+/// One stream of pseudo-random numbers (xoshiro256**, seeded through splitmix64). Each concern has its own, so that a change in how one
+/// concern draws does not shift what the others get from the same seed.
 /// </summary>
 internal sealed class SeededStream
 {

@@ -36,7 +36,9 @@ internal sealed class SimulatedProcess
     /// <summary>Stopped by a signal: it runs nothing, its clocks go on, its machine answers for it.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Asked after every step of this process and before it sends: a disk that crashed inside the step takes the process along.</summary>
+    /// <summary>
+    /// Asked after every step of this process and before it sends: a disk that crashed inside the step takes the process along.
+    /// </summary>
     public Func<bool>? HasDied { get; set; }
 
     internal List<ScheduledEvent> Held { get; } = [];

@@ -3,8 +3,8 @@ using GoQueue.Core.Scheduling;
 namespace GoQueue.Simulation.World;
 
 /// <summary>
-/// Turns of one process: each is one event, later than it was asked by as long as the disk seems to take. Turns of several objects change places
-/// with each other; that is all a scheduler promises.
+/// Turns of one process: each is one event, later than it was asked by as long as the disk seems to take. Turns of several objects change
+/// places with each other; that is all a scheduler promises.
 /// </summary>
 internal sealed class SimulatedTurns(SimulatedProcess process) : ITurnScheduler
 {

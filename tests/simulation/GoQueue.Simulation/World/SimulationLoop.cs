@@ -4,8 +4,8 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Simulation.World;
 
 /// <summary>
-/// The one thread and the one clock of a simulated world. Everything that happens is an event with a due time; a step runs the earliest. Time
-/// stands still inside a step and jumps between steps.
+/// The one thread and the one clock of a simulated world. Everything that happens is an event with a due time; a step runs the earliest.
+/// Time stands still inside a step and jumps between steps.
 /// </summary>
 internal sealed class SimulationLoop
 {
@@ -44,7 +44,10 @@ internal sealed class SimulationLoop
     /// <summary>Runs after every event, with the process it belonged to.</summary>
     public Action<SimulatedProcess?>? AfterStep { get; set; }
 
-    /// <summary>A process whose disk crashed inside the step, before anything of it is taken away: what it said in the step before the crash is on its way.</summary>
+    /// <summary>
+    /// A process whose disk crashed inside the step, before anything of it is taken away: what it said in the step before the crash is on
+    /// its way.
+    /// </summary>
     public Action<SimulatedProcess>? Dying { get; set; }
 
     /// <summary>A process whose disk crashed inside the step; it is told before anything else happens.</summary>
@@ -91,7 +94,10 @@ internal sealed class SimulationLoop
         }
     }
 
-    /// <summary>Runs events until the time is reached, the step count is reached or <paramref name="isDone"/> says so. False when nothing is left to run.</summary>
+    /// <summary>
+    /// Runs events until the time is reached, the step count is reached or <paramref name="isDone"/> says so. False when nothing is left to
+    /// run.
+    /// </summary>
     public bool Run(long untilTime, long untilStep, Func<bool>? isDone = null)
     {
         SynchronizationContext? outer = SynchronizationContext.Current;

@@ -3,7 +3,9 @@ using System.Text;
 namespace GoQueue.Simulation.World;
 
 /// <summary>What happened, in order: a digest of everything, and the newest entries to print when a run fails.</summary>
-/// <remarks>Entries are numbers and objects; they are made into text only on failure, because a run records tens of thousands of them.</remarks>
+/// <remarks>
+/// Entries are numbers and objects; they are made into text only on failure, because a run records tens of thousands of them.
+/// </remarks>
 internal sealed class Trace
 {
     private Entry[] newest = new Entry[1024];

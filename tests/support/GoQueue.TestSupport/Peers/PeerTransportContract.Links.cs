@@ -91,7 +91,8 @@ public abstract partial class PeerTransportContract
             await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
             return new Error(ErrorCode.Internal, "never");
         });
-        Result<SharedBuffer> reply = await world.ResultAsync(a.CallAsync(b, [1], timeoutMilliseconds: 3_000)); // three times the time-out for silence
+        // three times the time-out for silence
+        Result<SharedBuffer> reply = await world.ResultAsync(a.CallAsync(b, [1], timeoutMilliseconds: 3_000));
         Assert.Equal(ErrorCode.Timeout, reply.Error.Code);
         Assert.Equal(before, a.Changes(B).Length + b.Changes(A).Length);
     }

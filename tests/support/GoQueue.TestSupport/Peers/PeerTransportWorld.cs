@@ -4,14 +4,14 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Testing.Peers;
 
 /// <summary>
-/// Some nodes and the network between them, as the contract suite of <see cref="IPeerTransport"/> needs them. The suite never waits by itself:
-/// a simulated world runs its clock in <see cref="UntilAsync"/> and <see cref="ResultAsync{T}"/>, a real one waits.
+/// Some nodes and the network between them, as the contract suite of <see cref="IPeerTransport"/> needs them. The suite never waits by
+/// itself: a simulated world runs its clock in <see cref="UntilAsync"/> and <see cref="ResultAsync{T}"/>, a real one waits.
 /// </summary>
 public abstract class PeerTransportWorld : IAsyncDisposable
 {
     /// <summary>
-    /// Starts a node that was never started or has been stopped: it listens, and reaches nobody until its peers are set. The address of a node stays
-    /// the same over its starts.
+    /// Starts a node that was never started or has been stopped: it listens, and reaches nobody until its peers are set. The address of a
+    /// node stays the same over its starts.
     /// </summary>
     public abstract IPeerTransport Start(NodeId node, Guid incarnation);
 

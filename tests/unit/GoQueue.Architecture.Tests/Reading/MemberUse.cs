@@ -1,11 +1,15 @@
 namespace GoQueue.Architecture.Tests.Reading;
 
 /// <summary>One place where compiled code names a member or a type of another assembly.</summary>
-/// <param name="InType">Full name of the outermost type the code was written in: async methods, iterators and lambdas count as their owner.</param>
+/// <param name="InType">
+/// Full name of the outermost type the code was written in: async methods, iterators and lambdas count as their owner.
+/// </param>
 /// <param name="InMethod">The compiled method, for example <c>&lt;RunAsync&gt;d__4.MoveNext</c>.</param>
 /// <param name="Type">Full name of the used type.</param>
 /// <param name="Member">Metadata name of the used member; empty when only the type is named.</param>
-/// <param name="Parameters">Parameter types as documentation ids spell them, for example <c>(System.Int32)</c>; empty when there are none.</param>
+/// <param name="Parameters">
+/// Parameter types as documentation ids spell them, for example <c>(System.Int32)</c>; empty when there are none.
+/// </param>
 internal readonly record struct MemberUse(string InType, string InMethod, string Type, string Member, string Parameters)
 {
     /// <summary>Whether a documentation id as written in a banned-symbol list names what is used here.</summary>

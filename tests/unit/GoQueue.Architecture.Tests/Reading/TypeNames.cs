@@ -3,7 +3,9 @@ using System.Reflection.Metadata;
 
 namespace GoQueue.Architecture.Tests.Reading;
 
-/// <summary>Type names as documentation ids spell them. A constructed generic type is known by its definition: <c>System.Threading.Tasks.Task`1</c>.</summary>
+/// <summary>
+/// Type names as documentation ids spell them. A constructed generic type is known by its definition: <c>System.Threading.Tasks.Task`1</c>.
+/// </summary>
 internal sealed class TypeNames : ISignatureTypeProvider<string, object?>
 {
     public static readonly TypeNames Decoder = new();

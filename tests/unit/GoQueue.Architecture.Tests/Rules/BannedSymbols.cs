@@ -7,10 +7,13 @@ internal static class BannedSymbols
 {
     public const string File = "src/BannedSymbols.txt";
 
-    /// <summary>Beyond the list that the compiler reads: things that only matter as compiled, or that a whole namespace stands for.</summary>
+    /// <summary>
+    /// Beyond the list that the compiler reads: things that only matter as compiled, or that a whole namespace stands for.
+    /// </summary>
     public static readonly string[] Beyond =
     [
-        // Ordered by a hash that differs between processes: replicas that iterate over one disagree. Sorted collections or integer keys instead.
+        // Ordered by a hash that differs between processes: replicas that iterate over one disagree. Sorted collections or integer keys
+        // instead.
         "T:System.Collections.Immutable.ImmutableDictionary",
         "T:System.Collections.Immutable.ImmutableDictionary`2",
         "T:System.Collections.Immutable.ImmutableHashSet",
@@ -65,7 +68,9 @@ internal static class BannedSymbols
         .Where(type => Namespaces.Any(space => type.StartsWith(space + ".", StringComparison.Ordinal)) && !IsProtoSource(assembly, type))
         .Select(type => $"{assembly.Name} mentions {type}");
 
-    /// <summary>protobuf-net has this namespace too, for what its parser reads of schemas; the messages of our own protocol are elsewhere.</summary>
+    /// <summary>
+    /// protobuf-net has this namespace too, for what its parser reads of schemas; the messages of our own protocol are elsewhere.
+    /// </summary>
     private static bool IsProtoSource(CompiledAssembly assembly, string type) => assembly.Name == "GoQueue.Schemas" && type.StartsWith("Google.Protobuf.Reflection.", StringComparison.Ordinal);
 
     /// <summary>Types that call native code, which could be anything.</summary>

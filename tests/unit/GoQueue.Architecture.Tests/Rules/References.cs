@@ -85,7 +85,9 @@ internal static class References
     private static bool IsTest(string friend) =>
         friend.EndsWith(".Tests", StringComparison.Ordinal) || friend is "GoQueue.Testing" or "GoQueue.Simulation" or "GoQueue.Benchmarks" or "GoQueue.Fuzz" or "GoQueue.FaultyServer";
 
-    /// <summary>The other engine of the metadata quorum is a part of the same module that only its package keeps apart (ADR 0027).</summary>
+    /// <summary>
+    /// The other engine of the metadata quorum is a part of the same module that only its package keeps apart (ADR 0027).
+    /// </summary>
     private static bool IsEngineOf(Project project, string friend) => (project.Name, friend) is ("GoQueue.Consensus", "GoQueue.Consensus.DotNext");
 
     private static bool IsBaseLibrary(string reference) =>

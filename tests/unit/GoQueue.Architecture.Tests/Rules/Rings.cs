@@ -1,7 +1,9 @@
 namespace GoQueue.Architecture.Tests.Rules;
 
 /// <summary>One project of <c>src</c>: where it stands and what it may see.</summary>
-/// <param name="Ring">0 kernel, 1 pure state machines and storage, 2 async loops, 3 hosts and libraries for users (DESIGN section 2).</param>
+/// <param name="Ring">
+/// 0 kernel, 1 pure state machines and storage, 2 async loops, 3 hosts and libraries for users (DESIGN section 2).
+/// </param>
 /// <param name="Projects">Projects of ours it may reference, directly or by what they bring along.</param>
 /// <param name="Packages">Packages it may reference. A third-party package stays in one room.</param>
 /// <param name="Assemblies">Assemblies outside the shared framework that its code may call; a trailing * stands for any ending.</param>

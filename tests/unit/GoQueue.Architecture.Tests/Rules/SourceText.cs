@@ -48,7 +48,9 @@ internal static partial class SourceText
     public static IEnumerable<string> UnsafeReaders(string file, string text) =>
         Unsafe().Matches(text).Select(match => $"{file} uses {match.Value}, which makes whatever the bytes name");
 
-    /// <summary>LINQ asks such a dictionary for its count and then lets it fill an array: one that changes in between leaves holes in it, or fails.</summary>
+    /// <summary>
+    /// LINQ asks such a dictionary for its count and then lets it fill an array: one that changes in between leaves holes in it, or fails.
+    /// </summary>
     public static IEnumerable<string> CopiesOfChangingDictionaries(string file, string text) =>
         from dictionary in ConcurrentDictionaries().Matches(text).Select(static match => match.Groups[1].Value).Distinct()
         from copy in Regex.Matches(text, $@"(?:\b{dictionary}[.](?:Order|OrderBy|OrderByDescending|ToList|Reverse)\b|\[[.][.] ?{dictionary}\])")

@@ -2,7 +2,9 @@ using GoQueue.Architecture.Tests.Reading;
 
 namespace GoQueue.Architecture.Tests.Rules;
 
-/// <summary>How tasks are awaited: nothing blocks on one, nothing is fired and forgotten, and who owns the scheduler is decided per ring.</summary>
+/// <summary>
+/// How tasks are awaited: nothing blocks on one, nothing is fired and forgotten, and who owns the scheduler is decided per ring.
+/// </summary>
 internal static class Tasks
 {
     private const string Services = "System.Runtime.CompilerServices.";

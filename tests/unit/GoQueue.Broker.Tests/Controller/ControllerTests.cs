@@ -115,7 +115,9 @@ public sealed class ControllerTests
         int Fences() => members.Metadata.Log.Count(command => command is AlterBrokerCommand { Change: BrokerChange.Fence });
     }
 
-    /// <summary>Seed disks-110: who is no controller hears no heartbeats, and kept the refusal of a process that had long been replaced.</summary>
+    /// <summary>
+    /// Seed disks-110: who is no controller hears no heartbeats, and kept the refusal of a process that had long been replaced.
+    /// </summary>
     [Fact]
     public void A_new_controller_does_not_hold_an_earlier_restart_against_a_broker()
     {
@@ -135,7 +137,10 @@ public sealed class ControllerTests
         int Fences() => members.Metadata.Log.Count(command => command is AlterBrokerCommand { Node.Value: "n3", Change: BrokerChange.Fence });
     }
 
-    /// <summary>Soak, disks-1795279386117: the fresh time-out that a new controller gives everybody brought a dead broker back, and it was made a leader.</summary>
+    /// <summary>
+    /// Soak, disks-1795279386117: the fresh time-out that a new controller gives everybody brought a dead broker back, and it was made a
+    /// leader.
+    /// </summary>
     [Fact]
     public void A_new_controller_unfences_nobody_whom_it_has_not_heard()
     {
@@ -342,7 +347,8 @@ public sealed class ControllerTests
         members.Start(3, onOtherDisk: true);
         members.Peers.Tell(Node(3), PeerLinkState.Up);
         members.Context.For(TimeSpan.FromSeconds(3));
-        Assert.DoesNotContain(members.Metadata.Steps, step => step.StartsWith("remove", StringComparison.Ordinal)); // it was heard of as the old one just now
+        // it was heard of as the old one just now
+        Assert.DoesNotContain(members.Metadata.Steps, step => step.StartsWith("remove", StringComparison.Ordinal));
         members.Metadata.SilentFor = TimeSpan.FromSeconds(4);
         members.Until(() => members.Metadata.Members.Contains(Member(3)), 5000, "the new disk is a member");
         Assert.DoesNotContain(old, members.Metadata.Members);

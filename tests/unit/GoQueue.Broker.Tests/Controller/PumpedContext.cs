@@ -2,7 +2,9 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Controller;
 
-/// <summary>Everything asynchronous of a test on the thread of the test, in order, on a clock that it moves: the same run every time.</summary>
+/// <summary>
+/// Everything asynchronous of a test on the thread of the test, in order, on a clock that it moves: the same run every time.
+/// </summary>
 internal sealed class PumpedContext : SynchronizationContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> posted = new();

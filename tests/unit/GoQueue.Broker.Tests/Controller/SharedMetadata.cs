@@ -6,7 +6,9 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Tests.Controller;
 
-/// <summary>One metadata state for several nodes, with a leader that the test names. A node that is cut off decides nothing and sees nothing new.</summary>
+/// <summary>
+/// One metadata state for several nodes, with a leader that the test names. A node that is cut off decides nothing and sees nothing new.
+/// </summary>
 internal sealed class SharedMetadata
 {
     private readonly List<NodeMetadata> nodes = [];

@@ -14,7 +14,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Broker.Tests.Controller;
 
-/// <summary>The members of a cluster n1, n2, ... with the production registration, controller and requests, over one shared metadata state.</summary>
+/// <summary>
+/// The members of a cluster n1, n2, ... with the production registration, controller and requests, over one shared metadata state.
+/// </summary>
 internal sealed class TestMembers : IDisposable
 {
     private readonly SortedDictionary<NodeId, Host> hosts = [];

@@ -34,7 +34,10 @@ public sealed class DelayedFailoverTests
         Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Api.Delayed.CancelAsync(cluster.Partition, far + 1, default)).Code);
     }
 
-    /// <summary>Goal: a repeated cancellation is not answered from a first one that may be lost. Method: the second leader has its record, the third never gets it.</summary>
+    /// <summary>
+    /// Goal: a repeated cancellation is not answered from a first one that may be lost. Method: the second leader has its record, the third
+    /// never gets it.
+    /// </summary>
     [Fact]
     public async Task DL5_a_cancellation_that_is_not_committed_is_no_answer_for_the_next()
     {
@@ -61,7 +64,10 @@ public sealed class DelayedFailoverTests
         Assert.Equal(1, (await cluster["n3"].Broker.Api.Delayed.ListAsync(Topic(cluster), 10, default)).Value.Count);
     }
 
-    /// <summary>Goal: the files of what waits go to a replica that begins anew, and it delivers from them as a leader. Method: more than fits into the memory, and segments that are retired at once.</summary>
+    /// <summary>
+    /// Goal: the files of what waits go to a replica that begins anew, and it delivers from them as a leader. Method: more than fits into
+    /// the memory, and segments that are retired at once.
+    /// </summary>
     [Fact]
     public async Task A_replica_that_begins_at_the_log_start_gets_what_waits_from_before()
     {

@@ -152,7 +152,10 @@ public sealed class DelayedTests
         Assert.Equal(["a", "b", "c", "d", "e"], (await ReadAsync(broker, partition)).Select(static record => record.Split('=')[1]));
     }
 
-    /// <summary>Goal: one message waits under a schedule key, whoever publishes at the same time and wherever the old one lies. Method: more than fits into the memory between the first and the last.</summary>
+    /// <summary>
+    /// Goal: one message waits under a schedule key, whoever publishes at the same time and wherever the old one lies. Method: more than
+    /// fits into the memory between the first and the last.
+    /// </summary>
     [Fact]
     public async Task DL5_a_schedule_key_names_one_message()
     {
@@ -224,7 +227,10 @@ public sealed class DelayedTests
             "what was moved to the past comes at once");
     }
 
-    /// <summary>Goal: what waits survives the segments that brought it, restarts, and the joining of files. Method: more than fits into the memory, with retention of a minute, due after two hours.</summary>
+    /// <summary>
+    /// Goal: what waits survives the segments that brought it, restarts, and the joining of files. Method: more than fits into the memory,
+    /// with retention of a minute, due after two hours.
+    /// </summary>
     [Fact]
     public async Task What_waits_survives_the_retention_of_the_segment_that_brought_it()
     {
@@ -265,7 +271,10 @@ public sealed class DelayedTests
         Assert.Equal(Enumerable.Range(0, 200).Where(static i => i != 42).OrderBy(static i => (i % 7, i)), read);
     }
 
-    /// <summary>A machine whose clock was an hour ahead gets the right time: what was due within that hour is there, and all that comes later comes at its time.</summary>
+    /// <summary>
+    /// A machine whose clock was an hour ahead gets the right time: what was due within that hour is there, and all that comes later comes
+    /// at its time.
+    /// </summary>
     [Fact]
     public async Task DL6_a_clock_that_was_far_ahead_holds_up_nothing_when_it_is_right_again()
     {
@@ -286,7 +295,10 @@ public sealed class DelayedTests
         Assert.Equal(1, (await ListAsync(broker, partition)).Count);
     }
 
-    /// <summary>Goal: a delayed publish is safe to repeat by its id (U2), also when it has been delivered, and when another message of its schedule key has taken its place.</summary>
+    /// <summary>
+    /// Goal: a delayed publish is safe to repeat by its id (U2), also when it has been delivered, and when another message of its schedule
+    /// key has taken its place.
+    /// </summary>
     [Fact]
     public async Task U2_a_repeat_of_a_delayed_message_is_answered_with_the_place_of_the_first()
     {

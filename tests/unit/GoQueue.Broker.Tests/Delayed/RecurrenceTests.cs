@@ -27,7 +27,8 @@ public sealed class RecurrenceTests
     [InlineData("30 2 * * *", "2026-03-28T00:00:00Z", "2026-03-28T01:30:00Z 2026-03-29T01:00:00Z 2026-03-30T00:30:00Z")]
     [InlineData("*/30 * * * *", "2026-03-29T00:15:00Z", "2026-03-29T00:30:00Z 2026-03-29T01:00:00Z 2026-03-29T01:30:00Z")]
 
-    // On 25 October 2026 at 3:00 they show 2:00 again. What comes once a day comes the first time; what comes every so often goes on through both hours.
+    // On 25 October 2026 at 3:00 they show 2:00 again. What comes once a day comes the first time; what comes every so often goes on
+    // through both hours.
     [InlineData("30 2 * * *", "2026-10-24T00:00:00Z", "2026-10-24T00:30:00Z 2026-10-25T00:30:00Z 2026-10-26T01:30:00Z")]
     [InlineData("*/30 * * * *", "2026-10-25T00:15:00Z", "2026-10-25T00:30:00Z 2026-10-25T01:00:00Z 2026-10-25T01:30:00Z 2026-10-25T02:00:00Z")]
     public void DL9_a_cron_expression_is_read_in_Berlin(string cron, string after, string expected)

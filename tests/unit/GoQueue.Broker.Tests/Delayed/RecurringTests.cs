@@ -68,7 +68,10 @@ public sealed class RecurringTests
         Assert.InRange((await RunsAsync(broker, partition))[1], right, right + 300_000);
     }
 
-    /// <summary>Goal: a failover skips nothing, a long downtime is made up for once. Method: the broker is killed, and comes back after three minutes, then after three hours.</summary>
+    /// <summary>
+    /// Goal: a failover skips nothing, a long downtime is made up for once. Method: the broker is killed, and comes back after three
+    /// minutes, then after three hours.
+    /// </summary>
     [Theory]
     [InlineData(180, 3)]
     [InlineData(3 * 3600, 1)]
@@ -90,7 +93,10 @@ public sealed class RecurringTests
         Assert.Equal(newest + 60_000, (await broker.Schedules.GetAsync(Topic(broker, partition), "pulse", default)).Value.NextRun.Value);
     }
 
-    /// <summary>Goal: a schedule that is behind everything delivered loses no run. Method: its first leader had a clock that was three minutes behind.</summary>
+    /// <summary>
+    /// Goal: a schedule that is behind everything delivered loses no run. Method: its first leader had a clock that was three minutes
+    /// behind.
+    /// </summary>
     [Fact]
     public async Task DL9_a_schedule_that_is_behind_the_others_catches_up()
     {

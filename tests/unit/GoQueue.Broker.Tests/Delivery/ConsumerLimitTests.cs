@@ -32,7 +32,8 @@ public sealed class ConsumerLimitTests
         List<Delivered> held = [.. await orders.PollAsync(max: 700), .. await invoices.PollAsync(max: 10_000), .. await orders.PollAsync(max: 10_000)];
         Assert.Equal(1000, held.Count);
         Assert.Equal(1200 - 700, (await new Worker(broker.Groups, "billing", "orders", "other").PollAsync(max: 10_000)).Count);
-        Assert.Equal(1000, (await new Worker(broker.Groups, "audit", "orders").PollAsync(max: 10_000)).Count); // in another group it counts anew
+        // in another group it counts anew
+        Assert.Equal(1000, (await new Worker(broker.Groups, "audit", "orders").PollAsync(max: 10_000)).Count);
 
         Task<IReadOnlyList<Delivered>> waiting = invoices.PollAsync(wait: TimeSpan.FromHours(1));
         Assert.False(waiting.IsCompleted);

@@ -130,7 +130,8 @@ public sealed class DeadLetterTests
             Assert.Empty(await worker.PollAsync());
         }
 
-        Assert.InRange((await broker.OffsetsAsync(partition)).HighWatermark.Value, settled, settled + 1); // nobody waited for the marker of the one transaction that failed
+        // nobody waited for the marker of the one transaction that failed
+        Assert.InRange((await broker.OffsetsAsync(partition)).HighWatermark.Value, settled, settled + 1);
         GroupPartition stand = Assert.Single((await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions);
         Assert.StartsWith("DISK_FULL: no space left on the disk", stand.DeadLetterError, StringComparison.Ordinal);
 

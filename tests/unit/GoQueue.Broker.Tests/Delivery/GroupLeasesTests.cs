@@ -52,7 +52,10 @@ public sealed class GroupLeasesTests
         Assert.False(leases.TryExpire(Soon, out _));
     }
 
-    /// <summary>Who has a partition of his own commits an offset, and with it everything before it: so nothing may come out of order because of when it was given back.</summary>
+    /// <summary>
+    /// Who has a partition of his own commits an offset, and with it everything before it: so nothing may come out of order because of when
+    /// it was given back.
+    /// </summary>
     [Fact]
     public void What_waits_comes_lowest_first_whenever_it_came_back()
     {

@@ -12,7 +12,10 @@ namespace GoQueue.Broker.Tests.Delivery;
 /// <summary>A partition goes to another member of an exclusive group.</summary>
 public sealed class HandoverTests
 {
-    /// <summary>A slow disk holds the last commit of an owner until its session is over; then that and the first poll of the next one are answered together, in any order.</summary>
+    /// <summary>
+    /// A slow disk holds the last commit of an owner until its session is over; then that and the first poll of the next one are answered
+    /// together, in any order.
+    /// </summary>
     [Fact]
     public async Task O5_the_next_owner_begins_behind_a_commit_that_was_under_way()
     {

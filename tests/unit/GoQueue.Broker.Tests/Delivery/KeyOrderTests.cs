@@ -104,7 +104,10 @@ public sealed class KeyOrderTests
         Assert.Equal(ErrorCode.GroupTypeMismatch, (await broker.Groups.PollAsync(poll, CancellationToken.None)).Error.Code);
     }
 
-    /// <summary>Goal: whatever consumers do, a message comes only when all before it in its key are done, and everything is done at last. Method: random consumers against that rule.</summary>
+    /// <summary>
+    /// Goal: whatever consumers do, a message comes only when all before it in its key are done, and everything is done at last. Method:
+    /// random consumers against that rule.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -28,7 +28,9 @@ public sealed class MemberPollTests
         });
     }
 
-    /// <summary>One leader dies with its answer after another one has leased messages to the same poll: waiting for more would lose both.</summary>
+    /// <summary>
+    /// One leader dies with its answer after another one has leased messages to the same poll: waiting for more would lose both.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -70,7 +72,9 @@ public sealed class MemberPollTests
         });
     }
 
-    /// <summary>The leader handed something out that never came: its answer was lost between nodes, or a poll arrived that the member had given up.</summary>
+    /// <summary>
+    /// The leader handed something out that never came: its answer was lost between nodes, or a poll arrived that the member had given up.
+    /// </summary>
     [Fact]
     public async Task A_member_that_tells_what_it_got_passes_over_nothing()
     {
@@ -86,15 +90,16 @@ public sealed class MemberPollTests
             Assert.Equal(["a", "b"], Worker.Read(first).Concat(Worker.Read(second)).Select(message => message.Value));
             await broker.Groups.CommitAsync(new CommitRequest("readers", poll.Member, [new CommittedPosition(partition, new Offset(2))]), CancellationToken.None);
 
-            (await broker.Groups.PollAsync(poll with { Received = first.Received }, CancellationToken.None)).Value.Dispose(); // nobody waits for it
+            // nobody waits for it
+            (await broker.Groups.PollAsync(poll with { Received = first.Received }, CancellationToken.None)).Value.Dispose();
             using PollResult rest = (await broker.Groups.PollAsync(poll with { MaxMessages = 10, Received = second.Received }, CancellationToken.None)).Value;
             Assert.Equal(["c", "d"], Worker.Read(rest).Select(message => message.Value));
         });
     }
 
     /// <summary>
-    /// Goal: a member may commit by offset, so nothing before what it is given may be left for later. Method: messages with state records between them, so that many leases come back at once, to the next
-    /// owner or after a lost answer, and something new behind them.
+    /// Goal: a member may commit by offset, so nothing before what it is given may be left for later. Method: messages with state records
+    /// between them, so that many leases come back at once, to the next owner or after a lost answer, and something new behind them.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -133,7 +138,9 @@ public sealed class MemberPollTests
         });
     }
 
-    /// <summary>Goal: a reset under a member's feet holds. Method: the member has read on without a commit, and commits only afterwards.</summary>
+    /// <summary>
+    /// Goal: a reset under a member's feet holds. Method: the member has read on without a commit, and commits only afterwards.
+    /// </summary>
     [Fact]
     public async Task A_member_goes_on_where_a_planned_reset_has_put_its_group()
     {

@@ -28,7 +28,9 @@ public sealed class QueueFailoverTests
         Assert.Empty(await anywhere.PollAsync());
     }
 
-    /// <summary>Method: the leader is cut off from the others, not from its workers; the next one leads and a worker acknowledges everything there.</summary>
+    /// <summary>
+    /// Method: the leader is cut off from the others, not from its workers; the next one leads and a worker acknowledges everything there.
+    /// </summary>
     [Fact]
     public async Task Q2_a_leader_that_has_not_heard_of_the_next_one_hands_out_nothing()
     {

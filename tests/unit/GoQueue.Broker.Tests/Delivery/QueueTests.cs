@@ -43,7 +43,10 @@ public sealed class QueueTests
         Assert.Equal(30, (await new Worker(broker.Groups, "audit", "orders").PollAsync()).Count); // another group has its own view
     }
 
-    /// <summary>Goal: one poll finds the most urgent message of all partitions. Method: polls that one partition alone could fill, wherever they begin.</summary>
+    /// <summary>
+    /// Goal: one poll finds the most urgent message of all partitions. Method: polls that one partition alone could fill, wherever they
+    /// begin.
+    /// </summary>
     [Fact]
     public async Task P1_a_poll_begins_where_the_most_urgent_message_is()
     {
@@ -353,7 +356,10 @@ public sealed class QueueTests
         Assert.Equal("d", Assert.Single(await worker.PollAsync()).Value);
     }
 
-    /// <summary>As people of other brokers report it: a group that was away for longer than its positions are kept must not begin anew with everything.</summary>
+    /// <summary>
+    /// As people of other brokers report it: a group that was away for longer than its positions are kept must not begin anew with
+    /// everything.
+    /// </summary>
     [Fact]
     public async Task A_group_that_was_idle_for_long_goes_on_where_it_was()
     {

@@ -60,7 +60,10 @@ public sealed class SplitTests
             (await broker.Partitions.PublishAsync(new PublishRequest(parent, Batches.Of("a"), acks) { KnownPartitions = partitions })).Error.Code;
     }
 
-    /// <summary>1. The parent has a message that no follower has. 2. Its keys get a partition of their own. 3. A later message for that one has to wait: the first could still be lost, or come after it.</summary>
+    /// <summary>
+    /// 1. The parent has a message that no follower has. 2. Its keys get a partition of their own. 3. A later message for that one has to
+    ///    wait: the first could still be lost, or come after it.
+    /// </summary>
     [Fact]
     public async Task Z4_an_added_partition_takes_messages_when_the_end_of_its_keys_in_the_old_one_is_committed()
     {

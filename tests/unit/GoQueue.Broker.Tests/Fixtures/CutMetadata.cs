@@ -6,7 +6,9 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Broker.Tests.Fixtures;
 
-/// <summary>The metadata as one node sees it, which may be cut off: then it knows what it knew, decides nothing and is confirmed by nobody.</summary>
+/// <summary>
+/// The metadata as one node sees it, which may be cut off: then it knows what it knew, decides nothing and is confirmed by nobody.
+/// </summary>
 internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuorum
 {
     private volatile MetadataImage? frozen;

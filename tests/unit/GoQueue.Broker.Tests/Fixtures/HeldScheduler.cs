@@ -3,7 +3,9 @@ using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Broker.Tests.Fixtures;
 
-/// <summary>Gives turns on the thread that asks, or holds them until the test says so: then what waits is visible, and nothing races.</summary>
+/// <summary>
+/// Gives turns on the thread that asks, or holds them until the test says so: then what waits is visible, and nothing races.
+/// </summary>
 internal sealed class HeldScheduler : ITurnScheduler
 {
     private readonly ConcurrentQueue<ITurn> waiting = new();

@@ -4,7 +4,9 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Tests.Fixtures;
 
-/// <summary>A network in memory: calls reach the handler of the other node, unless one of the two is cut off. For tests of what stands on the port.</summary>
+/// <summary>
+/// A network in memory: calls reach the handler of the other node, unless one of the two is cut off. For tests of what stands on the port.
+/// </summary>
 internal sealed class MemoryNetwork
 {
     private readonly ConcurrentDictionary<NodeId, MemoryPeers> nodes = new();
@@ -54,7 +56,10 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
     /// <summary>Changes what is about to be delivered to this node; for damage on the way.</summary>
     public Action<SharedBuffer>? OnReply { get; set; }
 
-    /// <summary>How an answer travels to this node: completes when it arrives; true when it is lost: the call has no outcome, others go on. One that never completes is lost without a word.</summary>
+    /// <summary>
+    /// How an answer travels to this node: completes when it arrives; true when it is lost: the call has no outcome, others go on. One that
+    /// never completes is lost without a word.
+    /// </summary>
     public Func<PeerMessageKind, Task<bool>>? LosesAnswer { get; set; }
 
     public void SetPeers(IReadOnlyList<PeerAddress> peers)

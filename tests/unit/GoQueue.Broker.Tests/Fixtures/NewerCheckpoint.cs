@@ -40,7 +40,8 @@ internal static class NewerCheckpoint
         }
 
         slot[2] = 99;
-        byte[] place = [.. id.Topic.Value.ToByteArray(bigEndian: true), 0, 0, 0, 0, .. "checkpoint"u8]; // docs/internals/formats/checkpoint.md
+        // docs/internals/formats/checkpoint.md
+        byte[] place = [.. id.Topic.Value.ToByteArray(bigEndian: true), 0, 0, 0, 0, .. "checkpoint"u8];
         BinaryPrimitives.WriteInt32BigEndian(place.AsSpan(16), id.Partition.Value);
         BinaryPrimitives.WriteUInt32BigEndian(slot[4..], Crc32C.Append(Crc32C.Append(Crc32C.Compute(place), slot[..4]), slot[8..48]));
     }

@@ -25,7 +25,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Broker.Tests.Fixtures;
 
-/// <summary>A broker with its real metadata log over a virtual disk. Disposing it is a clean stop; leaving it out and crashing the disk is not.</summary>
+/// <summary>
+/// A broker with its real metadata log over a virtual disk. Disposing it is a clean stop; leaving it out and crashing the disk is not.
+/// </summary>
 internal sealed class TestBroker : IAsyncDisposable
 {
     private readonly TestMeters meters = new();
@@ -57,7 +59,8 @@ internal sealed class TestBroker : IAsyncDisposable
         };
         metadata = RaftMetadataLog.Open(root.Subdirectory("metadata"), new Genesis("test", [self], []), new RaftOptions(), environment);
         root.Sync();
-        BrokerOptions options = new() { Node = new NodeId("n1"), Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero } }; // on a clock that stands still
+        // on a clock that stands still
+        BrokerOptions options = new() { Node = new NodeId("n1"), Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero } };
         node = BrokerNode.OpenAsync(configure?.Invoke(options) ?? options, BrokerSide(), root, metadata).GetAwaiter().GetResult();
     }
 
@@ -140,7 +143,10 @@ internal sealed class TestBroker : IAsyncDisposable
     public async Task<PublishReceipt> PublishAsync(TopicPartition partition, SharedBuffer batch, Acks acks = Acks.All) =>
         await Partitions.PublishAsync(new PublishRequest(partition, batch, acks));
 
-    /// <summary>Has the partition on a volume of its own that is full, until <see cref="VirtualDisk.FullVolume"/> is null again: not even a small message fits what its log had taken before.</summary>
+    /// <summary>
+    /// Has the partition on a volume of its own that is full, until <see cref="VirtualDisk.FullVolume"/> is null again: not even a small
+    /// message fits what its log had taken before.
+    /// </summary>
     public async Task FillAsync(TopicPartition partition)
     {
         Disk.FullVolume = partition.ToString();

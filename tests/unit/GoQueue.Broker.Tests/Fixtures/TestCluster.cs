@@ -18,8 +18,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace GoQueue.Broker.Tests.Fixtures;
 
 /// <summary>
-/// Brokers with real threads and clocks over virtual disks and a network in memory. The metadata quorum is one log that all of them see; the test
-/// decides what a controller would: fences, elections.
+/// Brokers with real threads and clocks over virtual disks and a network in memory. The metadata quorum is one log that all of them see;
+/// the test decides what a controller would: fences, elections.
 /// </summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
@@ -269,7 +269,10 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
 
     public async Task<PublishReceipt> PublishAsync(SharedBuffer batch, Acks acks = Acks.All) => await Broker.Api.Partitions.PublishAsync(new PublishRequest(cluster.Partition, batch, acks));
 
-    /// <summary>Everything there is to read here. A follower serves once it knows that it is in sync and its log is not being cut; that is waited for.</summary>
+    /// <summary>
+    /// Everything there is to read here. A follower serves once it knows that it is in sync and its log is not being cut; that is waited
+    /// for.
+    /// </summary>
     public async Task<List<string>> ReadAllAsync(bool fromFollower = false)
     {
         List<string> records = [];

@@ -20,7 +20,10 @@ internal sealed class Worker(IGroupRequests groups, string group, string topic, 
         return Read(result);
     }
 
-    /// <summary>One message, which may have to come back first: what a lease that ran out holds comes a moment later, when somebody has looked at the clock.</summary>
+    /// <summary>
+    /// One message, which may have to come back first: what a lease that ran out holds comes a moment later, when somebody has looked at
+    /// the clock.
+    /// </summary>
     public async Task<Delivered> NextAsync(TimeSpan visibility)
     {
         IReadOnlyList<Delivered> got = [];

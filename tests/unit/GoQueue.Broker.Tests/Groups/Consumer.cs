@@ -41,7 +41,9 @@ internal sealed class Consumer(GroupNodes nodes, int node, string group)
         }
     }
 
-    /// <summary>It has heard something since its last pause. Before, what it reads may be another one's, and the partitions refuse its commits.</summary>
+    /// <summary>
+    /// It has heard something since its last pause. Before, what it reads may be another one's, and the partitions refuse its commits.
+    /// </summary>
     public bool IsCurrent { get; private set; } = true;
 
     public static Consumer Start(GroupNodes nodes, int node, string group, params string[] topics)

@@ -134,8 +134,9 @@ public sealed class GroupFaultTests
     }
 
     /// <summary>
-    /// Consumers die, leave, fall silent and come back, coordinators die, topics grow, while two things are looked at all the time: nobody who is alive reads a partition
-    /// that another one reads, and no partition is left without a reader for longer than a session and a rebalance take.
+    /// Consumers die, leave, fall silent and come back, coordinators die, topics grow, while two things are looked at all the time: nobody
+    /// who is alive reads a partition that another one reads, and no partition is left without a reader for longer than a session and a
+    /// rebalance take.
     /// </summary>
     [Theory]
     [InlineData(1)]

@@ -14,7 +14,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Broker.Tests.Groups;
 
-/// <summary>Nodes n1, n2, ... with the production membership of groups over one shared metadata state, on one thread and a clock that the test moves.</summary>
+/// <summary>
+/// Nodes n1, n2, ... with the production membership of groups over one shared metadata state, on one thread and a clock that the test
+/// moves.
+/// </summary>
 internal sealed class GroupNodes : IDisposable
 {
     private readonly SortedDictionary<int, Host> hosts = [];

@@ -54,7 +54,10 @@ public sealed class MessageIdFailoverTests
         Assert.Equal(again with { IsDuplicate = true }, (await cluster[old].PublishAsync(Batches.WithIds("b=2"))).Find(0));
     }
 
-    /// <summary>Goal: a replica that begins anew knows the ids whose messages are gone. Method: more than fit into the memory, segments that are retired, or compacted, and a new disk.</summary>
+    /// <summary>
+    /// Goal: a replica that begins anew knows the ids whose messages are gone. Method: more than fit into the memory, segments that are
+    /// retired, or compacted, and a new disk.
+    /// </summary>
     [Theory]
     [InlineData(CleanupPolicy.Delete)]
     [InlineData(CleanupPolicy.Compact)]

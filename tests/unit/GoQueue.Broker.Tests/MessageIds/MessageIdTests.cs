@@ -60,7 +60,10 @@ public sealed class MessageIdTests
         Assert.Equal(["1"], await ValuesAsync(broker, partition));
     }
 
-    /// <summary>The record that begins the window is written before the first message with an id, also when what came before it in the turn was refused.</summary>
+    /// <summary>
+    /// The record that begins the window is written before the first message with an id, also when what came before it in the turn was
+    /// refused.
+    /// </summary>
     [Fact]
     public async Task The_first_id_of_a_topic_may_come_behind_a_refusal()
     {
@@ -76,7 +79,9 @@ public sealed class MessageIdTests
         Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0).IsDuplicate);
     }
 
-    /// <summary>An idempotent producer that sends its batch again hears the same; the next batch of it fits, although all its messages were repeats.</summary>
+    /// <summary>
+    /// An idempotent producer that sends its batch again hears the same; the next batch of it fits, although all its messages were repeats.
+    /// </summary>
     [Fact]
     public async Task The_sequence_of_a_producer_goes_on_over_repeats()
     {

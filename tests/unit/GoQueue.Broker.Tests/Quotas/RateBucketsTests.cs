@@ -32,7 +32,8 @@ public sealed class RateBucketsTests
             TimeSpan wait = buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, batch);
             hasWaited[connection] |= wait > TimeSpan.Zero;
             stored[connection] += at + wait <= end ? batch : 0;
-            Assert.Equal(TimeSpan.Zero, buckets.Take(Other, QuotaResource.PublishRate, Mebibyte, 10)); // whoever else there is waits for nobody
+            // whoever else there is waits for nobody
+            Assert.Equal(TimeSpan.Zero, buckets.Take(Other, QuotaResource.PublishRate, Mebibyte, 10));
             connections.Enqueue(connection, at + wait + TimeSpan.FromTicks(1));
         }
 
@@ -44,7 +45,8 @@ public sealed class RateBucketsTests
     [Fact]
     public void What_would_wait_too_long_is_not_counted()
     {
-        Assert.Equal(TimeSpan.Zero, buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, 61 * Mebibyte)); // larger than any second's worth, and alone
+        // larger than any second's worth, and alone
+        Assert.Equal(TimeSpan.Zero, buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, 61 * Mebibyte));
 
         TimeSpan wait = buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, Mebibyte);
         Assert.Equal((TimeSpan.FromSeconds(60), wait), (wait, buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, Mebibyte)));

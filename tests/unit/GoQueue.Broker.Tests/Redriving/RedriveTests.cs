@@ -36,7 +36,8 @@ public sealed class RedriveTests
         await using TestBroker last = TestBroker.Open(disk);
         Redrive done = await RunUntilAsync(last, id, static redrive => redrive.State != RedriveState.Running);
         Assert.Equal((RedriveState.Done, Lives), (done.State, done.Sent));
-        Assert.Equal(["a", "a", "b", "b", "c", "c"], (await ReadAsync(last, "jobs")).Order(StringComparer.Ordinal)); // as it was published, and as it was sent again
+        // as it was published, and as it was sent again
+        Assert.Equal(["a", "a", "b", "b", "c", "c"], (await ReadAsync(last, "jobs")).Order(StringComparer.Ordinal));
     }
 
     [Fact]

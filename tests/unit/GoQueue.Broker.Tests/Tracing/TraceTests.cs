@@ -32,7 +32,8 @@ public sealed class TraceTests
         Assert.Equal(("n1", "billing", "c7", 1), (trace.Events[^1].Node, trace.Events[^1].Group, trace.Events[^1].Consumer, trace.Events[^1].Attempt));
 
         MessageTrace other = Assert.Single(await broker.Traces.SearchAsync(new TraceSearch { Topic = "orders", Partition = new PartitionIndex(0), Offset = Offset.Zero, Limit = 1 }));
-        Assert.Equal(other.Place, Assert.Single(await broker.Traces.GetAsync(other.TraceId)).Place); // a message without a traceparent has a trace id all the same
+        // a message without a traceparent has a trace id all the same
+        Assert.Equal(other.Place, Assert.Single(await broker.Traces.GetAsync(other.TraceId)).Place);
         Assert.Equal(2, (await broker.Traces.SearchAsync(new TraceSearch { Key = "k", Limit = 10 })).Count);
         Assert.Empty(await broker.Traces.SearchAsync(new TraceSearch { Key = "other", Limit = 10 }));
     }

@@ -13,7 +13,9 @@ namespace GoQueue.Broker.Tests.Transactions;
 /// <summary>Aborted messages at replicas that did not simply follow (RC3).</summary>
 public sealed class AbortedReplicaTests
 {
-    /// <summary>Method: n1 leads, is cut off, and has to give up what only it has. One transaction was aborted before, another one is after.</summary>
+    /// <summary>
+    /// Method: n1 leads, is cut off, and has to give up what only it has. One transaction was aborted before, another one is after.
+    /// </summary>
     [Fact]
     public async Task RC3_a_replica_whose_log_was_cut_hides_what_was_aborted_before_and_after()
     {
@@ -57,7 +59,8 @@ public sealed class AbortedReplicaTests
         ITransactionRequests transactions = cluster.Leader.Broker.Api.Transactions;
         TransactionReference aborted = await WriteAsync(cluster, transactions, "aborted");
         Assert.True((await transactions.EndAsync(aborted, isCommit: false, default)).IsOk);
-        Assert.True((await cluster.Leader.PublishAsync(Batches.Of(new string('y', 700_000)))).IsOk); // a segment begins, and a snapshot is made
+        // a segment begins, and a snapshot is made
+        Assert.True((await cluster.Leader.PublishAsync(Batches.Of(new string('y', 700_000)))).IsOk);
         await Eventually.TrueAsync(() => cluster.Leader.Broker.Replicas.Single().FirstKept > Offset.Zero, "the first record is removed");
 
         await cluster["n3"].StartAsync();

@@ -168,7 +168,8 @@ public sealed class CoordinatorTests
         Error late = (await broker.Transactions.EndAsync(transaction, isCommit: true, default)).Error;
         Assert.Equal(ErrorCode.TransactionEnded, late.Code);
         Assert.Contains("exceeded its timeout of 10000 ms", late.Detail, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.TransactionEnded, (await broker.Transactions.CheckAsync(transaction, default)).Code); // as REST asks before it publishes
+        // as REST asks before it publishes
+        Assert.Equal(ErrorCode.TransactionEnded, (await broker.Transactions.CheckAsync(transaction, default)).Code);
         Assert.False((await PublishAsync(broker, topics[0], transaction.Producer, "late")).IsOk);
         Assert.True((await broker.Transactions.EndAsync(transaction, isCommit: false, default)).IsOk);
     }

@@ -132,8 +132,9 @@ public sealed class EnlistingTests
     }
 
     /// <summary>
-    /// Goal: what a committed transaction rejected becomes one dead letter and is never delivered again, whoever leads then. Method: the broker is killed between the rejection and the commit; the second
-    /// message comes right behind the first, by its key or by its priority.
+    /// Goal: what a committed transaction rejected becomes one dead letter and is never delivered again, whoever leads then. Method: the
+    /// broker is killed between the rejection and the commit; the second message comes right behind the first, by its key or by its
+    /// priority.
     /// </summary>
     [Theory]
     [InlineData(GroupOrder.Key, PriorityLane.Normal)]
@@ -237,7 +238,8 @@ public sealed class EnlistingTests
         }
 
         TopicPartition place = new(letters.Id, new PartitionIndex(0));
-        return (await broker.Partitions.OffsetsAsync(place, CancellationToken.None)).IsOk ? await broker.ReadAllAsync(place) : []; // it may not be open yet
+        // it may not be open yet
+        return (await broker.Partitions.OffsetsAsync(place, CancellationToken.None)).IsOk ? await broker.ReadAllAsync(place) : [];
     }
 
     /// <summary>Without state records, which hold no text.</summary>

@@ -6,7 +6,9 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Tests.Transactions;
 
-/// <summary>Clients that keep their identity over transactions (ADR 0043), and what the network may do to them (docs/rules.md T10).</summary>
+/// <summary>
+/// Clients that keep their identity over transactions (ADR 0043), and what the network may do to them (docs/rules.md T10).
+/// </summary>
 public sealed class KeptTransactionsTests
 {
     private const string Id = "old";

@@ -10,7 +10,9 @@ using static GoQueue.Broker.Tests.Transactions.TransactionSteps;
 
 namespace GoQueue.Broker.Tests.Transactions;
 
-/// <summary>Small transactions share their rounds on a busy machine, and nobody else waits. The clock stands still unless a test moves it.</summary>
+/// <summary>
+/// Small transactions share their rounds on a busy machine, and nobody else waits. The clock stands still unless a test moves it.
+/// </summary>
 public sealed class LingeringTests
 {
     [Fact]

@@ -12,8 +12,9 @@ namespace GoQueue.Broker.Tests.Transactions;
 public sealed class LostAnswerTests
 {
     /// <summary>
-    /// Goal: an answer that is lost between two nodes does not hold up the ends of transactions. Method: the node that ends some never hears that the first markers are written, and answers to forwarded
-    /// requests have ten minutes. Some of the ids are looked after by that node, so no other one helps.
+    /// Goal: an answer that is lost between two nodes does not hold up the ends of transactions. Method: the node that ends some never
+    /// hears that the first markers are written, and answers to forwarded requests have ten minutes. Some of the ids are looked after by
+    /// that node, so no other one helps.
     /// </summary>
     [Fact]
     public async Task Markers_are_sent_again_soon_when_the_leader_is_not_heard()

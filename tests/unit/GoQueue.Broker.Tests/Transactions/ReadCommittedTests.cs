@@ -85,7 +85,8 @@ public sealed class ReadCommittedTests
         Assert.Equal(["c"], got.Select(static message => message.Value));
         await worker.AckAsync(got);
         Assert.Empty(await worker.PollAsync());
-        await Eventually.TrueAsync(async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions[0].Lag == 0, "nothing of it is backlog"); // RC5
+        // RC5
+        await Eventually.TrueAsync(async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions[0].Lag == 0, "nothing of it is backlog");
     }
 
     [Fact]

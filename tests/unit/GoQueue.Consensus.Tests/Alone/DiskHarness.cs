@@ -7,8 +7,8 @@ using GoQueue.Testing;
 namespace GoQueue.Consensus.Tests.Alone;
 
 /// <summary>
-/// A log of one voter on a real directory. A crash stops the loop for good between two turns, so that nothing more is written or answered, and goes
-/// on with a copy of the files: what a killed process leaves behind.
+/// A log of one voter on a real directory. A crash stops the loop for good between two turns, so that nothing more is written or answered,
+/// and goes on with a copy of the files: what a killed process leaves behind.
 /// </summary>
 internal sealed class DiskHarness : IMetadataLogHarness
 {

@@ -45,7 +45,9 @@ public sealed class DiskTroubleTests
         Assert.True((await (await log.ReopenAsync()).DecideAsync(Create(4))).IsOk);
     }
 
-    /// <summary>Something else than the node cuts the log: nothing more is said to be held, and the next start finds the damage and refuses itself.</summary>
+    /// <summary>
+    /// Something else than the node cuts the log: nothing more is said to be held, and the next start finds the damage and refuses itself.
+    /// </summary>
     [Fact]
     public async Task A_log_that_is_cut_short_under_its_member_ends_its_part_in_the_quorum()
     {
@@ -145,8 +147,8 @@ public sealed class DiskTroubleTests
     };
 
     /// <summary>
-    /// Goal: at whatever operation the machine dies, what was answered is there and what is there is a prefix of what was proposed. Method: the
-    /// same workload, with snapshots and retention, cut at every operation in turn.
+    /// Goal: at whatever operation the machine dies, what was answered is there and what is there is a prefix of what was proposed. Method:
+    /// the same workload, with snapshots and retention, cut at every operation in turn.
     /// </summary>
     [Theory]
     [MemberData(nameof(Crashes))]

@@ -5,7 +5,10 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 
 namespace GoQueue.Consensus.Tests.Alone;
 
-/// <summary>The program before Raft kept a partition log of plain commands right in the metadata directory. Neither program takes the other's directory for its own.</summary>
+/// <summary>
+/// The program before Raft kept a partition log of plain commands right in the metadata directory. Neither program takes the other's
+/// directory for its own.
+/// </summary>
 public sealed class OldProgramTests
 {
     [Fact]
@@ -27,8 +30,8 @@ public sealed class OldProgramTests
     }
 
     /// <summary>
-    /// That program opened a partition log right in the directory: its checkpoint first, which it refused if the version was above 1 and the checksum over all but the
-    /// checksum right.
+    /// That program opened a partition log right in the directory: its checkpoint first, which it refused if the version was above 1 and
+    /// the checksum over all but the checksum right.
     /// </summary>
     [Fact]
     public async Task The_program_before_raft_refuses_a_directory_of_this_one()

@@ -62,7 +62,9 @@ public sealed class RestartTests
         AssertUnusable(log.Disk, "corrupt");
     }
 
-    /// <summary>The log of another node, or a partition's, in the place of this one's: sound bytes, but not what this member promised.</summary>
+    /// <summary>
+    /// The log of another node, or a partition's, in the place of this one's: sound bytes, but not what this member promised.
+    /// </summary>
     [Fact]
     public async Task A_segment_of_another_log_is_refused_and_never_taken_for_an_empty_one()
     {

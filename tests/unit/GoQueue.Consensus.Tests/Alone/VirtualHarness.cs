@@ -5,7 +5,10 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus.Tests.Alone;
 
-/// <summary>A log of one voter on a virtual disk. A crash comes at any moment, in the middle of a write too, and takes what was not flushed, or parts of it.</summary>
+/// <summary>
+/// A log of one voter on a virtual disk. A crash comes at any moment, in the middle of a write too, and takes what was not flushed, or
+/// parts of it.
+/// </summary>
 internal sealed class VirtualHarness : IMetadataLogHarness
 {
     private readonly VirtualDisk disk;

@@ -4,7 +4,9 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Consensus.Tests.Cluster;
 
-/// <summary>Some nodes, seen through one of them, which may lead or follow. A crash takes all of them at any moment, and what they had not flushed.</summary>
+/// <summary>
+/// Some nodes, seen through one of them, which may lead or follow. A crash takes all of them at any moment, and what they had not flushed.
+/// </summary>
 internal sealed class ClusterHarness(TestCluster cluster, int seed) : IMetadataLogHarness
 {
     private readonly Random random = new(seed);

@@ -93,7 +93,8 @@ public class ClusterTests
         Assert.Equal(given.Count, given.Distinct().Count());
         await TestCluster.CatchUpAsync(cluster[1]);
 
-        // Each proposal takes one id: with none applied twice and none refused, what is gone is what was given, but for those still open at the end.
+        // Each proposal takes one id: with none applied twice and none refused, what is gone is what was given, but for those still open at
+        // the end.
         Assert.InRange(cluster[1].Log.Image.NextProducerId.Value - given.Count, 0, 3);
     }
 

@@ -4,8 +4,9 @@ using GoQueue.Core;
 namespace GoQueue.Consensus.Tests.Cluster;
 
 /// <summary>
-/// What each voter has on its device, in the order in which it came there, and a complaint for everything that was called decided while fewer than a majority of all
-/// voters had it. What a device holds is written down before the protocol hears of it, so that nobody can count it sooner.
+/// What each voter has on its device, in the order in which it came there, and a complaint for everything that was called decided while
+/// fewer than a majority of all voters had it. What a device holds is written down before the protocol hears of it, so that nobody can
+/// count it sooner.
 /// </summary>
 internal sealed class CommitTrace(int voters)
 {

@@ -9,8 +9,8 @@ using GoQueue.Testing;
 namespace GoQueue.Consensus.Tests.Cluster;
 
 /// <summary>
-/// Goal: with five voters nothing is decided that fewer than three have on their devices, whichever engine counts. Method: all nodes propose, two at a time lose their power and come back so far
-/// behind that they need snapshots, and every flush and decision is traced.
+/// Goal: with five voters nothing is decided that fewer than three have on their devices, whichever engine counts. Method: all nodes
+/// propose, two at a time lose their power and come back so far behind that they need snapshots, and every flush and decision is traced.
 /// </summary>
 public sealed class CommitTraceTests
 {

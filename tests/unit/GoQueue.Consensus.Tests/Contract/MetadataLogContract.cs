@@ -7,7 +7,9 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 
 namespace GoQueue.Consensus.Tests.Contract;
 
-/// <summary>What every implementation of <see cref="IMetadataLog"/> owes its users. Each implementation derives one class with its harness.</summary>
+/// <summary>
+/// What every implementation of <see cref="IMetadataLog"/> owes its users. Each implementation derives one class with its harness.
+/// </summary>
 public abstract class MetadataLogContract : IAsyncLifetime
 {
     private IMetadataLogHarness harness = null!;

@@ -4,7 +4,9 @@ using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Tests.Cores;
 
-/// <summary>The rules of the Raft paper ("In Search of an Understandable Consensus Algorithm", extended version) and of the thesis, by section.</summary>
+/// <summary>
+/// The rules of the Raft paper ("In Search of an Understandable Consensus Algorithm", extended version) and of the thesis, by section.
+/// </summary>
 public sealed class PaperTests
 {
     [Fact]
@@ -108,7 +110,9 @@ public sealed class PaperTests
         Assert.Contains(isGranted ? "vote yes" : "vote no", world.Tell(), StringComparison.Ordinal);
     }
 
-    /// <summary>Figure 8: an entry of term 2 on a majority may still be replaced; only an entry of the leader's own term settles it.</summary>
+    /// <summary>
+    /// Figure 8: an entry of term 2 on a majority may still be replaced; only an entry of the leader's own term settles it.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -7,8 +7,8 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus.Tests.Cores;
 
 /// <summary>
-/// Transcripts: commands, a line of dashes, and what they bring about, to be read by people. A changed transcript is a changed protocol: look at each line.
-/// GOQUEUE_REWRITE_TRANSCRIPTS=1 writes them anew. Commands: see <see cref="Run"/>.
+/// Transcripts: commands, a line of dashes, and what they bring about, to be read by people. A changed transcript is a changed protocol:
+/// look at each line. GOQUEUE_REWRITE_TRANSCRIPTS=1 writes them anew. Commands: see <see cref="Run"/>.
 /// </summary>
 public sealed class TranscriptTests
 {

@@ -11,8 +11,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace GoQueue.Consensus.Tests.Disk;
 
 /// <summary>
-/// What a follower does to its disk (votes, entries, truncation, a snapshot from the leader, compaction), cut at every operation in turn. Goal: what was
-/// promised before the cut holds after it. Method: the same steps on a fresh virtual disk for each cut, against a model of what each step may leave.
+/// What a follower does to its disk (votes, entries, truncation, a snapshot from the leader, compaction), cut at every operation in turn.
+/// Goal: what was promised before the cut holds after it. Method: the same steps on a fresh virtual disk for each cut, against a model of
+/// what each step may leave.
 /// </summary>
 public sealed class DiskCutTests
 {
@@ -110,8 +111,9 @@ public sealed class DiskCutTests
     }
 
     /// <summary>
-    /// Goal (seed cluster-1795297241399): what a member acknowledged after a snapshot that it had no room to install is there after a start. The empty log that the attempt had left
-    /// was taken for the one in use, and entries that were decided were gone (M4). Method: every amount of room up to what the installation needs.
+    /// Goal (seed cluster-1795297241399): what a member acknowledged after a snapshot that it had no room to install is there after a
+    /// start. The empty log that the attempt had left was taken for the one in use, and entries that were decided were gone (M4). Method:
+    /// every amount of room up to what the installation needs.
     /// </summary>
     [Theory]
     [InlineData(CrashMode.KeepAll)]
@@ -152,8 +154,8 @@ public sealed class DiskCutTests
     }
 
     /// <summary>
-    /// Goal (seed cluster-7026): entries that were taken back while there was no room to cut the log count no more, and others take their place once there is; a
-    /// start in between finds the old ones, which is as good as before they were taken back.
+    /// Goal (seed cluster-7026): entries that were taken back while there was no room to cut the log count no more, and others take their
+    /// place once there is; a start in between finds the old ones, which is as good as before they were taken back.
     /// </summary>
     [Theory]
     [InlineData(false)]

@@ -7,7 +7,9 @@ namespace GoQueue.Consensus.Tests.DotNextEngine;
 
 public sealed class TrailTests
 {
-    /// <summary>Nodes with different versions of DotNext talk to each other while a cluster is updated. What they say has no version of its own.</summary>
+    /// <summary>
+    /// Nodes with different versions of DotNext talk to each other while a cluster is updated. What they say has no version of its own.
+    /// </summary>
     [Fact]
     public void Another_version_of_DotNext_comes_with_a_look_at_its_protocol()
     {
@@ -16,7 +18,9 @@ public sealed class TrailTests
         Assert.True(used is { Major: 6, Minor: 12 }, $"DotNext.Net.Cluster is at {used}: raise PeerStreams.Version if its messages differ from those of 6.12, then name the new version here");
     }
 
-    /// <summary>A member that a later version adds would be answered by the dormant base class, which has no log and was never constructed.</summary>
+    /// <summary>
+    /// A member that a later version adds would be answered by the dormant base class, which has no log and was never constructed.
+    /// </summary>
     [Theory]
     [InlineData(typeof(IPersistentState))]
     [InlineData(typeof(IAuditTrail))]

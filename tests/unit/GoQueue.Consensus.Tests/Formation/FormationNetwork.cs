@@ -5,9 +5,10 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Consensus.Tests.Formation;
 
 /// <summary>
-/// Nodes that form clusters over a network that loses, repeats, delays and reorders, on disks that survive a crash and not a wipe. One seed decides
-/// everything. A record counts from the moment it is on the disk, and is shown only after that; a crash may fall between any two of these. What was
-/// on its way to a node that crashed is lost, and nothing of an older disk arrives after something of a newer one, as connections have it.
+/// Nodes that form clusters over a network that loses, repeats, delays and reorders, on disks that survive a crash and not a wipe. One seed
+/// decides everything. A record counts from the moment it is on the disk, and is shown only after that; a crash may fall between any two of
+/// these. What was on its way to a node that crashed is lost, and nothing of an older disk arrives after something of a newer one, as
+/// connections have it.
 /// </summary>
 internal sealed class FormationNetwork
 {

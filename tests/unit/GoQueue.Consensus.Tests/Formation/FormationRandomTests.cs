@@ -5,8 +5,8 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Consensus.Tests.Formation;
 
 /// <summary>
-/// Goal: whatever is lost, repeated, delayed, crashed or wiped, there are never two clusters; and once that stops, there is one, and everybody is
-/// part of it. Method: many seeds on <see cref="FormationNetwork"/>; a failing one is named.
+/// Goal: whatever is lost, repeated, delayed, crashed or wiped, there are never two clusters; and once that stops, there is one, and
+/// everybody is part of it. Method: many seeds on <see cref="FormationNetwork"/>; a failing one is named.
 /// </summary>
 [Trait("Speed", "Slow")]
 public sealed class FormationRandomTests

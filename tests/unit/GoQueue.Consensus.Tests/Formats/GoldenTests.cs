@@ -11,8 +11,8 @@ using GoQueue.Metadata.Quorum;
 namespace GoQueue.Consensus.Tests.Formats;
 
 /// <summary>
-/// The bytes of version 1, fixed (docs/internals/formats/raft-log.md, raft-messages.md). The files were made from the tables there by another encoder than the one
-/// under test. A change of one is a new version with a reader for the old one.
+/// The bytes of version 1, fixed (docs/internals/formats/raft-log.md, raft-messages.md). The files were made from the tables there by
+/// another encoder than the one under test. A change of one is a new version with a reader for the old one.
 /// </summary>
 public sealed class GoldenTests
 {

@@ -7,7 +7,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Consensus.Tests.Formats;
 
-/// <summary>Bytes from a peer or a disk that nobody vouches for: refused or read, never a throw, never more memory than the bytes explain.</summary>
+/// <summary>
+/// Bytes from a peer or a disk that nobody vouches for: refused or read, never a throw, never more memory than the bytes explain.
+/// </summary>
 public sealed class HostileBytesTests
 {
     public static TheoryData<string> MessageNames => [.. GoldenTests.Messages().Keys];
@@ -49,7 +51,9 @@ public sealed class HostileBytesTests
         Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 10_000);
     }
 
-    /// <summary>Goal: whatever a member of the cluster is sent, it keeps its own rules. Method: flipped messages into a core that has a log.</summary>
+    /// <summary>
+    /// Goal: whatever a member of the cluster is sent, it keeps its own rules. Method: flipped messages into a core that has a log.
+    /// </summary>
     [Fact]
     public void Flipped_messages_never_throw_in_the_codec()
     {

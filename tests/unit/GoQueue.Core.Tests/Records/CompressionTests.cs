@@ -54,7 +54,8 @@ public class CompressionTests
     // One record with the value "abcdefgh" forty times, by the command-line tools lz4 1.9 and zstd 1.5.
     [Theory]
     [InlineData(CompressionCodec.Lz4, "04224d186040821c000000ff018e0500000001800561626364656667680800ff2250656667680000000000")]
-    [InlineData(CompressionCodec.Lz4, "04224d186440a71c000000ff018e0500000001800561626364656667680800ff22506566676800000000007b425c46")] // linked blocks of 4 MiB, checksum
+    // linked blocks of 4 MiB, checksum
+    [InlineData(CompressionCodec.Lz4, "04224d186440a71c000000ff018e0500000001800561626364656667680800ff22506566676800000000007b425c46")]
     [InlineData(CompressionCodec.Zstd, "28b52ffd0458c50000888e0500000001800561626364656667680001006aa69625a5919972")]
     [InlineData(CompressionCodec.Zstd, "28b52ffd0068c50000888e0500000001800561626364656667680001006aaa7709")]
     public void Frames_of_the_reference_tools_are_read(CompressionCodec codec, string hexadecimal)
@@ -67,7 +68,8 @@ public class CompressionTests
     public void Lz4_is_written_in_frames_of_independent_blocks_as_Kafka_clients_demand()
     {
         byte[] batch = TestBatches.Small(500, CompressionCodec.Lz4);
-        Assert.Equal("04224D18604082", Convert.ToHexString(batch.AsSpan(RecordBatchLayout.HeaderSize, 7))); // magic, version 1, blocks of 64 KiB, checksum of these
+        // magic, version 1, blocks of 64 KiB, checksum of these
+        Assert.Equal("04224D18604082", Convert.ToHexString(batch.AsSpan(RecordBatchLayout.HeaderSize, 7)));
     }
 
     [Theory]
@@ -124,7 +126,8 @@ public class CompressionTests
     [Fact]
     public void A_snappy_block_that_announces_more_than_it_can_hold_is_refused_before_memory_is_taken()
     {
-        byte[] liar = TestBatches.Around([0x80, 0x80, 0x80, 0x14, 0, 1, 0, 1], 1, CompressionCodec.Snappy); // 40 MiB, below the cap, from 4 bytes
+        // 40 MiB, below the cap, from 4 bytes
+        byte[] liar = TestBatches.Around([0x80, 0x80, 0x80, 0x14, 0, 1, 0, 1], 1, CompressionCodec.Snappy);
         AssertRefusedWithinBounds(liar, 1 << 26, ErrorCode.CorruptBatch, maxAllocated: 1 << 20);
     }
 

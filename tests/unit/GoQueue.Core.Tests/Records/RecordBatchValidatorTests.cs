@@ -6,7 +6,9 @@ namespace GoQueue.Core.Tests.Records;
 
 public class RecordBatchValidatorTests
 {
-    /// <summary>Each change makes a sound batch unsound in one way; the CRC is made right again, so that only the named check can refuse it.</summary>
+    /// <summary>
+    /// Each change makes a sound batch unsound in one way; the CRC is made right again, so that only the named check can refuse it.
+    /// </summary>
     public static TheoryData<string, ErrorCode, string> Refusals => new()
     {
         { "magic 1", ErrorCode.UnsupportedBatchVersion, "magic 1" },

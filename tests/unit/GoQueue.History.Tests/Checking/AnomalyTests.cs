@@ -3,7 +3,9 @@ using GoQueue.History.Tests.Checking.Cases;
 
 namespace GoQueue.History.Tests.Checking;
 
-/// <summary>Each anomaly of docs/anomalies.md has a history that must be flagged, with exactly that anomaly, and a near-miss that must not.</summary>
+/// <summary>
+/// Each anomaly of docs/anomalies.md has a history that must be flagged, with exactly that anomaly, and a near-miss that must not.
+/// </summary>
 public sealed class AnomalyTests
 {
     private static readonly Case[] Cases = [.. LogCases.All, .. GroupCases.All, .. TransactionCases.All, .. QueueCases.All, .. DelayCases.All, .. ClusterCases.All];

@@ -7,7 +7,9 @@ internal sealed record Case(string Id, string Name, string[] Expected, Action<Sc
 {
     public bool IsFlagged => Expected.Length > 0;
 
-    /// <summary>Must show its id, and beside it only <paramref name="companions"/>: other definitions that hold for the same fact.</summary>
+    /// <summary>
+    /// Must show its id, and beside it only <paramref name="companions"/>: other definitions that hold for the same fact.
+    /// </summary>
     public static Case Flagged(string id, string name, Action<Script> write, params string[] companions) => new(id, name, [id, .. companions], write);
 
     /// <summary>The id in a mode that promises less: shown, and no error.</summary>

@@ -3,7 +3,9 @@ using GoQueue.History.Events;
 
 namespace GoQueue.History.Tests.Checking;
 
-/// <summary>A fault that was not seen to take effect proves nothing; one that found nothing to happen to now and then is another matter.</summary>
+/// <summary>
+/// A fault that was not seen to take effect proves nothing; one that found nothing to happen to now and then is another matter.
+/// </summary>
 public sealed class FaultEffectTests
 {
     [Fact]

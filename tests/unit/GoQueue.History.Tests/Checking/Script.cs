@@ -6,8 +6,9 @@ using GoQueue.History.Format;
 namespace GoQueue.History.Tests.Checking;
 
 /// <summary>
-/// A small history written by hand. Every event takes a millisecond. Records are written <c>"345=3-17"</c>, several with spaces; the topic is <c>t</c> with the
-/// partition as a number. Methods named for an operation write invocation and ok; <see cref="As"/> changes how the next one ends.
+/// A small history written by hand. Every event takes a millisecond. Records are written <c>"345=3-17"</c>, several with spaces; the topic
+/// is <c>t</c> with the partition as a number. Methods named for an operation write invocation and ok; <see cref="As"/> changes how the
+/// next one ends.
 /// </summary>
 internal sealed class Script
 {
@@ -96,7 +97,10 @@ internal sealed class Script
     // The log.
     public static HistoryRecord[] Records(string text) => [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Record)];
 
-    /// <summary><c>5=1-2</c>, <c>1-2</c> without an offset, <c>5=!</c> damaged; <c>:k</c> behind it a key, <c>:-k</c> a key that is deleted, <c>#9</c> a digest, <c>&lt;0-1</c> the source, <c>@3</c> the epoch.</summary>
+    /// <summary>
+    /// <c>5=1-2</c>, <c>1-2</c> without an offset, <c>5=!</c> damaged; <c>:k</c> behind it a key, <c>:-k</c> a key that is deleted,
+    /// <c>#9</c> a digest, <c>&lt;0-1</c> the source, <c>@3</c> the epoch.
+    /// </summary>
     private static HistoryRecord Record(string text)
     {
         string[] parts = text.Split('=');

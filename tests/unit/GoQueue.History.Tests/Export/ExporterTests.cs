@@ -32,7 +32,10 @@ public sealed class ExporterTests
         Golden.Matches("registers.jsonl", Write(writer => IntervalExporter.Export(script.Events, writer)));
     }
 
-    /// <summary>Goal: checkers that know registers and nothing of topics raise no false alarm. Method: what is exported of sound histories is read back and searched as plain registers.</summary>
+    /// <summary>
+    /// Goal: checkers that know registers and nothing of topics raise no false alarm. Method: what is exported of sound histories is read
+    /// back and searched as plain registers.
+    /// </summary>
     [Fact]
     public void Exported_registers_of_topics_with_several_lives_fit_an_order()
     {

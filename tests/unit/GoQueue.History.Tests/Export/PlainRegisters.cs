@@ -3,7 +3,10 @@ using GoQueue.History.Linearizability;
 
 namespace GoQueue.History.Tests.Export;
 
-/// <summary>Judges exported calls and returns as somebody does who knows only what the export's documentation says: <c>write</c>, <c>cas</c> and <c>read</c> of independent registers.</summary>
+/// <summary>
+/// Judges exported calls and returns as somebody does who knows only what the export's documentation says: <c>write</c>, <c>cas</c> and
+/// <c>read</c> of independent registers.
+/// </summary>
 internal static class PlainRegisters
 {
     /// <summary>Keys whose operations fit no order.</summary>

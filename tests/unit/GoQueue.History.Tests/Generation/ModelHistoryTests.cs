@@ -8,7 +8,10 @@ namespace GoQueue.History.Tests.Generation;
 [Trait("Speed", "Slow")]
 public sealed class ModelHistoryTests
 {
-    /// <summary>Goal: no false alarm. Method: histories of a broker that does everything right, of many shapes, are valid, and nothing is even counted.</summary>
+    /// <summary>
+    /// Goal: no false alarm. Method: histories of a broker that does everything right, of many shapes, are valid, and nothing is even
+    /// counted.
+    /// </summary>
     [Fact]
     public void A_history_of_a_correct_broker_is_never_flagged()
     {

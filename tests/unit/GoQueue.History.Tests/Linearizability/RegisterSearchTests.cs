@@ -6,7 +6,8 @@ namespace GoQueue.History.Tests.Linearizability;
 public sealed class RegisterSearchTests
 {
     /// <summary>
-    /// Goal: the search says what trying every order says. Method: 60,000 random histories of up to six operations on one register, of which about half have an order.
+    /// Goal: the search says what trying every order says. Method: 60,000 random histories of up to six operations on one register, of
+    /// which about half have an order.
     /// </summary>
     [Fact]
     public void The_search_agrees_with_trying_every_order()

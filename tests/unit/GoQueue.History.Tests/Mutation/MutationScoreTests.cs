@@ -24,7 +24,9 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
         Assert.All(Enumerable.Range(0, 30), seed => Assert.NotNull(HistoryMutator.Mutate(valid, MutationKind.MoveToPartition, seed)));
     }
 
-    /// <summary>Goal: every observable single change is detected, by its name. Method: each kind of change in twelve valid histories.</summary>
+    /// <summary>
+    /// Goal: every observable single change is detected, by its name. Method: each kind of change in twelve valid histories.
+    /// </summary>
     [Theory]
     [MemberData(nameof(AllKinds))]
     public void Every_observable_change_is_detected(MutationKind kind)

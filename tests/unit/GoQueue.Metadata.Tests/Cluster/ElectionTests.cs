@@ -40,7 +40,9 @@ public sealed class ElectionTests
         Assert.Empty(cluster.Image.Events);
     }
 
-    /// <summary>Seed cluster-211: the one that had stopped with everything on its disk was taken out, and the set was a disk that was lost.</summary>
+    /// <summary>
+    /// Seed cluster-211: the one that had stopped with everything on its disk was taken out, and the set was a disk that was lost.
+    /// </summary>
     [Fact]
     public void L1_an_isr_that_is_gone_as_a_whole_keeps_those_that_stopped()
     {

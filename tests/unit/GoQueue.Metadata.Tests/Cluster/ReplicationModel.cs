@@ -8,8 +8,9 @@ using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 namespace GoQueue.Metadata.Tests.Cluster;
 
 /// <summary>
-/// One partition replicated by the book (R1-R5, E4) over the real metadata state and policies: nodes with logs, flushes, views of the metadata that lag, kills that
-/// take what was not flushed, wrong suspicions. What was acknowledged is known, and so is whether it is still there.
+/// One partition replicated by the book (R1-R5, E4) over the real metadata state and policies: nodes with logs, flushes, views of the
+/// metadata that lag, kills that take what was not flushed, wrong suspicions. What was acknowledged is known, and so is whether it is still
+/// there.
 /// </summary>
 internal sealed class ReplicationModel
 {

@@ -9,7 +9,9 @@ namespace GoQueue.Metadata.Tests.Cluster;
 [Trait("Speed", "Slow")]
 public sealed class ReplicationModelTests
 {
-    /// <summary>docs/adr/0009: with flush before acknowledging, kills of any number of brokers in any order lose nothing, and end with a leader.</summary>
+    /// <summary>
+    /// docs/adr/0009: with flush before acknowledging, kills of any number of brokers in any order lose nothing, and end with a leader.
+    /// </summary>
     [Fact]
     public void L6_nothing_acknowledged_is_lost_and_somebody_leads_whatever_was_killed()
     {

@@ -24,8 +24,9 @@ public sealed class ReturnedDiskTests
     }
 
     /// <summary>
-    /// Seed large-1795296578013: 1. n0 is removed and its link to the controller goes down; 2. it joins with another disk by way of somebody else, and is cut off; 3. the controller
-    /// took the disk that the old link had proved for the one that came back, gave the new member up for it, and counted on a disk that it had said was forgotten.
+    /// Seed large-1795296578013: 1. n0 is removed and its link to the controller goes down; 2. it joins with another disk by way of
+    /// somebody else, and is cut off; 3. the controller took the disk that the old link had proved for the one that came back, gave the new
+    /// member up for it, and counted on a disk that it had said was forgotten.
     /// </summary>
     [Theory]
     [InlineData(PeerLinkState.Closed)]

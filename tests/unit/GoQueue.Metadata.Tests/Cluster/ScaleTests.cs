@@ -6,7 +6,9 @@ using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 
 namespace GoQueue.Metadata.Tests.Cluster;
 
-/// <summary>Ten thousand partitions: what a command costs is counted in bytes allocated and in commands, which no busy machine changes.</summary>
+/// <summary>
+/// Ten thousand partitions: what a command costs is counted in bytes allocated and in commands, which no busy machine changes.
+/// </summary>
 [Trait("Speed", "Slow")]
 public sealed class ScaleTests
 {
@@ -69,7 +71,8 @@ public sealed class ScaleTests
             cluster.Apply<MetadataOutcome.TopicDeleted>(new DeleteTopicCommand(topic.Id));
         }
 
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / 100, 0, 60_000); // eight bytes for each of the others would be 80,000
+        // eight bytes for each of the others would be 80,000
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / 100, 0, 60_000);
         Assert.Equal(100, cluster.Image.TopicsDeletedSince(cluster.Image.Version - 300).Count());
     }
 

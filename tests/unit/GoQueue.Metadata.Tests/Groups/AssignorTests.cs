@@ -86,7 +86,8 @@ public sealed class AssignorTests
         Subscriptions three = Subscribe(["a b", "a b", "b"], "a", "b");
 
         Assert.Equal([[0, 0], [0, 0, 0]], Assignors.Assign(Assignor.Single, three, [Free(2), Free(3)]));
-        Assert.Equal([[1, 1], [1, 1, 1]], Assignors.Assign(Assignor.Single, three, [[new(1, false), new(0, true)], Free(3)])); // who has it keeps it
+        // who has it keeps it
+        Assert.Equal([[1, 1], [1, 1, 1]], Assignors.Assign(Assignor.Single, three, [[new(1, false), new(0, true)], Free(3)]));
         Assert.Equal([[0, 0], [2, 2, 2]], Assignors.Assign(Assignor.Single, three, [Free(2), [new(2, false), .. Free(2)]]));
         Assert.Equal([[Subscriptions.Unassigned, Subscriptions.Unassigned]], Assignors.Assign(Assignor.Single, Subscribe(["b"], "a"), [Free(2)]));
     }

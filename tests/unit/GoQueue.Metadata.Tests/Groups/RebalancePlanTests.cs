@@ -122,8 +122,8 @@ public sealed class RebalancePlanTests
     }
 
     /// <summary>
-    /// Members come, go, and give back what they are asked for at random moments; topics grow. Whatever happens, a partition goes to a new owner only when the old one is
-    /// gone or gave it back, and once it is quiet everybody has an equal share.
+    /// Members come, go, and give back what they are asked for at random moments; topics grow. Whatever happens, a partition goes to a new
+    /// owner only when the old one is gone or gave it back, and once it is quiet everybody has an equal share.
     /// </summary>
     [Theory]
     [InlineData(Assignor.Sticky)]

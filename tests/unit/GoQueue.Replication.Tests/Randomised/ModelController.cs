@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Replication.Tests.Randomised;
 
 /// <summary>
-/// The metadata of one partition and the elections over it, as the real controller decides them (L1 to L4, R6). Its decisions are committed at once;
-/// every node learns of them when the model says so.
+/// The metadata of one partition and the elections over it, as the real controller decides them (L1 to L4, R6). Its decisions are committed
+/// at once; every node learns of them when the model says so.
 /// </summary>
 internal sealed class ModelController
 {

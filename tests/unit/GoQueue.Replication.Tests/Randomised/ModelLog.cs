@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication.Tests.Randomised;
 
-/// <summary>A log in memory: one value per offset, the epoch it was appended under, a durable part, and the epoch list kept as the storage keeps it.</summary>
+/// <summary>
+/// A log in memory: one value per offset, the epoch it was appended under, a durable part, and the epoch list kept as the storage keeps it.
+/// </summary>
 internal sealed class ModelLog : IEpochHistory
 {
     private readonly List<(int Epoch, int Value)> records = [];

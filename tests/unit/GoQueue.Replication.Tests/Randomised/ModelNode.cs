@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Replication.Tests.Randomised;
 
-/// <summary>One node of the model: its log and the production replica over it. A restart makes a new replica over the log that the crash left.</summary>
+/// <summary>
+/// One node of the model: its log and the production replica over it. A restart makes a new replica over the log that the crash left.
+/// </summary>
 internal sealed class ModelNode(NodeId id, ReplicaOptions options)
 {
     public NodeId Id { get; } = id;

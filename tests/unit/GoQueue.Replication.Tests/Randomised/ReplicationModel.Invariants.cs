@@ -71,7 +71,9 @@ internal sealed partial class ReplicationModel
         }
     }
 
-    /// <summary>L12 of the start (ADR 0017): no leader knows a lower one than a leader before it, because whoever may be elected has promised it.</summary>
+    /// <summary>
+    /// L12 of the start (ADR 0017): no leader knows a lower one than a leader before it, because whoever may be elected has promised it.
+    /// </summary>
     private void CheckStart()
     {
         foreach (ModelNode node in nodes.Where(node => node.IsUp && node.Replica.KnowsStart))

@@ -3,8 +3,9 @@ using GoQueue.Core;
 namespace GoQueue.Replication.Tests.Randomised;
 
 /// <summary>
-/// Three to five production replicas of one partition, a controller, a network that loses, delays and repeats, crashes that lose un-flushed tails, wiped
-/// disks, pauses and moved leaderships, all drawn from one seed. After every step the invariants of replication in docs/rules.md are checked.
+/// Three to five production replicas of one partition, a controller, a network that loses, delays and repeats, crashes that lose un-flushed
+/// tails, wiped disks, pauses and moved leaderships, all drawn from one seed. After every step the invariants of replication in
+/// docs/rules.md are checked.
 /// </summary>
 internal sealed partial class ReplicationModel
 {
@@ -344,7 +345,9 @@ internal sealed partial class ReplicationModel
         }
     }
 
-    /// <summary>One disk at most is wiped at a time, and only while the others of the in-sync set hold what is committed: a single fault.</summary>
+    /// <summary>
+    /// One disk at most is wiped at a time, and only while the others of the in-sync set hold what is committed: a single fault.
+    /// </summary>
     private void Crash(ModelNode node)
     {
         if (!node.IsUp)

@@ -13,7 +13,7 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// </summary>
 internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Producer)
 {
-    /// <summary>Of the header; see <see cref="Rest.IdempotencyKey"/>.</summary>
+    /// <summary>The value of the <see cref="Rest.IdempotencyKey"/> header.</summary>
     public string? IdempotencyKey { get; init; }
 
     private static readonly string[] Known = ["acks", "producer", "number"];

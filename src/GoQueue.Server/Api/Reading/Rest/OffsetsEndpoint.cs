@@ -9,7 +9,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Reading.Rest;
 
-/// <summary><c>GET /v1/topics/{topic}/partitions/{partition}/offsets</c>: start and end, and with <c>?time=</c> the first offset at or after it.</summary>
+/// <summary>
+/// <c>GET /v1/topics/{topic}/partitions/{partition}/offsets</c>: start and end, and with <c>?time=</c> the first offset at or after it.
+/// </summary>
 internal sealed class OffsetsEndpoint(RestContext rest)
 {
     private static readonly string[] Known = ["time"];

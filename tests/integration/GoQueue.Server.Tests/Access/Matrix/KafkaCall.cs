@@ -76,7 +76,8 @@ internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWri
     private async Task<byte[]> EncodeAsync()
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-        using ResponseWriter body = new(0, Version, Api.IsFlexible(Version)); // writes the header's tagged fields, as a request has them too
+        // writes the header's tagged fields, as a request has them too
+        using ResponseWriter body = new(0, Version, Api.IsFlexible(Version));
         Write(body);
         await using ITimer unused = TimeProvider.System.CreateTimer(
             static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -8,7 +8,10 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Clients.Delays;
 
-/// <summary>Publishes messages for later, cancels some, puts others off, and has some replaced by their schedule key (D1 to D6). At the end it waits until nothing waits any more.</summary>
+/// <summary>
+/// Publishes messages for later, cancels some, puts others off, and has some replaced by their schedule key (D1 to D6). At the end it waits
+/// until nothing waits any more.
+/// </summary>
 internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClient(world, number, "delay")
 {
     private readonly RecordBatchBuilder builder = new();

@@ -10,7 +10,10 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Clients.Delays;
 
-/// <summary>Has schedules publish to a topic of their own, and at the end holds what is there against their rules: every run once, none early (DL9, D1 to D3).</summary>
+/// <summary>
+/// Has schedules publish to a topic of their own, and at the end holds what is there against their rules: every run once, none early (DL9,
+/// D1 to D3).
+/// </summary>
 internal sealed class RecurringClient(ClientWorld world, int number) : SimulatedClient(world, number, "recurring")
 {
     private const string TopicName = "schedules";

@@ -54,7 +54,8 @@ internal abstract class GroupClient(ClientWorld world, int number, string name) 
             World.Group.Settling(settlement, message);
         }
 
-        ClientHistory.RecordedCall[] given = [.. messages.Select(message => World.History.Settle(Settlement.Extend, message, TimeSpan.Zero))]; // as when it is aborted
+        // as when it is aborted
+        ClientHistory.RecordedCall[] given = [.. messages.Select(message => World.History.Settle(Settlement.Extend, message, TimeSpan.Zero))];
         ClientHistory.RecordedCall[] calls = [.. messages.Select(message => World.History.Settle(settlement, message, null))];
         SettleRequest request = new(ClientHistory.SharedGroup, settlement, [.. messages.Select(message => (Receipt?)new Receipt(message.Partition, message.Offset, 1, message.Delivery))]) { Transaction = transaction.Identity };
         ClientAnswer<Result<IReadOnlyList<SettleOutcome>>> answer = await World.Network.CallAsync(

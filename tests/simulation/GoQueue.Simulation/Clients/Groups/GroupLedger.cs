@@ -6,8 +6,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
-/// What the workers of the shared group were told, held against every delivery at once: what was acknowledged never comes again (Q2). And where the group keeps the order of keys,
-/// an added partition is read when all is done that its keys left in the one they came from (Z4).
+/// What the workers of the shared group were told, held against every delivery at once: what was acknowledged never comes again (Q2). And
+/// where the group keeps the order of keys, an added partition is read when all is done that its keys left in the one they came from (Z4).
 /// </summary>
 internal sealed class GroupLedger(ClientWorld world)
 {

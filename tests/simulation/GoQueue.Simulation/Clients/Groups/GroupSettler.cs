@@ -6,8 +6,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
-/// After healing: does what is left of every topic until the brokers say that nothing is, and writes down what became a dead letter (Q1, Q5). Whatever it asks for, through whichever nodes, it never has more messages
-/// than a consumer may.
+/// After healing: does what is left of every topic until the brokers say that nothing is, and writes down what became a dead letter (Q1,
+/// Q5). Whatever it asks for, through whichever nodes, it never has more messages than a consumer may.
 /// </summary>
 internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(world, number, "settler")
 {

@@ -56,7 +56,8 @@ internal partial class MemberClient
 
         using PollResult owned = result;
         List<LeasedMessage> messages = LeasedMessage.Read(result, Process.Name);
-        call.Ok(told => World.HasReceipts ? told : World.History.Polled(told, member, messages)); // acknowledged ones are left out, and only the broker knows which
+        // acknowledged ones are left out, and only the broker knows which
+        call.Ok(told => World.HasReceipts ? told : World.History.Polled(told, member, messages));
         messages.ForEach(message => World.Members.Delivered(message, member, asked));
         member.InWork.UnionWith(messages.Select(message => message.Partition));
         if (await AreOursAsync(member, messages))
@@ -68,7 +69,8 @@ internal partial class MemberClient
     }
 
     /// <summary>
-    /// The node that was asked may know of an assignment before the member does: the next heartbeats tell. What they do not tell of is another's by now.
+    /// The node that was asked may know of an assignment before the member does: the next heartbeats tell. What they do not tell of is
+    /// another's by now.
     /// </summary>
     private async Task<bool> AreOursAsync(MemberView member, List<LeasedMessage> messages)
     {

@@ -7,8 +7,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
-/// A member of the exclusive group that does as the .NET client does: joins, sends heartbeats, works on what it polls, commits what is done and only then gives partitions back.
-/// And it fails as processes do: it vanishes, is paused for longer than its session, and comes back, some under the name they had (O1 to O6).
+/// A member of the exclusive group that does as the .NET client does: joins, sends heartbeats, works on what it polls, commits what is done
+/// and only then gives partitions back. And it fails as processes do: it vanishes, is paused for longer than its session, and comes back,
+/// some under the name they had (O1 to O6).
 /// </summary>
 internal partial class MemberClient(ClientWorld world, int number, string name = "member") : SimulatedClient(world, number, name)
 {

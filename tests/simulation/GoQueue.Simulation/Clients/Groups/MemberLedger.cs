@@ -6,9 +6,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
-/// What the members of the exclusive group hold, did and were told, held against every answer and every image at once. At any time at most one member both holds a partition
-/// and can commit for it: nobody gets one that a living member has not given back (O3). What was committed is never delivered again (O5), and nothing is passed over that nobody
-/// has worked on (O4).
+/// What the members of the exclusive group hold, did and were told, held against every answer and every image at once. At any time at most
+/// one member both holds a partition and can commit for it: nobody gets one that a living member has not given back (O3). What was
+/// committed is never delivered again (O5), and nothing is passed over that nobody has worked on (O4).
 /// </summary>
 internal sealed class MemberLedger(ClientWorld world)
 {

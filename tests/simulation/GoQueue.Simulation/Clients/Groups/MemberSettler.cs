@@ -4,7 +4,10 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Simulation.Clients.Groups;
 
-/// <summary>After healing: the last member of the exclusive group. It must get every partition (O6), and does what is left there until the brokers say that nothing is.</summary>
+/// <summary>
+/// After healing: the last member of the exclusive group. It must get every partition (O6), and does what is left there until the brokers
+/// say that nothing is.
+/// </summary>
 internal sealed class MemberSettler(ClientWorld world, int number) : MemberClient(world, number, "settler")
 {
     private string stuckOn = "joining";
@@ -28,7 +31,8 @@ internal sealed class MemberSettler(ClientWorld world, int number) : MemberClien
             {
                 World.History.Stands(group, Wanted);
                 isDone = IsNothingLeft(member, group);
-                await CommitAsync(member, [.. member.Held.Where(static held => held.Value is not null).Select(static held => new CommittedPosition(held.Key, held.Value!.Value))]); // one may have failed
+                // one may have failed
+                await CommitAsync(member, [.. member.Held.Where(static held => held.Value is not null).Select(static held => new CommittedPosition(held.Key, held.Value!.Value))]);
             }
         }
     }

@@ -5,8 +5,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
-/// One of the workers that share the messages of all topics. Does most of what it gets, and the rest as people do: returns, rejects, takes longer, gives back, forgets, and uses
-/// receipts a second time or those of others (Q1 to Q8).
+/// One of the workers that share the messages of all topics. Does most of what it gets, and the rest as people do: returns, rejects, takes
+/// longer, gives back, forgets, and uses receipts a second time or those of others (Q1 to Q8).
 /// </summary>
 internal sealed class WorkerClient(ClientWorld world, int number) : GroupClient(world, number, "worker")
 {

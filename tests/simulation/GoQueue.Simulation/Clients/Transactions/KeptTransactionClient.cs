@@ -6,8 +6,9 @@ using GoQueue.Simulation.Hosts;
 namespace GoQueue.Simulation.Clients.Transactions;
 
 /// <summary>
-/// The same as a client of Kafka before version 4 (ADR 0043): it keeps one identity over many transactions, with sequences that go on, and exchanges it when it does not know what became of a write. It has one
-/// connection for its transactions and makes another when an answer does not come; what was sent over the old one may still arrive, but not twice and not behind anything later.
+/// The same as a client of Kafka before version 4 (ADR 0043): it keeps one identity over many transactions, with sequences that go on, and
+/// exchanges it when it does not know what became of a write. It has one connection for its transactions and makes another when an answer
+/// does not come; what was sent over the old one may still arrive, but not twice and not behind anything later.
 /// </summary>
 internal sealed class KeptTransactionClient(ClientWorld world, int number) : TransactionClient(world, number)
 {

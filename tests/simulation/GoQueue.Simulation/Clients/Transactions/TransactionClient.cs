@@ -7,8 +7,9 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Simulation.Clients.Transactions;
 
 /// <summary>
-/// Writes to some partitions at once and commits, aborts or leaves it (T2, T3, T5, T6, T7, T10). Requests are repeated until their outcome is known, so late copies of them arrive after the end of their
-/// transaction, and ends are asked for again whichever node coordinated the first time.
+/// Writes to some partitions at once and commits, aborts or leaves it (T2, T3, T5, T6, T7, T10). Requests are repeated until their outcome
+/// is known, so late copies of them arrive after the end of their transaction, and ends are asked for again whichever node coordinated the
+/// first time.
 /// </summary>
 internal class TransactionClient(ClientWorld world, int number) : SimulatedClient(world, number, "transaction")
 {
@@ -84,7 +85,9 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
         return batches;
     }
 
-    /// <summary>A copy of a write that the network held back until the next transaction (T10): whatever it is answered, nobody may ever read it.</summary>
+    /// <summary>
+    /// A copy of a write that the network held back until the next transaction (T10): whatever it is answered, nobody may ever read it.
+    /// </summary>
     protected virtual async Task WriteLateAsync()
     {
         if (aborted is { } late)

@@ -86,8 +86,8 @@ public sealed class LaneQueueTests
     }
 
     /// <summary>
-    /// Goal: P3 for what consumers get, not only for the turns: also when no lane has more than a part of its backlog in memory. Method: a backlog of several looks ahead, and polls that use up what is
-    /// known of a lane in their middle.
+    /// Goal: P3 for what consumers get, not only for the turns: also when no lane has more than a part of its backlog in memory. Method: a
+    /// backlog of several looks ahead, and polls that use up what is known of a lane in their middle.
     /// </summary>
     [Theory]
     [InlineData(100, 1 << 20)]
@@ -154,8 +154,8 @@ public sealed class LaneQueueTests
     }
 
     /// <summary>
-    /// Goal: nothing is lost or delivered after its acknowledgement, whatever lanes and customers there are. Method: random publishing, polls, settlements, lapses and crashes; at the end
-    /// everything was acknowledged once and nothing is left.
+    /// Goal: nothing is lost or delivered after its acknowledgement, whatever lanes and customers there are. Method: random publishing,
+    /// polls, settlements, lapses and crashes; at the end everything was acknowledged once and nothing is left.
     /// </summary>
     [Theory]
     [InlineData(1)]

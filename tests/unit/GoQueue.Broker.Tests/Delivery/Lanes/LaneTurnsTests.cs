@@ -11,8 +11,9 @@ public sealed class LaneTurnsTests
     private static readonly LaneShares Strict = new(LaneWeights.Strict, PriorityUnit.Bytes);
 
     /// <summary>
-    /// Goal: P3. While lanes have messages, the share of each is that of its weight, give or take one largest message and one quantum of each lane, over any interval. Method: random weights and sizes,
-    /// lanes that come and go, and a look at every interval in which the same lanes had messages.
+    /// Goal: P3. While lanes have messages, the share of each is that of its weight, give or take one largest message and one quantum of
+    /// each lane, over any interval. Method: random weights and sizes, lanes that come and go, and a look at every interval in which the
+    /// same lanes had messages.
     /// </summary>
     [Theory]
     [InlineData(1)]
