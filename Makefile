@@ -151,11 +151,13 @@ sim: ## simulate clusters from fresh seeds (SIM_SECONDS=60), or replay one: `mak
 sim-soak: ## simulate clusters from fresh seeds until stopped
 	@$(MAKE) --no-print-directory sim SIM_SECONDS=31536000
 
-fmt: ## format the code
-	@dotnet format $(SLN)
+fmt: ## format the C# code with CSharpier
+	@dotnet tool restore >/dev/null
+	@dotnet csharpier format src tests chaos
 
 check-format: ## fail when the code is not formatted
-	@.ci/quiet "format" dotnet format whitespace . --folder --verify-no-changes --include src/ tests/ chaos/
+	@dotnet tool restore >/dev/null
+	@.ci/quiet "format" dotnet csharpier check src tests chaos
 
 hooks: ## check format and architecture before every commit in this clone
 	@install -m 755 .ci/pre-commit "$$(git rev-parse --git-path hooks)/pre-commit" && echo "pre-commit hook installed"

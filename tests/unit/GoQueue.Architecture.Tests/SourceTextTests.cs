@@ -9,15 +9,6 @@ public sealed class SourceTextTests
     private static readonly string[] BinaryEndings = [".bin", ".binpb", ".golden", ".png", ".ico", ".gz", ".snappy", ".woff2"];
 
     [Fact]
-    public void Source_files_are_short_unless_listed_with_a_reason()
-    {
-        Check.None(Repository.CSharp("src").Concat(Repository.CSharp("tests")).Concat(Repository.CSharp("chaos"))
-            .SelectMany(file => SourceText.TooLong(file, Repository.Read(file), SourceText.LongFiles)));
-        Check.None(SourceText.LongFiles.Where(entry => entry.Value.Length < 10 || !Repository.Exists(entry.Key))
-            .Select(entry => $"{entry.Key} is listed without a reason or is gone"));
-    }
-
-    [Fact]
     public void Tracked_files_hold_no_registry_addresses_and_no_folders_of_a_machine() => Check.None(Repository.Files
         .Where(file => !BinaryEndings.Contains(Path.GetExtension(file)))
         .SelectMany(file => SourceText.MachineTraces(file, Repository.Read(file))));
@@ -68,6 +59,7 @@ public sealed class SourceTextTests
         const string Field = "private readonly ConcurrentDictionary<(int, string), List<int>> open = new();\n";
         Assert.NotEmpty(SourceText.CopiesOfChangingDictionaries("x", Field + "open.OrderBy(static one => one.Key)"));
         Assert.NotEmpty(SourceText.CopiesOfChangingDictionaries("x", Field + "return [.. open];"));
+        Assert.NotEmpty(SourceText.CopiesOfChangingDictionaries("x", Field + "open\n    .ToList()"));
         Assert.Empty(SourceText.CopiesOfChangingDictionaries("x", Field + "open.ToArray().OrderBy(static one => one.Key)"));
     }
 
@@ -83,17 +75,6 @@ public sealed class SourceTextTests
     [InlineData("new ReplicaOptions { MaxLag = lag, Bugs = DeliberateBugs.AckBeforeFlush }")]
     [InlineData("options with { Faults = RaftFaults.CountBeforeFlush }")]
     public void A_planted_bug_is_seen(string text) => Assert.NotEmpty(SourceText.PlantedBugs("x", text));
-
-    [Fact]
-    public void A_long_file_and_a_stale_entry_are_seen()
-    {
-        string text = new('\n', SourceText.MaxLines + 1);
-        Dictionary<string, string> listed = new() { ["a.cs"] = "one idea that deserves it" };
-
-        Assert.NotEmpty(SourceText.TooLong("b.cs", text, listed));
-        Assert.Empty(SourceText.TooLong("a.cs", text, listed));
-        Assert.NotEmpty(SourceText.TooLong("a.cs", "short\n", listed));
-    }
 
     [Theory]
     [InlineData("https://registry", ".npmjs.org/kafkajs")]

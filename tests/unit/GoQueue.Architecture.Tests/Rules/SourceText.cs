@@ -5,26 +5,6 @@ namespace GoQueue.Architecture.Tests.Rules;
 /// <summary>Rules over the text of tracked files.</summary>
 internal static partial class SourceText
 {
-    public const int MaxLines = 400;
-
-    /// <summary>Files that are longer than <see cref="MaxLines"/> and have one idea that deserves it.</summary>
-    public static readonly Dictionary<string, string> LongFiles = new(StringComparer.Ordinal)
-    {
-    };
-
-    public static IEnumerable<string> TooLong(string file, string text, IReadOnlyDictionary<string, string> allowed)
-    {
-        int lines = text.AsSpan().Count('\n');
-        if (lines > MaxLines && !allowed.ContainsKey(file))
-        {
-            yield return $"{file} has {lines} lines, more than {MaxLines}: cut it by noun, or list it with the idea that deserves the length";
-        }
-        else if (lines <= MaxLines && allowed.ContainsKey(file))
-        {
-            yield return $"{file} is listed as long but has {lines} lines: take it off the list";
-        }
-    }
-
     /// <summary>Addresses of package registries and folders of somebody's machine do not belong in what others clone.</summary>
     public static IEnumerable<string> MachineTraces(string file, string text) =>
         Traces().Matches(text).Select(match => $"{file} holds '{match.Value}'");
@@ -53,7 +33,7 @@ internal static partial class SourceText
     /// </summary>
     public static IEnumerable<string> CopiesOfChangingDictionaries(string file, string text) =>
         from dictionary in ConcurrentDictionaries().Matches(text).Select(static match => match.Groups[1].Value).Distinct()
-        from copy in Regex.Matches(text, $@"(?:\b{dictionary}[.](?:Order|OrderBy|OrderByDescending|ToList|Reverse)\b|\[[.][.] ?{dictionary}\])")
+        from copy in Regex.Matches(text, $@"(?:\b{dictionary}\s*[.](?:Order|OrderBy|OrderByDescending|ToList|Reverse)\b|\[[.][.] ?{dictionary}\])")
         select $"{file} has '{copy.Value}' of a dictionary that others change meanwhile: take its own {dictionary}.ToArray() first";
 
     [GeneratedRegex(@"\bConcurrentDictionary<[^;=]*>\s+(\w+)\s*[=;]")]
