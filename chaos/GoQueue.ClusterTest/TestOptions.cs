@@ -59,20 +59,31 @@ internal sealed record TestOptions
         TestOptions options = new()
         {
             Command = command is "scenarios" or "failover" or "figures" or "list" ? command : throw new HarnessException(Usage),
-            Bin = values.Remove("--bin", out string? bin) ? Path.GetFullPath(bin) : command == "list" ? string.Empty : throw new HarnessException(Usage),
+            Bin =
+                values.Remove("--bin", out string? bin) ? Path.GetFullPath(bin)
+                : command == "list" ? string.Empty
+                : throw new HarnessException(Usage),
             IsShort = Switch("--short"),
-            Only = values.Remove("--only", out string? only) ? only.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) : [],
+            Only = values.Remove("--only", out string? only)
+                ? only.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                : [],
             Runs = Number("--runs", 20),
             BehindMebibytes = Number("--behind-mib", 256),
-            Api = values.Remove("--road", out string? road) && Enum.TryParse(road, ignoreCase: true, out PublishApi named) ? named : PublishApi.Client,
+            Api =
+                values.Remove("--road", out string? road) && Enum.TryParse(road, ignoreCase: true, out PublishApi named)
+                    ? named
+                    : PublishApi.Client,
             Data = values.Remove("--data", out string? data) ? Path.GetFullPath(data) : null,
             Keep = Switch("--keep"),
         };
         return values.Count == 0 ? options : throw new HarnessException($"unknown option {values.Keys.First()}\n{Usage}");
 
-        bool Switch(string name) => values.Remove(name, out string? text) && (text == "true" || (text == "false" ? false : throw new HarnessException($"{name} takes true or false")));
+        bool Switch(string name) =>
+            values.Remove(name, out string? text)
+            && (text == "true" || (text == "false" ? false : throw new HarnessException($"{name} takes true or false")));
 
-        int Number(string name, int otherwise) => !values.Remove(name, out string? text) ? otherwise
+        int Number(string name, int otherwise) =>
+            !values.Remove(name, out string? text) ? otherwise
             : int.TryParse(text, out int value) && value > 0 ? value
             : throw new HarnessException($"{name} takes a number above 0, not '{text}'");
     }

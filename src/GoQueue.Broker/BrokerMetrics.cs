@@ -45,9 +45,26 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Common publish rejection codes. Their series are exported from zero, like counters without labels.</summary>
     private static readonly ErrorCode[] CommonRejectionCodes =
     [
-        ErrorCode.MessageTooLarge, ErrorCode.CorruptBatch, ErrorCode.MalformedRequest, ErrorCode.UnsupportedCompression, ErrorCode.DecompressionTooLarge, ErrorCode.InvalidArgument, ErrorCode.PreconditionFailed,
-        ErrorCode.OutOfOrderSequence, ErrorCode.InvalidProducerEpoch, ErrorCode.DuplicateSequence, ErrorCode.UnknownProducer, ErrorCode.TransactionEnded, ErrorCode.SchemaMismatch, ErrorCode.QuotaExceeded,
-        ErrorCode.Overloaded, ErrorCode.NotLeader, ErrorCode.ShuttingDown, ErrorCode.DiskFull, ErrorCode.NotEnoughReplicas, ErrorCode.StorageFailure,
+        ErrorCode.MessageTooLarge,
+        ErrorCode.CorruptBatch,
+        ErrorCode.MalformedRequest,
+        ErrorCode.UnsupportedCompression,
+        ErrorCode.DecompressionTooLarge,
+        ErrorCode.InvalidArgument,
+        ErrorCode.PreconditionFailed,
+        ErrorCode.OutOfOrderSequence,
+        ErrorCode.InvalidProducerEpoch,
+        ErrorCode.DuplicateSequence,
+        ErrorCode.UnknownProducer,
+        ErrorCode.TransactionEnded,
+        ErrorCode.SchemaMismatch,
+        ErrorCode.QuotaExceeded,
+        ErrorCode.Overloaded,
+        ErrorCode.NotLeader,
+        ErrorCode.ShuttingDown,
+        ErrorCode.DiskFull,
+        ErrorCode.NotEnoughReplicas,
+        ErrorCode.StorageFailure,
     ];
 
     /// <summary>Metrics for requests forwarded to or from other nodes.</summary>
@@ -75,56 +92,126 @@ public sealed class BrokerMetrics : IDisposable
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
         rejections = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
-        duplicates = meter.CreateCounter<long>("goqueue.producer.duplicates", null,
-            "Retried batches that were recognized as duplicates and acknowledged with their original offset.");
-        repeatedMessages = meter.CreateCounter<long>("goqueue.producer.repeated.messages", null,
-            "Messages that were deduplicated by message id and acknowledged with their original offset.");
+        duplicates = meter.CreateCounter<long>(
+            "goqueue.producer.duplicates",
+            null,
+            "Retried batches that were recognized as duplicates and acknowledged with their original offset."
+        );
+        repeatedMessages = meter.CreateCounter<long>(
+            "goqueue.producer.repeated.messages",
+            null,
+            "Messages that were deduplicated by message id and acknowledged with their original offset."
+        );
         appendedBytes = meter.CreateCounter<long>("goqueue.storage.appended.bytes", "By", "Bytes appended to partition logs.");
         fetchedBytes = meter.CreateCounter<long>("goqueue.storage.fetched.bytes", "By", "Bytes of batches returned to readers.");
         fetches = meter.CreateCounter<long>("goqueue.storage.fetches", null, "Reads that returned data.");
-        failures = meter.CreateCounter<long>("goqueue.storage.partition.failures", null,
-            "Partitions stopped by a disk failure or a violated invariant.");
-        scrubbedBytes = meter.CreateCounter<long>("goqueue.storage.scrubbed.bytes", "By",
-            "Segment bytes that the scrubber has read from disk and verified.");
+        failures = meter.CreateCounter<long>(
+            "goqueue.storage.partition.failures",
+            null,
+            "Partitions stopped by a disk failure or a violated invariant."
+        );
+        scrubbedBytes = meter.CreateCounter<long>(
+            "goqueue.storage.scrubbed.bytes",
+            "By",
+            "Segment bytes that the scrubber has read from disk and verified."
+        );
         scrubDamage = meter.CreateCounter<long>("goqueue.storage.scrub.damage", null, "Corrupt ranges found by the scrubber.");
-        scrubRounds = meter.CreateCounter<long>("goqueue.storage.scrub.rounds", null,
-            "Completed scrubs of all partitions. Each scrub verifies the segments that were due when it started.");
-        replicatedBytes = meter.CreateCounter<long>("goqueue.replication.appended.bytes", "By",
-            "Replicated bytes that this node appended as a follower.");
-        leaderFetches = meter.CreateCounter<long>("goqueue.replication.fetches", null,
-            "Fetch responses that this node received from leaders.");
+        scrubRounds = meter.CreateCounter<long>(
+            "goqueue.storage.scrub.rounds",
+            null,
+            "Completed scrubs of all partitions. Each scrub verifies the segments that were due when it started."
+        );
+        replicatedBytes = meter.CreateCounter<long>(
+            "goqueue.replication.appended.bytes",
+            "By",
+            "Replicated bytes that this node appended as a follower."
+        );
+        leaderFetches = meter.CreateCounter<long>(
+            "goqueue.replication.fetches",
+            null,
+            "Fetch responses that this node received from leaders."
+        );
         leaderFetchedBytes = meter.CreateCounter<long>("goqueue.replication.fetched.bytes", "By", "Bytes of batches fetched from leaders.");
-        shippedBytes = meter.CreateCounter<long>("goqueue.replication.shipped.bytes", "By",
-            "Bytes of sealed segments copied whole from leaders.");
-        refusedShipments = meter.CreateCounter<long>("goqueue.replication.shipments.refused", null,
-            "Copies of sealed segments that were abandoned and restarted.");
-        corruptFetches = meter.CreateCounter<long>("goqueue.replication.corrupt.fetches", null,
-            "Data from a leader that was rejected for a wrong checksum or structure.");
-        inSyncShrinks = meter.CreateCounter<long>("goqueue.replication.in.sync.shrinks", null,
-            "ISR shrinks of the partitions that this node leads.");
-        inSyncExpands = meter.CreateCounter<long>("goqueue.replication.in.sync.expands", null,
-            "ISR expansions of the partitions that this node leads.");
-        inSyncProposals = meter.CreateCounter<long>("goqueue.replication.in.sync.proposals", null,
-            "ISR changes proposed by this node, by kind and outcome.");
-        truncationsBelowHighWatermark = meter.CreateCounter<long>("goqueue.replication.truncations.below.high.watermark", null,
-            "Log truncations that removed committed records after an unclean election.");
-        flushSeconds = meter.CreateHistogram("goqueue.storage.flush.duration", "s",
-            "Duration of one flush (fsync) of a partition log.", advice: new InstrumentAdvice<double>
+        shippedBytes = meter.CreateCounter<long>(
+            "goqueue.replication.shipped.bytes",
+            "By",
+            "Bytes of sealed segments copied whole from leaders."
+        );
+        refusedShipments = meter.CreateCounter<long>(
+            "goqueue.replication.shipments.refused",
+            null,
+            "Copies of sealed segments that were abandoned and restarted."
+        );
+        corruptFetches = meter.CreateCounter<long>(
+            "goqueue.replication.corrupt.fetches",
+            null,
+            "Data from a leader that was rejected for a wrong checksum or structure."
+        );
+        inSyncShrinks = meter.CreateCounter<long>(
+            "goqueue.replication.in.sync.shrinks",
+            null,
+            "ISR shrinks of the partitions that this node leads."
+        );
+        inSyncExpands = meter.CreateCounter<long>(
+            "goqueue.replication.in.sync.expands",
+            null,
+            "ISR expansions of the partitions that this node leads."
+        );
+        inSyncProposals = meter.CreateCounter<long>(
+            "goqueue.replication.in.sync.proposals",
+            null,
+            "ISR changes proposed by this node, by kind and outcome."
+        );
+        truncationsBelowHighWatermark = meter.CreateCounter<long>(
+            "goqueue.replication.truncations.below.high.watermark",
+            null,
+            "Log truncations that removed committed records after an unclean election."
+        );
+        flushSeconds = meter.CreateHistogram(
+            "goqueue.storage.flush.duration",
+            "s",
+            "Duration of one flush (fsync) of a partition log.",
+            advice: new InstrumentAdvice<double>
             {
                 HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
-            });
-        groupBytes = meter.CreateHistogram("goqueue.storage.group", "By", "Bytes written and flushed in one group commit.", advice: new InstrumentAdvice<long>
-        {
-            HistogramBucketBoundaries = [1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 8 << 20, 16 << 20],
-        });
-        rebalanceSeconds = meter.CreateHistogram("goqueue.groups.rebalance.duration", "s",
-            "Time until every reassigned partition of a group had reached its new owner.", advice: new InstrumentAdvice<double>
+            }
+        );
+        groupBytes = meter.CreateHistogram(
+            "goqueue.storage.group",
+            "By",
+            "Bytes written and flushed in one group commit.",
+            advice: new InstrumentAdvice<long>
             {
-                HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
-            });
+                HistogramBucketBoundaries = [1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 8 << 20, 16 << 20],
+            }
+        );
+        rebalanceSeconds = meter.CreateHistogram(
+            "goqueue.groups.rebalance.duration",
+            "s",
+            "Time until every reassigned partition of a group had reached its new owner.",
+            advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60] }
+        );
         InitializeToZero(
-            publishedMessages, publishedBatches, duplicates, appendedBytes, fetchedBytes, fetches, failures, scrubbedBytes, scrubDamage, scrubRounds, replicatedBytes, leaderFetches, leaderFetchedBytes,
-            shippedBytes, refusedShipments, corruptFetches, inSyncShrinks, inSyncExpands, truncationsBelowHighWatermark);
+            publishedMessages,
+            publishedBatches,
+            duplicates,
+            appendedBytes,
+            fetchedBytes,
+            fetches,
+            failures,
+            scrubbedBytes,
+            scrubDamage,
+            scrubRounds,
+            replicatedBytes,
+            leaderFetches,
+            leaderFetchedBytes,
+            shippedBytes,
+            refusedShipments,
+            corruptFetches,
+            inSyncShrinks,
+            inSyncExpands,
+            truncationsBelowHighWatermark
+        );
         foreach (ErrorCode code in CommonRejectionCodes)
         {
             rejections.Add(0, Label(code));
@@ -143,10 +230,12 @@ public sealed class BrokerMetrics : IDisposable
     }
 
     /// <summary>Registers a gauge whose value is read on each scrape.</summary>
-    public void Observe(string name, string? unit, string description, Func<long> value) => meter.CreateObservableGauge(name, value, unit, description);
+    public void Observe(string name, string? unit, string description, Func<long> value) =>
+        meter.CreateObservableGauge(name, value, unit, description);
 
     /// <summary>Registers a monotonic counter whose value is read on each scrape.</summary>
-    public void ObserveCount(string name, string description, Func<long> value) => meter.CreateObservableCounter(name, value, null, description);
+    public void ObserveCount(string name, string description, Func<long> value) =>
+        meter.CreateObservableCounter(name, value, null, description);
 
     internal void Rebalanced(TimeSpan took) => rebalanceSeconds.Record(took.TotalSeconds);
 
@@ -224,8 +313,12 @@ public sealed class BrokerMetrics : IDisposable
         }
     }
 
-    internal void InSyncProposed(bool isExpansion, bool isAccepted) => inSyncProposals.Add(
-        1, new KeyValuePair<string, object?>("kind", isExpansion ? "expand" : "shrink"), new KeyValuePair<string, object?>("outcome", isAccepted ? "accepted" : "refused"));
+    internal void InSyncProposed(bool isExpansion, bool isAccepted) =>
+        inSyncProposals.Add(
+            1,
+            new KeyValuePair<string, object?>("kind", isExpansion ? "expand" : "shrink"),
+            new KeyValuePair<string, object?>("outcome", isAccepted ? "accepted" : "refused")
+        );
 
     internal void TruncatedBelowHighWatermark() => truncationsBelowHighWatermark.Add(1);
 }

@@ -26,7 +26,14 @@ public sealed class BrokerNode : IAsyncDisposable
     private int closed;
     private bool hasWorkEnded; // abandoned work may still open a partition or write to one
 
-    private BrokerNode(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, BrokerReplication replication, TraceWriter? traces)
+    private BrokerNode(
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        PartitionTable partitions,
+        BrokerReplication replication,
+        TraceWriter? traces
+    )
     {
         this.partitions = partitions;
         this.replication = replication;
@@ -69,7 +76,12 @@ public sealed class BrokerNode : IAsyncDisposable
         Services.Quotas.RunAsync(connections, stopping);
 
     /// <summary>Opens every partition that the metadata names, in <c>partitions/</c> of the data directory.</summary>
-    public static async Task<BrokerNode> OpenAsync(BrokerOptions options, BrokerEnvironment environment, ILogDirectory data, IMetadataLog metadata)
+    public static async Task<BrokerNode> OpenAsync(
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        ILogDirectory data,
+        IMetadataLog metadata
+    )
     {
         long started = environment.Time.GetTimestamp();
         ILogDirectory directory = data.Subdirectory("partitions");
@@ -83,9 +95,17 @@ public sealed class BrokerNode : IAsyncDisposable
         PartitionTable partitions = new(options, environment, directory, metadata, replication);
         replication.Start(partitions);
         await partitions.OpenAsync();
-        TraceWriter? traces = environment.Traces is { } buffer ? new TraceWriter(options.Node, options.Tracing, buffer, data.Subdirectory("traces"), partitions, metadata, environment) : null;
+        TraceWriter? traces = environment.Traces is { } buffer
+            ? new TraceWriter(options.Node, options.Tracing, buffer, data.Subdirectory("traces"), partitions, metadata, environment)
+            : null;
         BrokerNode node = new(options, environment, metadata, partitions, replication, traces);
-        Log.BrokerOpened(environment.Logger, options.Node, metadata.Image.TopicCount, partitions.Count, (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
+        Log.BrokerOpened(
+            environment.Logger,
+            options.Node,
+            metadata.Image.TopicCount,
+            partitions.Count,
+            (long)environment.Time.GetElapsedTime(started).TotalMilliseconds
+        );
         return node;
     }
 

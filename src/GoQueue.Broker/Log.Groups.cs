@@ -18,8 +18,18 @@ internal static partial class Log
     [LoggerMessage(2083, LogLevel.Information, "Deleting group {Group} and its committed offsets: it was unused for {Retention}")]
     public static partial void IdleGroupDeleted(ILogger logger, string group, TimeSpan retention);
 
-    [LoggerMessage(2084, LogLevel.Warning,
+    [LoggerMessage(
+        2084,
+        LogLevel.Warning,
         "Dead-letter topic {Letters} rejected messages of group {Group} from {Topic}/{Partition}; the broker keeps the messages and "
-        + "retries: {Error}")]
-    public static partial void LettersRefused(ILogger logger, string letters, string group, string topic, PartitionIndex partition, Error error);
+            + "retries: {Error}"
+    )]
+    public static partial void LettersRefused(
+        ILogger logger,
+        string letters,
+        string group,
+        string topic,
+        PartitionIndex partition,
+        Error error
+    );
 }

@@ -5,10 +5,20 @@ namespace GoQueue.Broker;
 /// <summary>Transactions, ids 2120-2139.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(2120, LogLevel.Warning,
+    [LoggerMessage(
+        2120,
+        LogLevel.Warning,
         "Aborted transaction {Transaction} of {Name}: its client at '{Client}' did not end it within {Timeout} ms or stopped sending "
-        + "heartbeats. It wrote to {Partitions} partitions")]
-    public static partial void TransactionTimedOut(ILogger logger, string name, string transaction, string client, int partitions, int timeout);
+            + "heartbeats. It wrote to {Partitions} partitions"
+    )]
+    public static partial void TransactionTimedOut(
+        ILogger logger,
+        string name,
+        string transaction,
+        string client,
+        int partitions,
+        int timeout
+    );
 
     [LoggerMessage(2121, LogLevel.Error, "Redrive {Redrive} was interrupted and is restarting; no message is lost or duplicated")]
     public static partial void RedriveInterrupted(ILogger logger, Exception failure, long redrive);

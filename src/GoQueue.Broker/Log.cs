@@ -9,8 +9,11 @@ internal static partial class Log
     [LoggerMessage(2000, LogLevel.Critical, "Partition {Partition} stopped with {Code}; restart the node to recover it")]
     public static partial void PartitionFailed(ILogger logger, Exception failure, TopicPartition partition, ErrorCode code);
 
-    [LoggerMessage(2001, LogLevel.Error,
-        "No disk space for partition {Partition}: publishes are rejected until space is available; reads continue")]
+    [LoggerMessage(
+        2001,
+        LogLevel.Error,
+        "No disk space for partition {Partition}: publishes are rejected until space is available; reads continue"
+    )]
     public static partial void DiskFull(ILogger logger, Exception failure, TopicPartition partition);
 
     [LoggerMessage(2002, LogLevel.Information, "Retention advanced the log start offset of partition {Partition} from {Before} to {After}")]
@@ -19,23 +22,42 @@ internal static partial class Log
     [LoggerMessage(2003, LogLevel.Debug, "Partition {Partition} expired {Count} idle producers")]
     public static partial void ProducersExpired(ILogger logger, TopicPartition partition, int count);
 
-    [LoggerMessage(2004, LogLevel.Warning,
-        "The state snapshot of partition {Partition} at {At} is unreadable ({Detail}); replaying the log instead")]
+    [LoggerMessage(
+        2004,
+        LogLevel.Warning,
+        "The state snapshot of partition {Partition} at {At} is unreadable ({Detail}); replaying the log instead"
+    )]
     public static partial void StateSnapshotUnreadable(ILogger logger, TopicPartition partition, Offset at, string detail);
 
-    [LoggerMessage(2005, LogLevel.Information,
-        "Opened partition {Partition}: offsets {Start} to {End}, {Producers} producers, recovery {Recovery}")]
-    public static partial void PartitionOpened(ILogger logger, TopicPartition partition, Offset start, Offset end, int producers, string recovery);
+    [LoggerMessage(
+        2005,
+        LogLevel.Information,
+        "Opened partition {Partition}: offsets {Start} to {End}, {Producers} producers, recovery {Recovery}"
+    )]
+    public static partial void PartitionOpened(
+        ILogger logger,
+        TopicPartition partition,
+        Offset start,
+        Offset end,
+        int producers,
+        string recovery
+    );
 
     [LoggerMessage(2006, LogLevel.Information, "Topic {Name} ({Topic}) was deleted; removing its partitions")]
     public static partial void TopicDeleted(ILogger logger, string name, TopicId topic);
 
-    [LoggerMessage(2018, LogLevel.Information,
-        "Topic {Name} ({Topic}) was deleted and can be restored until {Until}; closing its partitions")]
+    [LoggerMessage(
+        2018,
+        LogLevel.Information,
+        "Topic {Name} ({Topic}) was deleted and can be restored until {Until}; closing its partitions"
+    )]
     public static partial void TopicKept(ILogger logger, string name, TopicId topic, UnixMillis until);
 
-    [LoggerMessage(2019, LogLevel.Warning,
-        "The disk is full: permanently removing deleted topic {Name} ({Topic}), which was to be retained until {Until}")]
+    [LoggerMessage(
+        2019,
+        LogLevel.Warning,
+        "The disk is full: permanently removing deleted topic {Name} ({Topic}), which was to be retained until {Until}"
+    )]
     public static partial void TopicMakesRoom(ILogger logger, string name, TopicId topic, UnixMillis until);
 
     [LoggerMessage(2007, LogLevel.Error, "Partition {Partition} cannot be opened")]
@@ -71,35 +93,54 @@ internal static partial class Log
     [LoggerMessage(2016, LogLevel.Error, "The scrubber found corrupt data in partition {Partition}, segment {Segment}, at offset {At}")]
     public static partial void ScrubFoundDamage(ILogger logger, TopicPartition partition, Offset segment, Offset at);
 
-    [LoggerMessage(2090, LogLevel.Error,
-        "Partition {Partition} stopped because this node ran out of memory or file handles; reopening its log")]
+    [LoggerMessage(
+        2090,
+        LogLevel.Error,
+        "Partition {Partition} stopped because this node ran out of memory or file handles; reopening its log"
+    )]
     public static partial void Starved(ILogger logger, Exception failure, TopicPartition partition);
 
-    [LoggerMessage(2017, LogLevel.Error,
+    [LoggerMessage(
+        2017,
+        LogLevel.Error,
         "Partition {Partition} stopped because its file was truncated externally; reopening its log. The replica is rebuilt if other "
-        + "replicas have all data")]
+            + "replicas have all data"
+    )]
     public static partial void CutShort(ILogger logger, Exception failure, TopicPartition partition);
 
     [LoggerMessage(2015, LogLevel.Information, "Disk space is available again for partition {Partition}")]
     public static partial void RoomAgain(ILogger logger, TopicPartition partition);
 
-    [LoggerMessage(2030, LogLevel.Information, "Leading partition {Partition} in epoch {Epoch} from offset {From}, {InSync} replicas in sync")]
+    [LoggerMessage(
+        2030,
+        LogLevel.Information,
+        "Leading partition {Partition} in epoch {Epoch} from offset {From}, {InSync} replicas in sync"
+    )]
     public static partial void BecameLeader(ILogger logger, TopicPartition partition, LeaderEpoch epoch, Offset from, int inSync);
 
     [LoggerMessage(2031, LogLevel.Information, "Following {Leader} for partition {Partition} in epoch {Epoch} from offset {From}")]
     public static partial void BecameFollower(ILogger logger, TopicPartition partition, NodeId leader, LeaderEpoch epoch, Offset from);
 
-    [LoggerMessage(2032, LogLevel.Information,
-        "Truncated partition {Partition} from {Before} to {After}: its log diverged from the leader's")]
+    [LoggerMessage(
+        2032,
+        LogLevel.Information,
+        "Truncated partition {Partition} from {Before} to {After}: its log diverged from the leader's"
+    )]
     public static partial void Truncated(ILogger logger, TopicPartition partition, Offset before, Offset after);
 
-    [LoggerMessage(2033, LogLevel.Critical,
+    [LoggerMessage(
+        2033,
+        LogLevel.Critical,
         "Truncating partition {Partition} to {To}, below its high watermark {HighWatermark}: an unclean election lost committed "
-        + "records; a copy of them is kept in the partition's directory")]
+            + "records; a copy of them is kept in the partition's directory"
+    )]
     public static partial void TruncatedBelowHighWatermark(ILogger logger, TopicPartition partition, Offset to, Offset highWatermark);
 
-    [LoggerMessage(2034, LogLevel.Error,
-        "Discarding leader data for partition {Partition}: it starts at offset {First}, but the local log ends at {End}")]
+    [LoggerMessage(
+        2034,
+        LogLevel.Error,
+        "Discarding leader data for partition {Partition}: it starts at offset {First}, but the local log ends at {End}"
+    )]
     public static partial void UnfitData(ILogger logger, TopicPartition partition, Offset first, Offset end);
 
     [LoggerMessage(2035, LogLevel.Debug, "Fetching from {Leader} failed: {Error}")]
@@ -114,20 +155,29 @@ internal static partial class Log
     [LoggerMessage(2038, LogLevel.Information, "Proposed ISR {Members} for partition {Partition}: {Outcome}")]
     public static partial void InSyncProposed(ILogger logger, TopicPartition partition, string members, string outcome);
 
-    [LoggerMessage(2039, LogLevel.Warning,
+    [LoggerMessage(
+        2039,
+        LogLevel.Warning,
         "Partition {Partition} ends at {End}, before the leader's log start offset {LogStart}; restarting the log there from the "
-        + "leader's snapshot")]
+            + "leader's snapshot"
+    )]
     public static partial void StartsOver(ILogger logger, TopicPartition partition, Offset end, Offset logStart);
 
     [LoggerMessage(2041, LogLevel.Warning, "Catching up with {Leader} for partition {Partition} failed: {Error}; retrying")]
     public static partial void CatchUpFailed(ILogger logger, TopicPartition partition, NodeId leader, Error error);
 
-    [LoggerMessage(2043, LogLevel.Error,
+    [LoggerMessage(
+        2043,
+        LogLevel.Error,
         "Stored data of partition {Partition} is corrupt (at offset {At}); rebuilding the replica from {Leader} and keeping the "
-        + "corrupt files as {Aside}")]
+            + "corrupt files as {Aside}"
+    )]
     public static partial void BeginsAnew(ILogger logger, TopicPartition partition, Offset at, NodeId leader, string aside);
 
-    [LoggerMessage(2040, LogLevel.Information,
-        "The replica of partition {Partition} was reassigned in partition epoch {Epoch}; deleting its files")]
+    [LoggerMessage(
+        2040,
+        LogLevel.Information,
+        "The replica of partition {Partition} was reassigned in partition epoch {Epoch}; deleting its files"
+    )]
     public static partial void ReplicaRemoved(ILogger logger, TopicPartition partition, int epoch);
 }

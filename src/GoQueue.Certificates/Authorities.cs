@@ -64,8 +64,9 @@ public sealed class Authorities
         }
 
         return (all & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0
-            ? $"{who} does not chain to a trusted CA; it was issued by '{certificate.Issuer}': trust that CA, or append the intermediate certificates to the certificate file"
-            : (all & X509ChainStatusFlags.NotValidForUsage) != 0 ? $"{who} is not valid for this usage: request one whose extended key usage allows it"
+                ? $"{who} does not chain to a trusted CA; it was issued by '{certificate.Issuer}': trust that CA, or append the intermediate certificates to the certificate file"
+            : (all & X509ChainStatusFlags.NotValidForUsage) != 0
+                ? $"{who} is not valid for this usage: request one whose extended key usage allows it"
             : $"{who} was rejected: {string.Join("; ", found.Select(static status => status.StatusInformation.Trim()).Distinct(StringComparer.Ordinal))}";
     }
 

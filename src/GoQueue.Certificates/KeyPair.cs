@@ -36,7 +36,8 @@ public sealed class KeyPair
         return all.Select(one => Join(one, own)).FirstOrDefault(static joined => joined is not null) is { } found
             ? new KeyPair(Usable(found), all)
             : throw new CertificateException(
-                $"the key in {(key ?? certificate).Path} does not match the certificate in {certificate.Path} ({all[0].Subject}): specify the key that this certificate was requested with, or request a new one");
+                $"the key in {(key ?? certificate).Path} does not match the certificate in {certificate.Path} ({all[0].Subject}): specify the key that this certificate was requested with, or request a new one"
+            );
     }
 
     /// <summary>Reads the certificates from a PEM file, or a single certificate from a binary (DER) file.</summary>
@@ -57,10 +58,17 @@ public sealed class KeyPair
         }
         catch (CryptographicException damaged)
         {
-            throw new CertificateException($"{file.Path} contains a corrupt certificate: copy it again, including the BEGIN and END lines ({damaged.Message})", damaged);
+            throw new CertificateException(
+                $"{file.Path} contains a corrupt certificate: copy it again, including the BEGIN and END lines ({damaged.Message})",
+                damaged
+            );
         }
 
-        return all.Count > 0 ? all : throw new CertificateException($"{file.Path} contains no certificate: specify a PEM file with a section that starts with -----BEGIN CERTIFICATE-----");
+        return all.Count > 0
+            ? all
+            : throw new CertificateException(
+                $"{file.Path} contains no certificate: specify a PEM file with a section that starts with -----BEGIN CERTIFICATE-----"
+            );
     }
 
     private static KeyPair ReadPfx(StoredFile file, string? secret, string? passwordPath)
@@ -68,12 +76,20 @@ public sealed class KeyPair
         X509Certificate2Collection all;
         try
         {
-            all = X509CertificateLoader.LoadPkcs12Collection(file.Content, secret, OperatingSystem.IsLinux() ? X509KeyStorageFlags.EphemeralKeySet : X509KeyStorageFlags.DefaultKeySet);
+            all = X509CertificateLoader.LoadPkcs12Collection(
+                file.Content,
+                secret,
+                OperatingSystem.IsLinux() ? X509KeyStorageFlags.EphemeralKeySet : X509KeyStorageFlags.DefaultKeySet
+            );
         }
         catch (CryptographicException refused)
         {
             throw new CertificateException(
-                passwordPath is null ? $"{file.Path} requires a password: specify a password file" : $"the password in {passwordPath} does not decrypt {file.Path}, or that file is corrupt", refused);
+                passwordPath is null
+                    ? $"{file.Path} requires a password: specify a password file"
+                    : $"the password in {passwordPath} does not decrypt {file.Path}, or that file is corrupt",
+                refused
+            );
         }
 
         return all.FirstOrDefault(static one => one.HasPrivateKey) is { } own

@@ -13,12 +13,16 @@ internal static class PrivateKeyText
         string text = file.Pem;
         if (!text.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
         {
-            throw new CertificateException($"{file.Path} contains no private key: specify the PEM file with a section that starts with -----BEGIN PRIVATE KEY-----");
+            throw new CertificateException(
+                $"{file.Path} contains no private key: specify the PEM file with a section that starts with -----BEGIN PRIVATE KEY-----"
+            );
         }
 
         if (text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal))
         {
-            throw new CertificateException($"the key in {file.Path} uses an unsupported legacy encryption format: convert it with 'openssl pkcs8 -topk8 -in {file.Path} -out NEW-FILE'");
+            throw new CertificateException(
+                $"the key in {file.Path} uses an unsupported legacy encryption format: convert it with 'openssl pkcs8 -topk8 -in {file.Path} -out NEW-FILE'"
+            );
         }
 
         bool isEncrypted = text.Contains(Encrypted, StringComparison.Ordinal);
@@ -27,10 +31,13 @@ internal static class PrivateKeyText
             throw new CertificateException($"the key in {file.Path} is encrypted: specify a password file");
         }
 
-        return Import(RSA.Create(), text, isEncrypted, password) ?? Import(ECDsa.Create(), text, isEncrypted, password)
-            ?? throw new CertificateException(isEncrypted
-                ? $"the password in {passwordPath} does not decrypt the key in {file.Path}"
-                : $"the key in {file.Path} is corrupt or is neither RSA nor ECDSA: copy it again, or request a certificate with an RSA or ECDSA key");
+        return Import(RSA.Create(), text, isEncrypted, password)
+            ?? Import(ECDsa.Create(), text, isEncrypted, password)
+            ?? throw new CertificateException(
+                isEncrypted
+                    ? $"the password in {passwordPath} does not decrypt the key in {file.Path}"
+                    : $"the key in {file.Path} is corrupt or is neither RSA nor ECDSA: copy it again, or request a certificate with an RSA or ECDSA key"
+            );
     }
 
     private static AsymmetricAlgorithm? Import(AsymmetricAlgorithm into, string text, bool isEncrypted, string? password)

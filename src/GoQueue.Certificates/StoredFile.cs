@@ -37,15 +37,23 @@ public sealed record StoredFile(string Path, byte[] Content)
             using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             byte[] content = new byte[MaxBytes + 1];
             int length = file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
-            return length <= MaxBytes ? new StoredFile(path, content[..length]) : throw new CertificateException($"{path} is larger than {MaxBytes} bytes: check that it is the right file");
+            return length <= MaxBytes
+                ? new StoredFile(path, content[..length])
+                : throw new CertificateException($"{path} is larger than {MaxBytes} bytes: check that it is the right file");
         }
         catch (UnauthorizedAccessException denied)
         {
-            throw new CertificateException($"{path} is not readable by {Environment.UserName}: make that user its owner (chown), or let its group read it (chmod 640)", denied);
+            throw new CertificateException(
+                $"{path} is not readable by {Environment.UserName}: make that user its owner (chown), or let its group read it (chmod 640)",
+                denied
+            );
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new CertificateException($"{path} does not exist: check the path, which is resolved from {Environment.CurrentDirectory}", missing);
+            throw new CertificateException(
+                $"{path} does not exist: check the path, which is resolved from {Environment.CurrentDirectory}",
+                missing
+            );
         }
         catch (IOException failure)
         {

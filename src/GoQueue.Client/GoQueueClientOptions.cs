@@ -83,15 +83,24 @@ public sealed record GoQueueClientOptions
         }
 
         errors.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' mixes TLS and non-TLS addresses");
-        errors.Unless(ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'), $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces");
+        errors.Unless(
+            ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'),
+            $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces"
+        );
         errors.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
         errors.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
         errors.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");
         errors.UnlessDuration(RetryBackoff, nameof(RetryBackoff));
         errors.UnlessDuration(RetryBackoffMax, nameof(RetryBackoffMax));
-        errors.Unless(RetryBackoffMax >= RetryBackoff, $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is less than {nameof(RetryBackoff)} {RetryBackoff}");
+        errors.Unless(
+            RetryBackoffMax >= RetryBackoff,
+            $"{nameof(RetryBackoffMax)} {RetryBackoffMax} is less than {nameof(RetryBackoff)} {RetryBackoff}"
+        );
         errors.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both set; set only one of them");
-        errors.Unless(TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps), $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://");
+        errors.Unless(
+            TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps),
+            $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://"
+        );
         errors.Throw(nameof(GoQueueClientOptions));
         return addresses;
     }
@@ -112,8 +121,12 @@ public sealed record GoQueueClientOptions
 
     private static bool TryParseAddress(string address, out Uri? uri)
     {
-        bool isBareIpv6 = IPAddress.TryParse(address, out IPAddress? ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 && !address.StartsWith('[');
-        string text = isBareIpv6 ? $"http://[{address}]" : address.Contains("://", StringComparison.Ordinal) ? address : "http://" + address;
+        bool isBareIpv6 =
+            IPAddress.TryParse(address, out IPAddress? ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 && !address.StartsWith('[');
+        string text =
+            isBareIpv6 ? $"http://[{address}]"
+            : address.Contains("://", StringComparison.Ordinal) ? address
+            : "http://" + address;
         if (!Uri.TryCreate(text, UriKind.Absolute, out uri) || uri.Scheme is not ("http" or "https") || uri.Host.Length == 0)
         {
             return false;

@@ -40,7 +40,13 @@ public sealed class GoQueueCredential
                 DateTime written = File.GetLastWriteTimeUtc(path);
                 if (known.Value is null || written != known.Written)
                 {
-                    known = (written, Checked(File.ReadLines(path, Encoding.UTF8).FirstOrDefault(static line => line.Trim().Length > 0) ?? string.Empty, path));
+                    known = (
+                        written,
+                        Checked(
+                            File.ReadLines(path, Encoding.UTF8).FirstOrDefault(static line => line.Trim().Length > 0) ?? string.Empty,
+                            path
+                        )
+                    );
                 }
 
                 return known.Value;
@@ -64,6 +70,9 @@ public sealed class GoQueueCredential
         string one = text.Trim();
         return one.Length is > 0 and <= MaxLength && one.All(static c => c is > ' ' and <= '~')
             ? one
-            : throw new ArgumentException($"{where} does not contain an API key or token: expected a single word of at most {MaxLength} ASCII characters", where);
+            : throw new ArgumentException(
+                $"{where} does not contain an API key or token: expected a single word of at most {MaxLength} ASCII characters",
+                where
+            );
     }
 }

@@ -17,7 +17,10 @@ internal sealed class OptionValidationErrors
         Unless(value >= least && value <= most, $"{name} is {value}; it must be between {least} and {most}");
 
     public void UnlessDuration(TimeSpan value, string name) =>
-        Unless(value > TimeSpan.Zero && value <= TimeSpan.FromDays(1), $"{name} is {value}; it must be greater than zero and at most a day");
+        Unless(
+            value > TimeSpan.Zero && value <= TimeSpan.FromDays(1),
+            $"{name} is {value}; it must be greater than zero and at most a day"
+        );
 
     /// <exception cref="ArgumentException">At least one option is invalid.</exception>
     public void Throw(string what)

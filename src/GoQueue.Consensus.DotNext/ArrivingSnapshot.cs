@@ -10,7 +10,12 @@ internal readonly record struct SnapshotPiece(long Index, long TotalBytes, long 
     public static SnapshotPiece Of(RaftSnapshot snapshot, long position, int maxBytes)
     {
         int from = (int)Math.Min(position, snapshot.Bytes.Length);
-        return new SnapshotPiece(snapshot.Index, snapshot.Bytes.Length, from, snapshot.Bytes.Slice(from, Math.Min(maxBytes, snapshot.Bytes.Length - from)));
+        return new SnapshotPiece(
+            snapshot.Index,
+            snapshot.Bytes.Length,
+            from,
+            snapshot.Bytes.Slice(from, Math.Min(maxBytes, snapshot.Bytes.Length - from))
+        );
     }
 }
 

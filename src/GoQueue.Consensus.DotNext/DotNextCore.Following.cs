@@ -38,14 +38,19 @@ internal sealed partial class DotNextCore
         try
         {
             MemberId from = new(call.From, call.Incarnation);
-            Task? news = await InvokeAsync<Task?>(response => response.SetResult(Configuration.IsMember(from) ? WhenLogAdvances(from, request) : null), token);
+            Task? news = await InvokeAsync<Task?>(
+                response => response.SetResult(Configuration.IsMember(from) ? WhenLogAdvances(from, request) : null),
+                token
+            );
             if (news is null)
             {
                 return new Error(ErrorCode.PreconditionFailed, $"node {from} is not a member of the metadata quorum yet");
             }
 
             await Task.WhenAny(news, Task.Delay(LongPollTimeout, environment.Time, token));
-            return new PeerReply((await InvokeAsync<FollowLogResponse>(reply => reply.SetResult(BuildFollowResponse(from, request)), token)).Write());
+            return new PeerReply(
+                (await InvokeAsync<FollowLogResponse>(reply => reply.SetResult(BuildFollowResponse(from, request)), token)).Write()
+            );
         }
         catch (IOException closed)
         {
@@ -61,7 +66,9 @@ internal sealed partial class DotNextCore
             RecordProgress(from, request.Term == hard.Term ? request.Verified : Math.Min(request.Commit, commit), request.IsCounted);
         }
 
-        return EndFor(from) > (request.Term == hard.Term ? request.Verified : request.Commit) || commit > request.Commit ? Task.CompletedTask : moved.Task;
+        return EndFor(from) > (request.Term == hard.Term ? request.Verified : request.Commit) || commit > request.Commit
+            ? Task.CompletedTask
+            : moved.Task;
     }
 
     private long EndFor(MemberId from) => leadingTerm == hard.Term && Configuration.IsVoter(from) ? durable : Math.Min(commit, durable);
@@ -71,14 +78,30 @@ internal sealed partial class DotNextCore
         long start = request.Commit + 1;
         if (start <= Log.BaseIndex)
         {
-            RaftSnapshot sent = sending.TryGetValue(from, out RaftSnapshot? begun) && begun.Index == request.SnapshotIndex ? begun : Snapshot!;
+            RaftSnapshot sent =
+                sending.TryGetValue(from, out RaftSnapshot? begun) && begun.Index == request.SnapshotIndex ? begun : Snapshot!;
             sending[from] = sent;
-            return new FollowLogResponse(hard.Term, Leader, commit, start, [], SnapshotPiece.Of(sent, sent.Index == request.SnapshotIndex ? request.SnapshotHeld : 0, options.SnapshotChunkBytes));
+            return new FollowLogResponse(
+                hard.Term,
+                Leader,
+                commit,
+                start,
+                [],
+                SnapshotPiece.Of(sent, sent.Index == request.SnapshotIndex ? request.SnapshotHeld : 0, options.SnapshotChunkBytes)
+            );
         }
 
         sending.Remove(from);
         long end = EndFor(from);
-        LogItem[] entries = start > end ? [] : [.. Log.Slice(start, options.MaxAppendBytes, out _).TakeWhile(entry => entry.Index <= end).Select(static entry => LogItem.Of(entry))];
+        LogItem[] entries =
+            start > end
+                ? []
+                :
+                [
+                    .. Log.Slice(start, options.MaxAppendBytes, out _)
+                        .TakeWhile(entry => entry.Index <= end)
+                        .Select(static entry => LogItem.Of(entry)),
+                ];
         return new FollowLogResponse(hard.Term, Leader, commit, start, entries, default);
     }
 
@@ -95,7 +118,9 @@ internal sealed partial class DotNextCore
         {
             try
             {
-                (MemberId To, FollowLogRequest Request)? next = await InvokeAsync<(MemberId, FollowLogRequest)?>(response => response.SetResult(BuildFollowRequest(turn)));
+                (MemberId To, FollowLogRequest Request)? next = await InvokeAsync<(MemberId, FollowLogRequest)?>(response =>
+                    response.SetResult(BuildFollowRequest(turn))
+                );
                 if (next is not { } ask || !await FollowOnceAsync(transport, ask.To, ask.Request))
                 {
                     turn++;
@@ -126,7 +151,14 @@ internal sealed partial class DotNextCore
             return null;
         }
 
-        FollowLogRequest request = new(Math.Min(commit, durable), Math.Min(verified, durable), verifiedTerm, mayVote, arriving?.Index ?? 0, arriving?.ReceivedBytes ?? 0);
+        FollowLogRequest request = new(
+            Math.Min(commit, durable),
+            Math.Min(verified, durable),
+            verifiedTerm,
+            mayVote,
+            arriving?.Index ?? 0,
+            arriving?.ReceivedBytes ?? 0
+        );
         if (Active.IsVoter(Self))
         {
             return Leader is { } sender && sender != Self ? (sender, request) : null;
@@ -144,7 +176,14 @@ internal sealed partial class DotNextCore
 
     private async Task<bool> FollowOnceAsync(IPeerTransport transport, MemberId to, FollowLogRequest request)
     {
-        Result<SharedBuffer> reply = await transport.CallAsync(to.Node, PeerMessageKind.RaftFollow, PeerChannel.Bulk, request.Write(), FollowTimeout, ended.Token);
+        Result<SharedBuffer> reply = await transport.CallAsync(
+            to.Node,
+            PeerMessageKind.RaftFollow,
+            PeerChannel.Bulk,
+            request.Write(),
+            FollowTimeout,
+            ended.Token
+        );
         if (!reply.TryGet(out SharedBuffer? bytes, out _))
         {
             return false;

@@ -28,40 +28,43 @@ internal sealed partial class DotNextCore
     /// Appends entries from the leader after a matching entry. Completes when they are written, so that a slow flush does not delay
     /// heartbeats. The leader counts the entries only when this member reports them as flushed (<see cref="Acknowledge"/>).
     /// </summary>
-    public Task StoreAsync(IReadOnlyList<LogItem> batch, long start) => InvokeAsync<long>(response =>
-    {
-        if (installing is not null || start > Log.LastIndex + 1)
+    public Task StoreAsync(IReadOnlyList<LogItem> batch, long start) =>
+        InvokeAsync<long>(response =>
         {
-            response.SetException(new IOException($"entries starting at {start} do not follow entry {Log.LastIndex}"));
-            return;
-        }
+            if (installing is not null || start > Log.LastIndex + 1)
+            {
+                response.SetException(new IOException($"entries starting at {start} do not follow entry {Log.LastIndex}"));
+                return;
+            }
 
-        long last = Take(batch, start);
-        CompleteWhenWritten(last, response);
-        if (batch.Count == 0 || last <= durable)
-        {
-            Acknowledge(); // Otherwise the acknowledgement follows the flush.
-        }
-    });
+            long last = Take(batch, start);
+            CompleteWhenWritten(last, response);
+            if (batch.Count == 0 || last <= durable)
+            {
+                Acknowledge(); // Otherwise the acknowledgement follows the flush.
+            }
+        });
 
     /// <summary>Adopts the leader's commit index, up to the index at which the two logs are known to match.</summary>
     public void ReportLeaderCommit(long index) => Post(() => TakeCommit(index));
 
-    public Task WaitForCommitAsync(long index, CancellationToken token) => commit >= index && !token.IsCancellationRequested
-        ? Task.CompletedTask
-        : InvokeAsync<long>(
-            response =>
-            {
-                if (commit >= index)
+    public Task WaitForCommitAsync(long index, CancellationToken token) =>
+        commit >= index && !token.IsCancellationRequested
+            ? Task.CompletedTask
+            : InvokeAsync<long>(
+                response =>
                 {
-                    response.SetResult(commit);
-                }
-                else
-                {
-                    commitWaiters.Add((index, response));
-                }
-            },
-            token);
+                    if (commit >= index)
+                    {
+                        response.SetResult(commit);
+                    }
+                    else
+                    {
+                        commitWaiters.Add((index, response));
+                    }
+                },
+                token
+            );
 
     /// <summary>
     /// Appends the new entries after the matching prefix, and truncates the log only on a term conflict. Returns the last index that is now
@@ -108,30 +111,35 @@ internal sealed partial class DotNextCore
         }
 
         effects.Add(new RaftEffect.AppendEntries(entries));
-        effects.Add(new RaftEffect.InvokeCallback(() =>
-        {
-            lock (gate)
+        effects.Add(
+            new RaftEffect.InvokeCallback(() =>
             {
-                Volatile.Write(ref written, Log.LastIndex); // Entries that did not fit on disk have already left the log.
-                if (leadingTerm == hard.Term)
+                lock (gate)
                 {
-                    RequestRound();
+                    Volatile.Write(ref written, Log.LastIndex); // Entries that did not fit on disk have already left the log.
+                    if (leadingTerm == hard.Term)
+                    {
+                        RequestRound();
+                    }
                 }
-            }
-        }));
+            })
+        );
     }
 
-    private void CompleteWhenWritten(long last, TaskCompletionSource<long> response) => effects.Add(new RaftEffect.InvokeCallback(() =>
-    {
-        if (Log.LastIndex >= last)
-        {
-            response.TrySetResult(last);
-        }
-        else
-        {
-            response.TrySetException(new IOException("not enough disk space for entries of the metadata log"));
-        }
-    }));
+    private void CompleteWhenWritten(long last, TaskCompletionSource<long> response) =>
+        effects.Add(
+            new RaftEffect.InvokeCallback(() =>
+            {
+                if (Log.LastIndex >= last)
+                {
+                    response.TrySetResult(last);
+                }
+                else
+                {
+                    response.TrySetException(new IOException("not enough disk space for entries of the metadata log"));
+                }
+            })
+        );
 
     private void TakeCommit(long index)
     {
@@ -252,7 +260,11 @@ internal sealed partial class DotNextCore
     {
         foreach (QuorumMember voter in Active.Voters)
         {
-            if (peers.TryGetValue(MemberId.Of(voter), out MemberProgress? peer) && Math.Min(commit, peer.Match) is var decided && decided > peer.SentCommit)
+            if (
+                peers.TryGetValue(MemberId.Of(voter), out MemberProgress? peer)
+                && Math.Min(commit, peer.Match) is var decided
+                && decided > peer.SentCommit
+            )
             {
                 peer.SentCommit = decided;
                 effects.Add(new RaftEffect.Send(peer.Id, new RaftMessage.Heartbeat(hard.Term, Round: 0, decided)));
@@ -262,8 +274,17 @@ internal sealed partial class DotNextCore
 
     private long MajorityMatch(RaftConfiguration configuration)
     {
-        long[] matches = [.. configuration.Voters.Select(voter => MemberId.Of(voter)).Select(id =>
-            id == Self ? durable : peers.TryGetValue(id, out MemberProgress? peer) && peer.IsCounted ? peer.Match : 0).Order()];
+        long[] matches =
+        [
+            .. configuration
+                .Voters.Select(voter => MemberId.Of(voter))
+                .Select(id =>
+                    id == Self ? durable
+                    : peers.TryGetValue(id, out MemberProgress? peer) && peer.IsCounted ? peer.Match
+                    : 0
+                )
+                .Order(),
+        ];
         return matches[matches.Length - configuration.Majority];
     }
 

@@ -28,11 +28,14 @@ internal sealed partial class DotNextCore
     public MemberId? TransferTarget => transfer?.Target;
 
     /// <summary>The newest configuration that is known to be committed.</summary>
-    private RaftConfiguration Active => configurations.Count > 1 && configurations[^1].Index > commit ? configurations[^2].Configuration : Configuration;
+    private RaftConfiguration Active =>
+        configurations.Count > 1 && configurations[^1].Index > commit ? configurations[^2].Configuration : Configuration;
 
-    public RaftConfiguration ConfigurationAt(long index) => configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
+    public RaftConfiguration ConfigurationAt(long index) =>
+        configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
 
-    public MemberProgress? ProgressOf(MemberId id) => Role == RaftRole.Leader && id != Self && Configuration.IsMember(id) ? Progress(id) : null;
+    public MemberProgress? ProgressOf(MemberId id) =>
+        Role == RaftRole.Leader && id != Self && Configuration.IsMember(id) ? Progress(id) : null;
 
     public bool IsCaughtUp(MemberProgress peer) =>
         peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < options.ElectionTimeoutMax;
@@ -64,10 +67,15 @@ internal sealed partial class DotNextCore
             return new Error(ErrorCode.MetadataUnavailable, "the leader has not committed an entry in its term yet; retry");
         }
 
-        return change is MembershipChange.Promote promote && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer && !IsCaughtUp(peer)
-            ? new Error(ErrorCode.PreconditionFailed,
+        return
+            change is MembershipChange.Promote promote
+            && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer
+            && !IsCaughtUp(peer)
+            ? new Error(
+                ErrorCode.PreconditionFailed,
                 $"node {promote.Node} has replicated the log up to entry {peer.Match} of {Log.LastIndex}; it can become a voter when it "
-                + "has caught up")
+                    + "has caught up"
+            )
             : null;
     }
 
@@ -95,7 +103,8 @@ internal sealed partial class DotNextCore
     {
         switch (message)
         {
-            case RaftMessage.AppendAccepted accepted when accepted.Term == hard.Term && leadingTerm == hard.Term && Configuration.IsMember(from):
+            case RaftMessage.AppendAccepted accepted
+                when accepted.Term == hard.Term && leadingTerm == hard.Term && Configuration.IsMember(from):
                 RecordProgress(from, accepted.Match, accepted.IsCounted);
                 break;
             case RaftMessage.Heartbeat told when told.Term == hard.Term && from == Leader:
@@ -147,7 +156,11 @@ internal sealed partial class DotNextCore
         }
 
         activated = Active;
-        _ = ActivateAsync(storage, [.. Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter)))], configurations.FindLast(entry => entry.Configuration == activated).Index);
+        _ = ActivateAsync(
+            storage,
+            [.. Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter)))],
+            configurations.FindLast(entry => entry.Configuration == activated).Index
+        );
     }
 
     private async Task ActivateAsync(IClusterConfigurationStorage<EndPoint> members, IReadOnlyCollection<EndPoint> voters, long index)
@@ -181,8 +194,12 @@ internal sealed partial class DotNextCore
     /// <summary>
     /// Returns true if DotNext's member list equals the committed voter set. Otherwise any election that it wins is invalid.
     /// </summary>
-    private bool KnowsActiveMembers() => cluster is not null
-        && cluster.Members.Select(member => member.EndPoint).ToHashSet().SetEquals(Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
+    private bool KnowsActiveMembers() =>
+        cluster is not null
+        && cluster
+            .Members.Select(member => member.EndPoint)
+            .ToHashSet()
+            .SetEquals(Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
 
     /// <summary>
     /// Transfers leadership. DotNext cannot choose a successor, so all other voters briefly enter standby, in which they vote but do not

@@ -15,7 +15,12 @@ internal sealed partial class DotNextCore
     /// Called on DotNext's threads to read entries for replication or to look up a term. The read size is bounded; DotNext continues after
     /// the last entry returned.
     /// </summary>
-    public async ValueTask<TResult> ReadAsync<TResult>(ILogEntryConsumer<IRaftLogEntry, TResult> reader, long start, long end, CancellationToken token)
+    public async ValueTask<TResult> ReadAsync<TResult>(
+        ILogEntryConsumer<IRaftLogEntry, TResult> reader,
+        long start,
+        long end,
+        CancellationToken token
+    )
     {
         LogItem[] items;
         RaftSnapshot? snapshot = null;
@@ -31,7 +36,12 @@ internal sealed partial class DotNextCore
             }
             else if (start > Log.BaseIndex)
             {
-                items = [.. Log.Slice(start, options.MaxAppendBytes, out _).TakeWhile(entry => entry.Index <= end).Select(static entry => LogItem.Of(entry))];
+                items =
+                [
+                    .. Log.Slice(start, options.MaxAppendBytes, out _)
+                        .TakeWhile(entry => entry.Index <= end)
+                        .Select(static entry => LogItem.Of(entry)),
+                ];
             }
             else if (reader.LogEntryMetadataOnly)
             {
@@ -63,7 +73,8 @@ internal sealed partial class DotNextCore
         }
 
         // Makes DotNext repeat the notification.
-        HeartbeatResult meant = result.Value.Result == HeartbeatResult.Rejected ? HeartbeatResult.Replicated : HeartbeatResult.UnsupportedVersion;
+        HeartbeatResult meant =
+            result.Value.Result == HeartbeatResult.Rejected ? HeartbeatResult.Replicated : HeartbeatResult.UnsupportedVersion;
         return (TResult)(object)(result with { Value = result.Value with { Result = meant } });
     }
 

@@ -22,7 +22,10 @@ internal sealed partial class DotNextCore
     /// </summary>
     public TimeSpan LeaseUntil
     {
-        get => Role != RaftRole.Leader ? TimeSpan.MinValue : Active.IsSoleVoter(Self) ? TimeSpan.MaxValue : field;
+        get =>
+            Role != RaftRole.Leader ? TimeSpan.MinValue
+            : Active.IsSoleVoter(Self) ? TimeSpan.MaxValue
+            : field;
         private set;
     } = TimeSpan.MinValue;
 
@@ -43,7 +46,8 @@ internal sealed partial class DotNextCore
             IsLeaderLeaseEnabled = true,
             LoggerFactory = new QuietLogging(environment.Logger),
         };
-        InMemoryClusterConfigurationStorage<EndPoint> members = (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage;
+        InMemoryClusterConfigurationStorage<EndPoint> members =
+            (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage;
         lock (gate)
         {
             storage = members;

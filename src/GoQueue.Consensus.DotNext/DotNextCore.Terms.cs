@@ -18,67 +18,76 @@ internal sealed partial class DotNextCore
 
     public bool HasCommittedInTerm => Role == RaftRole.Leader && commit >= termStart;
 
-    public Error? ProposalError => Role != RaftRole.Leader
-        ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
-        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
-            "a leadership transfer of the metadata quorum is in progress; retry") : null;
+    public Error? ProposalError =>
+        Role != RaftRole.Leader ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
+        : transfer is not null
+            ? new Error(ErrorCode.MetadataUnavailable, "a leadership transfer of the metadata quorum is in progress; retry")
+        : null;
 
     /// <summary>Starts a new term and votes for this member.</summary>
-    public Task<long> BeginCandidacyAsync() => InvokeAsync<long>(response =>
-    {
-        long next = hard.Term + 1;
-        isCandidate = true;
-        isCandidacyVoid = !KnowsActiveMembers();
-        followed = null;
-        Save(new HardState(next, Self), () => response.TrySetResult(next));
-    });
+    public Task<long> BeginCandidacyAsync() =>
+        InvokeAsync<long>(response =>
+        {
+            long next = hard.Term + 1;
+            isCandidate = true;
+            isCandidacyVoid = !KnowsActiveMembers();
+            followed = null;
+            Save(new HardState(next, Self), () => response.TrySetResult(next));
+        });
 
     /// <summary>Advances to the given term. A member votes once per term, so the vote is cleared only if the term increases.</summary>
-    public Task RaiseTermAsync(long term) => InvokeAsync<long>(response =>
-    {
-        if (term < hard.Term)
+    public Task RaiseTermAsync(long term) =>
+        InvokeAsync<long>(response =>
         {
-            response.SetResult(hard.Term);
-            return;
-        }
+            if (term < hard.Term)
+            {
+                response.SetResult(hard.Term);
+                return;
+            }
 
-        isCandidate = false;
-        followed = null;
-        Save(new HardState(term, term > hard.Term ? null : hard.Vote), () => response.TrySetResult(term));
-    });
+            isCandidate = false;
+            followed = null;
+            Save(new HardState(term, term > hard.Term ? null : hard.Vote), () => response.TrySetResult(term));
+        });
 
     /// <summary>Persists a vote. Fails if the candidate is unknown or if this member has lost its earlier hard state.</summary>
-    public Task VoteForAsync(ClusterMemberId id) => InvokeAsync<long>(response =>
-    {
-        MemberId? member = configurations.SelectMany(entry => entry.Configuration.Members).Select(MemberId.Of).Cast<MemberId?>()
-            .FirstOrDefault(candidate => MemberNames.IdOf(candidate!.Value) == id);
-        if (member is null || !mayVote)
+    public Task VoteForAsync(ClusterMemberId id) =>
+        InvokeAsync<long>(response =>
         {
-            response.SetException(new InvalidOperationException("cannot vote for an unknown member"));
-            return;
-        }
+            MemberId? member = configurations
+                .SelectMany(entry => entry.Configuration.Members)
+                .Select(MemberId.Of)
+                .Cast<MemberId?>()
+                .FirstOrDefault(candidate => MemberNames.IdOf(candidate!.Value) == id);
+            if (member is null || !mayVote)
+            {
+                response.SetException(new InvalidOperationException("cannot vote for an unknown member"));
+                return;
+            }
 
-        Save(hard with { Vote = member }, () => response.TrySetResult(hard.Term));
-    });
+            Save(hard with { Vote = member }, () => response.TrySetResult(hard.Term));
+        });
 
     /// <summary>
     /// Called when this member wins the election for <paramref name="term"/>. Appends the no-op entry that allows entries of earlier terms
     /// to commit.
     /// </summary>
-    public Task<long> BeginTermAsync(long term, CancellationToken token) => InvokeAsync<long>(
-        response =>
-        {
-            if (term != hard.Term || isCandidacyVoid)
+    public Task<long> BeginTermAsync(long term, CancellationToken token) =>
+        InvokeAsync<long>(
+            response =>
             {
-                EnterStandby(); // A later term has begun, or the votes came from an outdated voter set.
-                return;
-            }
+                if (term != hard.Term || isCandidacyVoid)
+                {
+                    EnterStandby(); // A later term has begun, or the votes came from an outdated voter set.
+                    return;
+                }
 
-            pendingTermStart = response;
-            pendingTerm = term;
-            BeginPendingTerm();
-        },
-        token);
+                pendingTermStart = response;
+                pendingTerm = term;
+                BeginPendingTerm();
+            },
+            token
+        );
 
     private void BeginPendingTerm()
     {
@@ -120,7 +129,10 @@ internal sealed partial class DotNextCore
         bool isLeader = leadingTerm == hard.Term && (Active.IsSoleVoter(Self) || IsElected());
         MemberId? seen = isLeader ? Self : SeenLeader();
         isCandidate &= seen is null;
-        Role = isLeader ? RaftRole.Leader : isCandidate ? RaftRole.Candidate : RaftRole.Follower;
+        Role =
+            isLeader ? RaftRole.Leader
+            : isCandidate ? RaftRole.Candidate
+            : RaftRole.Follower;
         Leader = seen;
         if (wasLeader && !isLeader)
         {

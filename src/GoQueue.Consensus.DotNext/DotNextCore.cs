@@ -196,11 +196,13 @@ internal sealed partial class DotNextCore : IRaftEngine
     {
         hard = next;
         effects.Add(new RaftEffect.SaveHardState(next, IsFlushed: true));
-        effects.Add(new RaftEffect.InvokeCallback(() =>
-        {
-            Volatile.Write(ref durableTerm, next.Term);
-            whenDurable();
-        }));
+        effects.Add(
+            new RaftEffect.InvokeCallback(() =>
+            {
+                Volatile.Write(ref durableTerm, next.Term);
+                whenDurable();
+            })
+        );
     }
 
     private void AnnounceApply()

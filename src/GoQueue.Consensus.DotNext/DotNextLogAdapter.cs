@@ -18,9 +18,7 @@ internal sealed class DotNextLogAdapter : WriteAheadLog, IPersistentState
     private DotNextCore core = null!;
 
     private DotNextLogAdapter()
-        : base(null!, null!)
-    {
-    }
+        : base(null!, null!) { }
 
     public static DotNextLogAdapter For(DotNextCore core)
     {
@@ -60,23 +58,39 @@ internal sealed class DotNextLogAdapter : WriteAheadLog, IPersistentState
 
     ValueTask IAuditTrail.WaitForApplyAsync(long index, CancellationToken token) => new(core.WaitForCommitAsync(index, token));
 
-    ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        core.ReadAsync(reader, startIndex, endIndex, token);
+    ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
+        ILogEntryConsumer<IRaftLogEntry, TResult> reader,
+        long startIndex,
+        long endIndex,
+        CancellationToken token
+    ) => core.ReadAsync(reader, startIndex, endIndex, token);
 
-    ValueTask<TResult> IAuditTrail.ReadAsync<TResult>(ILogEntryConsumer<ILogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token) =>
-        core.ReadAsync(reader, startIndex, endIndex, token);
+    ValueTask<TResult> IAuditTrail.ReadAsync<TResult>(
+        ILogEntryConsumer<ILogEntry, TResult> reader,
+        long startIndex,
+        long endIndex,
+        CancellationToken token
+    ) => core.ReadAsync(reader, startIndex, endIndex, token);
 
     /// <summary>Appends the no-op entry that starts this node's term as leader.</summary>
-    ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) => new(core.BeginTermAsync(entry.Term, token));
+    ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) =>
+        new(core.BeginTermAsync(entry.Term, token));
 
     /// <summary>Appends entries from the leader. DotNext responds to the leader when this completes.</summary>
-    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        ILogEntryProducer<TEntry> entries,
+        long startIndex,
+        bool skipCommitted,
+        CancellationToken token
+    )
     {
         List<LogItem> batch = [];
         while (await entries.MoveNextAsync())
         {
             TEntry entry = entries.Current; // Read every entry: DotNext checks for the leader's term in this getter.
-            batch.Add(new LogItem(entry.Term, (RaftEntryKind)(entry.CommandId ?? (int)RaftEntryKind.NoOp), await BytesOfAsync(entry, token)));
+            batch.Add(
+                new LogItem(entry.Term, (RaftEntryKind)(entry.CommandId ?? (int)RaftEntryKind.NoOp), await BytesOfAsync(entry, token))
+            );
         }
 
         await core.StoreAsync(batch, startIndex);

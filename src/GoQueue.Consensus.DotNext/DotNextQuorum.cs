@@ -10,5 +10,11 @@ public static class DotNextQuorum
     /// and higher layers are the same. Either engine can continue from the other's files, provided that all members switch together.
     /// </summary>
     public static RaftMetadataLog Open(ILogDirectory directory, Genesis genesis, RaftOptions options, RaftEnvironment environment) =>
-        RaftMetadataLog.OpenWith((start, wake) => new DotNextCore(start, options, environment, wake), directory, genesis, options, environment);
+        RaftMetadataLog.OpenWith(
+            (start, wake) => new DotNextCore(start, options, environment, wake),
+            directory,
+            genesis,
+            options,
+            environment
+        );
 }

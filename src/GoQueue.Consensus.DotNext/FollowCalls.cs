@@ -14,7 +14,14 @@ namespace GoQueue.Consensus.DotNext;
 /// <param name="IsCounted">False if the sender has lost its right to vote.</param>
 /// <param name="SnapshotIndex">The index of the snapshot that the sender is downloading; 0 if none.</param>
 /// <param name="SnapshotHeld">The number of snapshot bytes received so far.</param>
-internal readonly record struct FollowLogRequest(long Commit, long Verified, long Term, bool IsCounted, long SnapshotIndex = 0, long SnapshotHeld = 0)
+internal readonly record struct FollowLogRequest(
+    long Commit,
+    long Verified,
+    long Term,
+    bool IsCounted,
+    long SnapshotIndex = 0,
+    long SnapshotHeld = 0
+)
 {
     private const byte Version = 1;
 
@@ -36,7 +43,14 @@ internal readonly record struct FollowLogRequest(long Commit, long Verified, lon
     {
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == Version;
-        FollowLogRequest read = new(from.ReadNumber(), from.ReadNumber(), from.ReadInt64(), from.ReadBoolean(), from.ReadNumber(), from.ReadNumber());
+        FollowLogRequest read = new(
+            from.ReadNumber(),
+            from.ReadNumber(),
+            from.ReadInt64(),
+            from.ReadBoolean(),
+            from.ReadNumber(),
+            from.ReadNumber()
+        );
         return isKnown && from.IsAtEnd ? read : null;
     }
 }
@@ -45,7 +59,14 @@ internal readonly record struct FollowLogRequest(long Commit, long Verified, lon
 /// The response to a follow request: the entries after the requested index, or a snapshot chunk if they have been compacted.
 /// </summary>
 /// <param name="Leader">The leader known to the responder; null if unknown.</param>
-internal sealed record FollowLogResponse(long Term, MemberId? Leader, long Commit, long Start, IReadOnlyList<LogItem> Entries, SnapshotPiece Snapshot)
+internal sealed record FollowLogResponse(
+    long Term,
+    MemberId? Leader,
+    long Commit,
+    long Start,
+    IReadOnlyList<LogItem> Entries,
+    SnapshotPiece Snapshot
+)
 {
     private const byte Version = 1;
     private const int MaxEntries = 1 << 20;
@@ -87,7 +108,9 @@ internal sealed record FollowLogResponse(long Term, MemberId? Leader, long Commi
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == Version;
         long term = from.ReadNumber();
-        MemberId? leader = from.ReadBoolean() ? new MemberId(new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)), from.ReadGuid()) : null;
+        MemberId? leader = from.ReadBoolean()
+            ? new MemberId(new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)), from.ReadGuid())
+            : null;
         long commit = from.ReadNumber();
         long start = from.ReadNumber();
         int count = from.ReadCount(SmallestEntry, MaxEntries);

@@ -15,7 +15,8 @@ internal static class MemberNames
     private const int IncarnationLength = 32;
     private const int Port = 1; // part of the name; never connected to
 
-    public static DnsEndPoint EndPointOf(MemberId member) => new(member.Node.Value + "." + member.Incarnation.ToString("N", CultureInfo.InvariantCulture), Port);
+    public static DnsEndPoint EndPointOf(MemberId member) =>
+        new(member.Node.Value + "." + member.Incarnation.ToString("N", CultureInfo.InvariantCulture), Port);
 
     public static ClusterMemberId IdOf(MemberId member) => ClusterMemberId.FromEndPoint(EndPointOf(member));
 
@@ -28,6 +29,8 @@ internal static class MemberNames
         }
 
         int at = name.Length - IncarnationLength;
-        return name[at - 1] == '.' && Guid.TryParseExact(name[at..], "N", out Guid incarnation) ? new MemberId(new NodeId(name[..(at - 1)]), incarnation) : null;
+        return name[at - 1] == '.' && Guid.TryParseExact(name[at..], "N", out Guid incarnation)
+            ? new MemberId(new NodeId(name[..(at - 1)]), incarnation)
+            : null;
     }
 }

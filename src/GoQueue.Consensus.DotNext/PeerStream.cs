@@ -16,7 +16,12 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
     public const int SmallPiece = 64 << 10;
 
     private const int MaxPiece = 1 << 20;
-    private static readonly PipeOptions Buffers = new(pauseWriterThreshold: 2 * MaxPiece, resumeWriterThreshold: MaxPiece, minimumSegmentSize: 16 << 10, useSynchronizationContext: false);
+    private static readonly PipeOptions Buffers = new(
+        pauseWriterThreshold: 2 * MaxPiece,
+        resumeWriterThreshold: MaxPiece,
+        minimumSegmentSize: 16 << 10,
+        useSynchronizationContext: false
+    );
 
     private readonly PeerStreams owner;
     private readonly Pipe incoming = new(Buffers);

@@ -14,7 +14,10 @@ namespace GoQueue.Consensus.DotNext;
 /// Tunnels DotNext's connections through the peer port. Each chunk of a stream is an authenticated peer call, so the port's TLS, cluster id
 /// and incarnation checks apply. A chunk is acknowledged when the reader accepts it, which bounds the data in flight.
 /// </summary>
-internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger logger) : IConnectionListenerFactory, IConnectionFactory, IConnectionListener
+internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger logger)
+    : IConnectionListenerFactory,
+        IConnectionFactory,
+        IConnectionListener
 {
     /// <summary>
     /// The size of a chunk header: version, flags, target incarnation and stream number (docs/internals/protocols/raft-messages.md).
@@ -30,6 +33,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     private readonly ConcurrentDictionary<(MemberId Peer, long Number, bool IsOurs), PeerStream> open = new();
     private readonly Channel<ConnectionContext> accepted = Channel.CreateBounded<ConnectionContext>(MaxAccepted);
+
     // Version mismatches already logged.
     private readonly ConcurrentDictionary<(NodeId Node, byte Version), bool> loggedVersionMismatches = new();
     private long lastNumber = Environment.TickCount64 << 16; // Differs after a restart, so late chunks match no stream.
@@ -81,7 +85,14 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         stream.Peer.Incarnation.TryWriteBytes(header[2..], bigEndian: true, out _);
         BinaryPrimitives.WriteInt64BigEndian(header[18..], stream.Number);
         PeerChannel channel = piece.Length <= PeerStream.SmallPiece ? PeerChannel.Control : PeerChannel.Bulk;
-        Result<SharedBuffer> response = await peers!.CallAsync(stream.Peer.Node, PeerMessageKind.RaftStream, channel, piece, PeerStream.PieceTimeout, cancellationToken);
+        Result<SharedBuffer> response = await peers!.CallAsync(
+            stream.Peer.Node,
+            PeerMessageKind.RaftStream,
+            channel,
+            piece,
+            PeerStream.PieceTimeout,
+            cancellationToken
+        );
         if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
             return error;
@@ -116,9 +127,11 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
                 QuorumLog.OtherProtocol(logger, message.From, theirs, Version);
             }
 
-            return new Error(ErrorCode.PreconditionFailed,
+            return new Error(
+                ErrorCode.PreconditionFailed,
                 $"{message.From} uses version {theirs} of the metadata quorum protocol and {self.Node} uses version {Version}: run the "
-                + "same GoQueue version on both");
+                    + "same GoQueue version on both"
+            );
         }
 
         PieceFlags flags = (PieceFlags)piece.Span[1];

@@ -5,14 +5,20 @@ namespace GoQueue.Consensus.DotNext;
 
 internal static partial class QuorumLog
 {
-    [LoggerMessage(3101, LogLevel.Warning,
+    [LoggerMessage(
+        3101,
+        LogLevel.Warning,
         "Node {Node} uses the built-in metadata engine and this node uses DotNext, so they cannot elect a leader together. Stop all "
-        + "nodes and convert them to one engine (goqueue cluster convert-metadata)")]
+            + "nodes and convert them to one engine (goqueue cluster convert-metadata)"
+    )]
     public static partial void OtherEngine(ILogger logger, NodeId node);
 
-    [LoggerMessage(3102, LogLevel.Warning,
+    [LoggerMessage(
+        3102,
+        LogLevel.Warning,
         "Node {Node} uses version {Theirs} of the metadata quorum protocol and this node uses version {Ours}, so they cannot elect a "
-        + "leader together. Run the same GoQueue version on both")]
+            + "leader together. Run the same GoQueue version on both"
+    )]
     public static partial void OtherProtocol(ILogger logger, NodeId node, byte theirs, byte ours);
 }
 
@@ -28,7 +34,13 @@ internal sealed class QuietLogging(ILogger to) : ILoggerFactory, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => to.IsEnabled(LogLevel.Debug);
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         if (IsEnabled(logLevel))
         {

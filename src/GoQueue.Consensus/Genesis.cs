@@ -36,7 +36,9 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
 
         if (Voters.Count is < 1 or > MaxVoters || Learners.Count > MaxMembers)
         {
-            return Invalid($"a genesis has 1 to {MaxVoters} voters and at most {MaxMembers} learners, not {Voters.Count} and {Learners.Count}");
+            return Invalid(
+                $"a genesis has 1 to {MaxVoters} voters and at most {MaxMembers} learners, not {Voters.Count} and {Learners.Count}"
+            );
         }
 
         HashSet<NodeId> seen = [];
@@ -81,9 +83,11 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
         byte version = from.ReadByte();
         if (!from.IsBroken && version is not (Version or VersionWithEngine))
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion,
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
                 $"the genesis has format version {version} and this program supports up to {VersionWithEngine}; start a newer "
-                + "goqueue-server");
+                    + "goqueue-server"
+            );
         }
 
         Genesis read = new(from.ReadName(ClusterName.MaxLength), from.ReadMembers(MaxVoters), from.ReadMembers(MaxMembers))
@@ -97,16 +101,22 @@ public sealed record Genesis(string ClusterId, IReadOnlyList<QuorumMember> Voter
 
         if (version == VersionWithEngine && read.Engine != MetadataEngine.DotNext)
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion,
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
                 $"this cluster uses metadata engine {(byte)read.Engine}, which this program does not support; start a newer "
-                + "goqueue-server");
+                    + "goqueue-server"
+            );
         }
 
         return read.Validate() is { } broken ? new Error(ErrorCode.CorruptLog, "the genesis is invalid: " + broken.Detail) : read;
     }
 
     public bool Equals(Genesis? other) =>
-        other is not null && ClusterId == other.ClusterId && Engine == other.Engine && Voters.SequenceEqual(other.Voters) && Learners.SequenceEqual(other.Learners);
+        other is not null
+        && ClusterId == other.ClusterId
+        && Engine == other.Engine
+        && Voters.SequenceEqual(other.Voters)
+        && Learners.SequenceEqual(other.Learners);
 
     public override int GetHashCode() => HashCode.Combine(ClusterId, Engine, Voters.Count, Learners.Count);
 

@@ -6,7 +6,11 @@ namespace GoQueue.Consensus;
 /// <summary>Log messages of this project, ids 3000 to 3079.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(3000, LogLevel.Information, "Metadata log {Path} opened: term {Term}, entries up to {LastIndex}, snapshot at {SnapshotIndex}, {Topics} topics; this node is {Role}")]
+    [LoggerMessage(
+        3000,
+        LogLevel.Information,
+        "Metadata log {Path} opened: term {Term}, entries up to {LastIndex}, snapshot at {SnapshotIndex}, {Topics} topics; this node is {Role}"
+    )]
     public static partial void Opened(ILogger logger, string path, long term, long lastIndex, long snapshotIndex, int topics, string role);
 
     [LoggerMessage(3001, LogLevel.Warning, "Snapshot {Name} in {Path} is corrupt; an older snapshot is used if the log still covers it")]
@@ -30,9 +34,12 @@ internal static partial class Log
     [LoggerMessage(3007, LogLevel.Information, "Metadata log closed at version {Version}")]
     public static partial void Closed(ILogger logger, long version);
 
-    [LoggerMessage(3008, LogLevel.Warning,
+    [LoggerMessage(
+        3008,
+        LogLevel.Warning,
         "The vote state in {Path} is missing or corrupt. This node follows the metadata quorum but does not vote in it; remove it from "
-        + "the cluster and add it again with an empty directory")]
+            + "the cluster and add it again with an empty directory"
+    )]
     public static partial void VoteStateLost(ILogger logger, string path);
 
     [LoggerMessage(3010, LogLevel.Information, "Metadata quorum: {Role} in term {Term}, leader {Leader}, commit index {Commit}")]

@@ -6,9 +6,7 @@ namespace GoQueue.Consensus;
 /// <summary>An admin request to the quorum leader; a closed hierarchy.</summary>
 internal abstract record QuorumRequest
 {
-    private QuorumRequest()
-    {
-    }
+    private QuorumRequest() { }
 
     public sealed record Transfer(NodeId Target) : QuorumRequest;
 

@@ -45,9 +45,8 @@ public sealed partial class RaftMetadataLog
             pending.TryGetValue(known.Sequence, out own);
         }
 
-        MetadataOutcome? outcome = head is not null && own is not null
-            ? state.Apply(head.Value, own.Command, entry.Index)
-            : ApplyDecoded(entry);
+        MetadataOutcome? outcome =
+            head is not null && own is not null ? state.Apply(head.Value, own.Command, entry.Index) : ApplyDecoded(entry);
         if (own is not null)
         {
             Invariant.Check(outcome is not null, "a proposal that is still open was not applied before");

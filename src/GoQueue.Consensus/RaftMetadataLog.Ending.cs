@@ -59,8 +59,10 @@ public sealed partial class RaftMetadataLog
         {
             if (proposal.PossibleAppends > 0)
             {
-                proposal.Reject(ErrorCode.OutcomeUnknown,
-                    "the node stopped while the change was being committed; it may still take effect");
+                proposal.Reject(
+                    ErrorCode.OutcomeUnknown,
+                    "the node stopped while the change was being committed; it may still take effect"
+                );
             }
             else
             {

@@ -36,7 +36,15 @@ public sealed partial class RaftMetadataLog
             throw;
         }
 
-        Log.Opened(environment.Logger, path, core.Term, core.Log.LastIndex, core.Snapshot?.Index ?? 0, Image.TopicCount, core.Configuration.IsVoter(self) ? "a voter" : "no voter");
+        Log.Opened(
+            environment.Logger,
+            path,
+            core.Term,
+            core.Log.LastIndex,
+            core.Snapshot?.Index ?? 0,
+            Image.TopicCount,
+            core.Configuration.IsVoter(self) ? "a voter" : "no voter"
+        );
         JoinTransport();
         (core as IRaftEngine)?.Begin();
         Arm();
@@ -331,7 +339,10 @@ public sealed partial class RaftMetadataLog
         }
 
         armedFor = due;
-        TimeSpan wait = due == TimeSpan.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((due - Now()).TotalMilliseconds)));
+        TimeSpan wait =
+            due == TimeSpan.MaxValue
+                ? Timeout.InfiniteTimeSpan
+                : TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((due - Now()).TotalMilliseconds)));
         timer.Change(wait, Timeout.InfiniteTimeSpan);
     }
 }

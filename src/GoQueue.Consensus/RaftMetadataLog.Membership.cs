@@ -19,7 +19,8 @@ public sealed partial class RaftMetadataLog
         AdministerAsync(new QuorumRequest.Transfer(target), cancellationToken);
 
     public async ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) =>
-        MemberRules.Validate(member) ?? await AdministerAsync(new QuorumRequest.Change(new MembershipChange.AddLearner(member)), cancellationToken);
+        MemberRules.Validate(member)
+        ?? await AdministerAsync(new QuorumRequest.Change(new MembershipChange.AddLearner(member)), cancellationToken);
 
     public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         AdministerAsync(new QuorumRequest.Change(new MembershipChange.Promote(node, incarnation)), cancellationToken);
@@ -31,14 +32,18 @@ public sealed partial class RaftMetadataLog
     {
         cancellationToken.ThrowIfCancellationRequested();
         AdminRequest request = new(what, Now() + options.RequestTimeout);
-        return PostRequest(() => QueueAdmin(request)) is { } error ? error : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
+        return PostRequest(() => QueueAdmin(request)) is { } error
+            ? error
+            : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
     }
 
     private void QueueAdmin(AdminRequest request)
     {
         if (admin.Count >= MaxOpenAdmin)
         {
-            request.Completion.TrySetResult(new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached"));
+            request.Completion.TrySetResult(
+                new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached")
+            );
             return;
         }
 
@@ -137,9 +142,16 @@ public sealed partial class RaftMetadataLog
         }
 
         // Retrying is safe because membership changes are idempotent.
-        bool isWorthRepeating = !response.IsOk && response.Error.Code
-            is ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.StorageFailure
-            or ErrorCode.OutcomeUnknown or ErrorCode.Overloaded;
+        bool isWorthRepeating =
+            !response.IsOk
+            && response.Error.Code
+                is ErrorCode.NotController
+                    or ErrorCode.MetadataUnavailable
+                    or ErrorCode.Unreachable
+                    or ErrorCode.ShuttingDown
+                    or ErrorCode.StorageFailure
+                    or ErrorCode.OutcomeUnknown
+                    or ErrorCode.Overloaded;
         if (isWorthRepeating)
         {
             request.WasTried = true;
@@ -176,8 +188,12 @@ public sealed partial class RaftMetadataLog
             }
             else if (isGivenUp)
             {
-                request.End(new Error(ErrorCode.Timeout,
-                    $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged"));
+                request.End(
+                    new Error(
+                        ErrorCode.Timeout,
+                        $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged"
+                    )
+                );
             }
         }
     }
@@ -187,8 +203,11 @@ public sealed partial class RaftMetadataLog
         foreach (AdminRequest request in admin)
         {
             bool isOpen = request.WasTried || request.State is AdminState.Deciding or AdminState.Forwarded or AdminState.HandingOver;
-            request.End(isOpen ? new Error(ErrorCode.OutcomeUnknown,
-                "the node stopped while the change was being committed; it may still take effect") : error);
+            request.End(
+                isOpen
+                    ? new Error(ErrorCode.OutcomeUnknown, "the node stopped while the change was being committed; it may still take effect")
+                    : error
+            );
         }
 
         admin.Clear();

@@ -1,10 +1,10 @@
 using System.Buffers;
 using GoQueue.Consensus.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Consensus.Encoding;
 using GoQueue.Consensus.State;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Consensus;
@@ -40,7 +40,8 @@ public sealed partial class RaftMetadataLog
             to.Node,
             isBulk ? PeerMessageKind.RaftSnapshot : PeerMessageKind.Raft,
             isBulk ? PeerChannel.Bulk : PeerChannel.Control,
-            SharedBuffer.CopyOf(sending.WrittenSpan)); // Raft resends dropped messages.
+            SharedBuffer.CopyOf(sending.WrittenSpan)
+        ); // Raft resends dropped messages.
     }
 
     private void OnRaftMessage(PeerMessage arrivedMessage)
@@ -87,7 +88,8 @@ public sealed partial class RaftMetadataLog
     private void LoseLink(PeerLinkChange change)
     {
         // A failed connection attempt carries no incarnation, so use the one in the current configuration.
-        Guid incarnation = change.Incarnation != Guid.Empty ? change.Incarnation : core.Configuration.Find(change.Peer)?.Incarnation ?? Guid.Empty;
+        Guid incarnation =
+            change.Incarnation != Guid.Empty ? change.Incarnation : core.Configuration.Find(change.Peer)?.Incarnation ?? Guid.Empty;
         Step(new RaftInput.LinkLost(new MemberId(change.Peer, incarnation)));
     }
 
@@ -122,8 +124,12 @@ public sealed partial class RaftMetadataLog
 
             if (remoteBatches >= MaxRemoteBatches)
             {
-                return Reply(new Error(ErrorCode.Overloaded,
-                    $"the leader of the metadata quorum has reached the limit of {remoteBatches} pending proposal batches"));
+                return Reply(
+                    new Error(
+                        ErrorCode.Overloaded,
+                        $"the leader of the metadata quorum has reached the limit of {remoteBatches} pending proposal batches"
+                    )
+                );
             }
 
             remoteBatches++;
@@ -145,7 +151,9 @@ public sealed partial class RaftMetadataLog
         }
 
         ReadRequest read = new(Now() + CallTimeout, isRemote: true);
-        return Reply(PostRequest(() => QueueRead(read)) is { } error ? error : await read.Completion.Task.UnlessCancelledAsync(cancellationToken));
+        return Reply(
+            PostRequest(() => QueueRead(read)) is { } error ? error : await read.Completion.Task.UnlessCancelledAsync(cancellationToken)
+        );
     }
 
     private async ValueTask<Result<PeerReply>> OnAdminAsync(PeerMessage call, CancellationToken cancellationToken)
@@ -156,7 +164,9 @@ public sealed partial class RaftMetadataLog
         }
 
         AdminRequest request = new(what, Now() + options.RequestTimeout, isRemote: true);
-        Error? outcome = PostRequest(() => QueueAdmin(request)) is { } refused ? refused : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
+        Error? outcome = PostRequest(() => QueueAdmin(request)) is { } refused
+            ? refused
+            : await request.Completion.Task.UnlessCancelledAsync(cancellationToken);
         return Reply(outcome is { } error ? error : 0L);
     }
 

@@ -79,7 +79,13 @@ public sealed partial class RaftMetadataLog
             return waiting.Count == 0;
         }
 
-        if (core.Leader is { } leader && leader != self && environment.Peers is { } peers && turnTime >= retryProposalsAt && forwards < MaxForwards)
+        if (
+            core.Leader is { } leader
+            && leader != self
+            && environment.Peers is { } peers
+            && turnTime >= retryProposalsAt
+            && forwards < MaxForwards
+        )
         {
             TakeGroup(MaxForwardCommands);
             if (group.Count == 0)
@@ -88,7 +94,12 @@ public sealed partial class RaftMetadataLog
             }
 
             forwards++;
-            _ = ForwardAsync(peers, leader.Node, PeerCalls.WriteProposals(WrapGroup()), [.. group.Select(proposal => (proposal, proposal.Attempts))]);
+            _ = ForwardAsync(
+                peers,
+                leader.Node,
+                PeerCalls.WriteProposals(WrapGroup()),
+                [.. group.Select(proposal => (proposal, proposal.Attempts))]
+            );
             return waiting.Count == 0 || forwards >= MaxForwards;
         }
 
@@ -151,7 +162,13 @@ public sealed partial class RaftMetadataLog
         Post(() => EndForward(batch, response));
     }
 
-    private static async Task<Result<long>> CallAsync(IPeerTransport peers, NodeId leader, PeerMessageKind kind, SharedBuffer payload, TimeSpan timeout)
+    private static async Task<Result<long>> CallAsync(
+        IPeerTransport peers,
+        NodeId leader,
+        PeerMessageKind kind,
+        SharedBuffer payload,
+        TimeSpan timeout
+    )
     {
         try
         {
@@ -181,10 +198,24 @@ public sealed partial class RaftMetadataLog
             return; // The leader has the proposals; they complete when they are applied here.
         }
 
-        bool isUntouched = response.Error.Code is ErrorCode.Unreachable or ErrorCode.NotController or ErrorCode.MetadataUnavailable or ErrorCode.ShuttingDown
-            or ErrorCode.Overloaded or ErrorCode.DiskFull or ErrorCode.InvalidArgument or ErrorCode.MalformedRequest or ErrorCode.UnsupportedBatchVersion;
-        bool isFinal = response.Error.Code is ErrorCode.Overloaded or ErrorCode.DiskFull or ErrorCode.InvalidArgument or ErrorCode.MalformedRequest
-            or ErrorCode.UnsupportedBatchVersion;
+        bool isUntouched =
+            response.Error.Code
+            is ErrorCode.Unreachable
+                or ErrorCode.NotController
+                or ErrorCode.MetadataUnavailable
+                or ErrorCode.ShuttingDown
+                or ErrorCode.Overloaded
+                or ErrorCode.DiskFull
+                or ErrorCode.InvalidArgument
+                or ErrorCode.MalformedRequest
+                or ErrorCode.UnsupportedBatchVersion;
+        bool isFinal =
+            response.Error.Code
+            is ErrorCode.Overloaded
+                or ErrorCode.DiskFull
+                or ErrorCode.InvalidArgument
+                or ErrorCode.MalformedRequest
+                or ErrorCode.UnsupportedBatchVersion;
         bool isBack = false;
         foreach ((Proposal proposal, int attempt) in batch)
         {
@@ -297,9 +328,14 @@ public sealed partial class RaftMetadataLog
     {
         foreach (Proposal proposal in pending.Values.Where(proposal => state.IsApplied(self.Incarnation, boot, proposal.Sequence)).ToList())
         {
-            Drop(proposal, new Error(ErrorCode.OutcomeUnknown,
-                "the change was committed, but this node installed a snapshot instead of applying it; read the metadata to see the "
-                + "result"));
+            Drop(
+                proposal,
+                new Error(
+                    ErrorCode.OutcomeUnknown,
+                    "the change was committed, but this node installed a snapshot instead of applying it; read the metadata to see the "
+                        + "result"
+                )
+            );
         }
 
         waiting = new Queue<Proposal>(pending.Values.Where(proposal => !proposal.IsInFlight));
@@ -311,11 +347,18 @@ public sealed partial class RaftMetadataLog
         bool isExpired = false;
         while (pending.Count > 0 && pending.First().Value is { } oldest && turnTime >= oldest.Deadline)
         {
-            Drop(oldest, oldest.PossibleAppends > 0
-                ? new Error(ErrorCode.OutcomeUnknown,
-                    $"the change was not committed within {options.RequestTimeout.TotalSeconds} s; it may still take effect")
-                : new Error(ErrorCode.MetadataUnavailable,
-                    $"the metadata quorum had no leader for {options.RequestTimeout.TotalSeconds} s; the request had no effect"));
+            Drop(
+                oldest,
+                oldest.PossibleAppends > 0
+                    ? new Error(
+                        ErrorCode.OutcomeUnknown,
+                        $"the change was not committed within {options.RequestTimeout.TotalSeconds} s; it may still take effect"
+                    )
+                    : new Error(
+                        ErrorCode.MetadataUnavailable,
+                        $"the metadata quorum had no leader for {options.RequestTimeout.TotalSeconds} s; the request had no effect"
+                    )
+            );
             isExpired = true;
         }
 

@@ -1,8 +1,8 @@
 using GoQueue.Consensus.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Consensus.Encoding;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Consensus;
 
@@ -76,7 +76,13 @@ public sealed partial class RaftMetadataLog
         }
 
         RejectRemoteReads();
-        if (readsWaiting.Count > 0 && !isReadIndexInFlight && core.Leader is { } leader && environment.Peers is { } peers && turnTime >= retryReadsAt)
+        if (
+            readsWaiting.Count > 0
+            && !isReadIndexInFlight
+            && core.Leader is { } leader
+            && environment.Peers is { } peers
+            && turnTime >= retryReadsAt
+        )
         {
             // One read-index request covers all waiting reads. Later reads must wait for the next request.
             isReadIndexInFlight = true;
@@ -177,8 +183,10 @@ public sealed partial class RaftMetadataLog
     private void ExpireRequests()
     {
         ExpireProposals();
-        Error late = new(ErrorCode.MetadataUnavailable,
-            $"the metadata quorum did not respond within {options.RequestTimeout.TotalSeconds} s");
+        Error late = new(
+            ErrorCode.MetadataUnavailable,
+            $"the metadata quorum did not respond within {options.RequestTimeout.TotalSeconds} s"
+        );
         EndReadsWhere(read => turnTime >= read.Deadline, late);
         foreach (AdminRequest request in admin)
         {

@@ -44,7 +44,9 @@ public sealed partial class RaftMetadataLog
     private void SnapshotWhenDue()
     {
         long last = Math.Max(core.Snapshot?.Index ?? 0, lastSnapshotTry);
-        bool isDue = state.AppliedIndex - last >= options.SnapshotEveryEntries || bytesSinceSnapshot >= Math.Max(options.SnapshotEveryBytes, core.Snapshot?.Bytes.Length ?? 0);
+        bool isDue =
+            state.AppliedIndex - last >= options.SnapshotEveryEntries
+            || bytesSinceSnapshot >= Math.Max(options.SnapshotEveryBytes, core.Snapshot?.Bytes.Length ?? 0);
         if (!isDue || isSnapshotRunning || state.AppliedIndex == last)
         {
             return;
@@ -54,8 +56,17 @@ public sealed partial class RaftMetadataLog
         lastSnapshotTry = state.AppliedIndex;
         bytesSinceSnapshot = 0;
         long index = state.AppliedIndex;
-        environment.Background.Schedule(new SnapshotTurn(
-            disk, index, core.Log.TermAt(index), core.ConfigurationAt(index), state.WriteSessions(), state.Image, (taken, failure) => Post(() => EndSnapshot(taken, failure))));
+        environment.Background.Schedule(
+            new SnapshotTurn(
+                disk,
+                index,
+                core.Log.TermAt(index),
+                core.ConfigurationAt(index),
+                state.WriteSessions(),
+                state.Image,
+                (taken, failure) => Post(() => EndSnapshot(taken, failure))
+            )
+        );
     }
 
     private void EndSnapshot(RaftSnapshot? taken, Exception? failure)

@@ -23,8 +23,20 @@ public sealed partial class RaftMetadataLog
                 CommitIndex = facts.Commit,
                 AppliedIndex = facts.Applied,
                 Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
-                Members = [.. facts.Members.Select(member => new QuorumMemberStatus(
-                    member.Member, member.Role, member.Match, member.LastContact is { } at ? now > at ? now - at : TimeSpan.Zero : null, member.IsCaughtUp))],
+                Members =
+                [
+                    .. facts.Members.Select(member => new QuorumMemberStatus(
+                        member.Member,
+                        member.Role,
+                        member.Match,
+                        member.LastContact is { } at
+                            ? now > at
+                                ? now - at
+                                : TimeSpan.Zero
+                            : null,
+                        member.IsCaughtUp
+                    )),
+                ],
             };
         }
     }
@@ -41,17 +53,26 @@ public sealed partial class RaftMetadataLog
         }
     }
 
-    public async ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) => await status.WaitForNewerAsync(seen, cancellationToken);
+    public async ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) =>
+        await status.WaitForNewerAsync(seen, cancellationToken);
 
     private void Publish() => status.Publish(MakeFacts(status.Newest.Sequence, turnTime));
 
     private StatusFacts MakeFacts(long sequence, TimeSpan at)
     {
         StatusFacts before = status?.Newest ?? StatusFacts.None;
-        bool mayAct = !isFailed && core.HasCommittedInTerm && state.AppliedIndex >= Math.Min(core.Commit, core.Durable) && core.Configuration.IsMember(self);
+        bool mayAct =
+            !isFailed
+            && core.HasCommittedInTerm
+            && state.AppliedIndex >= Math.Min(core.Commit, core.Durable)
+            && core.Configuration.IsMember(self);
         // A failed log receives no updates. Without a known controller, the broker is fenced and its partitions get new leaders.
         MemberId? leader = isFailed ? null : core.Leader;
-        bool isNews = before.Leader != leader || before.Term != core.Term || before.MayAct != mayAct || !ReferenceEquals(before.Configuration, core.Configuration);
+        bool isNews =
+            before.Leader != leader
+            || before.Term != core.Term
+            || before.MayAct != mayAct
+            || !ReferenceEquals(before.Configuration, core.Configuration);
         return new StatusFacts
         {
             Sequence = isNews ? sequence + 1 : sequence,

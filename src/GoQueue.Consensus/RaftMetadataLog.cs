@@ -53,7 +53,12 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private bool isFailed;
     private bool isClosed;
 
-    private RaftMetadataLog(RecoveredRaft recovered, RaftOptions options, RaftEnvironment environment, Func<RaftStart, Action, IRaftCore>? engine)
+    private RaftMetadataLog(
+        RecoveredRaft recovered,
+        RaftOptions options,
+        RaftEnvironment environment,
+        Func<RaftStart, Action, IRaftCore>? engine
+    )
     {
         this.options = options;
         this.environment = environment;
@@ -67,7 +72,12 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
             : engine(recovered.Start, () => Post(() => Step(RaftInput.TimerFired.Instance)));
         feed = new Feed<MetadataImage>(state.Image, image => image.Version, typeof(IMetadataLog));
         status = new Feed<StatusFacts>(MakeFacts(0, TimeSpan.Zero), facts => facts.Sequence, typeof(IMetadataQuorum));
-        timer = environment.Time.CreateTimer(static log => ((RaftMetadataLog)log!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer = environment.Time.CreateTimer(
+            static log => ((RaftMetadataLog)log!).OnTimer(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         metrics = environment.Meters is null ? null : new RaftMetrics(environment.Meters, status);
     }
 
@@ -90,7 +100,12 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     /// Creates an alternative to <see cref="RaftCore"/> from the recovered state. Its callback argument requests a step from the loop.
     /// </param>
     internal static RaftMetadataLog OpenWith(
-        Func<RaftStart, Action, IRaftCore>? engine, ILogDirectory directory, Genesis genesis, RaftOptions options, RaftEnvironment environment)
+        Func<RaftStart, Action, IRaftCore>? engine,
+        ILogDirectory directory,
+        Genesis genesis,
+        RaftOptions options,
+        RaftEnvironment environment
+    )
     {
         UnixMillis now = UnixMillis.From(environment.Time);
         MemberId self = new(environment.Node, environment.Incarnation);
@@ -109,7 +124,11 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     {
         LegacyFormatGuard.ThrowIfLegacyFormat(directory);
         RaftSnapshot? snapshot = SnapshotFiles.LoadNewest(directory, []);
-        return snapshot is not null && ReplicatedState.ReadSnapshot(snapshot.State.Span, snapshot.Index).TryGet(out ReplicatedState? state, out _) ? state.Image.ClusterId : null;
+        return
+            snapshot is not null
+            && ReplicatedState.ReadSnapshot(snapshot.State.Span, snapshot.Index).TryGet(out ReplicatedState? state, out _)
+            ? state.Image.ClusterId
+            : null;
     }
 
     public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
@@ -123,7 +142,11 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         MetadataImage image = Image; // The format level only increases, so every node can read a command that fits it.
         if (image.Level < FormatLevel.Newest)
         {
-            if (!CommandLevel.Fit(command, image, node => environment.Peers?.LevelOf(node)).TryGet(out MetadataCommand? fitting, out Error tooNew))
+            if (
+                !CommandLevel
+                    .Fit(command, image, node => environment.Peers?.LevelOf(node))
+                    .TryGet(out MetadataCommand? fitting, out Error tooNew)
+            )
             {
                 return tooNew;
             }
@@ -136,8 +159,10 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         Proposal proposal = new(command, encoded.WrittenMemory, Now() + options.RequestTimeout);
         if (proposal.Size > options.MaxGroupBytes)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"the command has {encoded.WrittenCount} bytes; the limit is {options.MaxGroupBytes}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the command has {encoded.WrittenCount} bytes; the limit is {options.MaxGroupBytes}"
+            );
         }
 
         return Enqueue(proposal) is { } error ? error : await proposal.Completion.UnlessCancelledAsync(cancellationToken);
@@ -190,8 +215,10 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
 
             if (openProposals >= options.MaxQueuedProposals)
             {
-                return new Error(ErrorCode.Overloaded,
-                    $"the limit of {openProposals} pending metadata changes is reached; retry with backoff");
+                return new Error(
+                    ErrorCode.Overloaded,
+                    $"the limit of {openProposals} pending metadata changes is reached; retry with backoff"
+                );
             }
 
             openProposals++;

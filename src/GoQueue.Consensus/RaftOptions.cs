@@ -78,13 +78,14 @@ public sealed record RaftOptions
     /// Options of the underlying log. Segments are small because only whole segments below a snapshot can be deleted. The tail cache is off
     /// because the entries are already in memory.
     /// </summary>
-    public PartitionLogOptions Log { get; init; } = new()
-    {
-        SegmentBytes = 4 << 20,
-        TailCacheBytes = 0,
-        ReserveBytes = 256 << 10,
-        RecycleSegments = false,
-    };
+    public PartitionLogOptions Log { get; init; } =
+        new()
+        {
+            SegmentBytes = 4 << 20,
+            TailCacheBytes = 0,
+            ReserveBytes = 256 << 10,
+            RecycleSegments = false,
+        };
 
     /// <summary>The deliberate bugs to inject, for tests.</summary>
     internal RaftFaults Faults
@@ -105,12 +106,27 @@ public sealed record RaftOptions
 
     internal void Check()
     {
-        Invariant.Check(HeartbeatInterval > TimeSpan.Zero && ElectionTimeoutMin >= HeartbeatInterval * 3, "an election timeout is three heartbeats or more");
+        Invariant.Check(
+            HeartbeatInterval > TimeSpan.Zero && ElectionTimeoutMin >= HeartbeatInterval * 3,
+            "an election timeout is three heartbeats or more"
+        );
         Invariant.Check(ElectionTimeoutMax > ElectionTimeoutMin && LinkLossDelay > TimeSpan.Zero, "election timeouts are a range");
-        Invariant.Check(MaxAppendBytes > 0 && MaxInflightAppends > 0 && MaxInflightBytes >= MaxAppendBytes, "the bounds of replication are positive");
-        Invariant.Check(SnapshotChunkBytes > 0 && MaxSnapshotBytes > SnapshotChunkBytes && PromoteLagEntries > 0, "the bounds of catching up are positive");
-        Invariant.Check(SnapshotEveryEntries > 0 && SnapshotEveryBytes > 0 && MaxQueuedProposals > 0 && MaxQueuedMessages > 0, "the bounds of the loop are positive");
-        Invariant.Check(MaxGroupBytes >= 512 << 10 && MaxGroupBytes + 4096 <= Log.SegmentBytes, "a group holds the largest command and fits a segment");
+        Invariant.Check(
+            MaxAppendBytes > 0 && MaxInflightAppends > 0 && MaxInflightBytes >= MaxAppendBytes,
+            "the bounds of replication are positive"
+        );
+        Invariant.Check(
+            SnapshotChunkBytes > 0 && MaxSnapshotBytes > SnapshotChunkBytes && PromoteLagEntries > 0,
+            "the bounds of catching up are positive"
+        );
+        Invariant.Check(
+            SnapshotEveryEntries > 0 && SnapshotEveryBytes > 0 && MaxQueuedProposals > 0 && MaxQueuedMessages > 0,
+            "the bounds of the loop are positive"
+        );
+        Invariant.Check(
+            MaxGroupBytes >= 512 << 10 && MaxGroupBytes + 4096 <= Log.SegmentBytes,
+            "a group holds the largest command and fits a segment"
+        );
         Invariant.Check(RequestTimeout > TimeSpan.Zero, "requests have time");
     }
 }

@@ -8,7 +8,14 @@ namespace GoQueue.Consensus;
 
 /// <summary>Encodes and writes one snapshot in the background, from immutable data.</summary>
 internal sealed class SnapshotTurn(
-    RaftDisk disk, long index, long term, RaftConfiguration configuration, byte[] sessions, MetadataImage image, Action<RaftSnapshot?, Exception?> done) : ITurn
+    RaftDisk disk,
+    long index,
+    long term,
+    RaftConfiguration configuration,
+    byte[] sessions,
+    MetadataImage image,
+    Action<RaftSnapshot?, Exception?> done
+) : ITurn
 {
     public void RunTurn()
     {

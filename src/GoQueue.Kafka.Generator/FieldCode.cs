@@ -6,27 +6,29 @@ internal static class FieldCode
     private const string Records = "records";
 
     /// <summary>Returns the C# type and codec method of a primitive type, or null for a struct.</summary>
-    private static (string Type, string Method)? Plain(string type) => type switch
-    {
-        "bool" => ("bool", "Boolean"),
-        "int8" => ("byte", "Byte"),
-        "int16" => ("short", "Int16"),
-        "int32" => ("int", "Int32"),
-        "int64" => ("long", "Int64"),
-        "uuid" => ("System.Guid", "Uuid"),
-        "error" => ("KafkaError", "Error"),
-        "text" => ("string", "Text"),
-        "bytes" => ("byte[]", "Bytes"),
-        _ => null,
-    };
+    private static (string Type, string Method)? Plain(string type) =>
+        type switch
+        {
+            "bool" => ("bool", "Boolean"),
+            "int8" => ("byte", "Byte"),
+            "int16" => ("short", "Int16"),
+            "int32" => ("int", "Int32"),
+            "int64" => ("long", "Int64"),
+            "uuid" => ("System.Guid", "Uuid"),
+            "error" => ("KafkaError", "Error"),
+            "text" => ("string", "Text"),
+            "bytes" => ("byte[]", "Bytes"),
+            _ => null,
+        };
 
     /// <summary>
     /// Returns the C# type of a field. Records are not copied: a request references the network buffer, and a response references slices of
     /// the log.
     /// </summary>
     public static string TypeOf(Field field, Message message) =>
-        field.Type == Records ? (message.IsRequest ? "ReadOnlySequence<byte>" : "System.Collections.Generic.IReadOnlyList<BufferSlice>")
-        : (Plain(field.Type)?.Type ?? field.Type) + (field.IsArray ? "[]" : "") + (field.Nullable is null ? "" : "?");
+        field.Type == Records
+            ? (message.IsRequest ? "ReadOnlySequence<byte>" : "System.Collections.Generic.IReadOnlyList<BufferSlice>")
+            : (Plain(field.Type)?.Type ?? field.Type) + (field.IsArray ? "[]" : "") + (field.Nullable is null ? "" : "?");
 
     public static string InitialValue(Field field, Message message) =>
         field.Default is { } value ? $" = {value};"
@@ -80,5 +82,6 @@ internal static class FieldCode
     }
 
     /// <summary>Returns an expression that is true when a tagged field has a non-default value.</summary>
-    public static string IsSet(Field field) => field.IsArray ? $"{field.Name} is {{ Length: > 0 }}" : $"{field.Name} != {field.Default ?? "default"}";
+    public static string IsSet(Field field) =>
+        field.IsArray ? $"{field.Name} is {{ Length: > 0 }}" : $"{field.Name} != {field.Default ?? "default"}";
 }

@@ -25,7 +25,13 @@ internal sealed class MessageWriter(Schema schema)
         {
             Line("");
             string kind = message.IsRequest ? "sealed partial class" : "readonly partial struct";
-            WriteType($"internal {kind} {message.Name} : {(message.IsRequest ? "KafkaRequest, " : "")}IMessage<{message.Name}>", message.Name, message.Comment, message.Fields, message);
+            WriteType(
+                $"internal {kind} {message.Name} : {(message.IsRequest ? "KafkaRequest, " : "")}IMessage<{message.Name}>",
+                message.Name,
+                message.Comment,
+                message.Fields,
+                message
+            );
             foreach (Field part in Parts(message.Fields))
             {
                 Line("");
@@ -40,7 +46,8 @@ internal sealed class MessageWriter(Schema schema)
     }
 
     /// <summary>Returns all fields that declare a nested struct, recursively.</summary>
-    private static IEnumerable<Field> Parts(IEnumerable<Field> fields) => fields.Where(static field => field.Fields.Count > 0).SelectMany(static field => Parts(field.Fields).Prepend(field));
+    private static IEnumerable<Field> Parts(IEnumerable<Field> fields) =>
+        fields.Where(static field => field.Fields.Count > 0).SelectMany(static field => Parts(field.Fields).Prepend(field));
 
     /// <summary>Writes a type without its closing brace.</summary>
     private void WriteType(string declaration, string name, string comment, List<Field> fields, Message message)
@@ -117,7 +124,12 @@ internal sealed class MessageWriter(Schema schema)
             return;
         }
 
-        string[] isThere = [.. tagged.Select(field => string.Join(" && ", new[] { Condition(field.Versions, message, "to"), FieldCode.IsSet(field) }.OfType<string>()))];
+        string[] isThere =
+        [
+            .. tagged.Select(field =>
+                string.Join(" && ", new[] { Condition(field.Versions, message, "to"), FieldCode.IsSet(field) }.OfType<string>())
+            ),
+        ];
         Line($"to.Tags({string.Join(" + ", isThere.Select(static one => $"({one} ? 1 : 0)"))});");
         for (int i = 0; i < tagged.Length; i++)
         {

@@ -26,7 +26,10 @@ internal sealed class SchemaReader(string area)
             string[] words = (sign < 0 ? line : line.Substring(0, sign)).Split(Blanks, StringSplitOptions.RemoveEmptyEntries);
             if (words.Length == 0)
             {
-                above = comment.Length == 0 ? "" : above.Length == 0 ? comment : above + " " + comment;
+                above =
+                    comment.Length == 0 ? ""
+                    : above.Length == 0 ? comment
+                    : above + " " + comment;
                 continue;
             }
 
@@ -90,7 +93,11 @@ internal sealed class SchemaReader(string area)
         }
 
         bool isArray = words[1].EndsWith("[]", StringComparison.Ordinal);
-        Field field = new(words[0], isArray ? words[1].Substring(0, words[1].Length - 2) : words[1]) { IsArray = isArray, Comment = comment };
+        Field field = new(words[0], isArray ? words[1].Substring(0, words[1].Length - 2) : words[1])
+        {
+            IsArray = isArray,
+            Comment = comment,
+        };
         for (int i = 2; i < words.Length; i++)
         {
             switch (words[i])
@@ -123,7 +130,12 @@ internal sealed class SchemaReader(string area)
     {
         string[] ends = word.TrimEnd('+').Split('-');
         int first = Number(ends[0]);
-        return new Range(first, word.EndsWith("+", StringComparison.Ordinal) ? int.MaxValue : ends.Length > 1 ? Number(ends[1]) : first);
+        return new Range(
+            first,
+            word.EndsWith("+", StringComparison.Ordinal) ? int.MaxValue
+                : ends.Length > 1 ? Number(ends[1])
+                : first
+        );
     }
 
     private int ValueOf(string[] words, string name, int missing)
@@ -132,7 +144,8 @@ internal sealed class SchemaReader(string area)
         return at < 0 || at + 1 == words.Length ? missing : Number(words[at + 1]);
     }
 
-    private int Number(string word) => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : throw Error($"'{word}' is no number");
+    private int Number(string word) =>
+        int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : throw Error($"'{word}' is no number");
 
     private SchemaException Error(string reason) => new(number, reason);
 }

@@ -13,8 +13,11 @@ internal sealed class KafkaMetrics
     {
         Meter meter = meters.Create("GoQueue.Kafka");
         requests = meter.CreateCounter<long>("goqueue.kafka.requests", null, "Kafka requests served, by API.");
-        refused = meter.CreateCounter<long>("goqueue.kafka.refused.connections", null,
-            "Kafka connections closed because of an invalid request. The log states the reasons.");
+        refused = meter.CreateCounter<long>(
+            "goqueue.kafka.refused.connections",
+            null,
+            "Kafka connections closed because of an invalid request. The log states the reasons."
+        );
     }
 
     public void Served(Api api) => requests.Add(1, new KeyValuePair<string, object?>("api", api.Name));

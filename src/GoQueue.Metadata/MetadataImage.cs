@@ -24,9 +24,7 @@ public sealed record MetadataImage
     /// <summary>The state before the first command.</summary>
     public static readonly MetadataImage Empty = new();
 
-    internal MetadataImage()
-    {
-    }
+    internal MetadataImage() { }
 
     /// <summary>One more than the log position of the last command that changed something besides transactions; 0 when none did.</summary>
     public long Version { get; internal init; }
@@ -175,19 +173,27 @@ public sealed record MetadataImage
     /// <summary>
     /// Returns true if the transaction is charged to the given quota. The brokers' internal transactions are never charged.
     /// </summary>
-    public bool IsHeldBy(QuotaSubject holder, TransactionImage transaction) => !TransactionName.IsInternal(transaction.Name) && IsHeldBy(holder, transaction.Name, transaction.Creator);
+    public bool IsHeldBy(QuotaSubject holder, TransactionImage transaction) =>
+        !TransactionName.IsInternal(transaction.Name) && IsHeldBy(holder, transaction.Name, transaction.Creator);
 
     private bool IsHeldBy(QuotaSubject holder, string name, Creator creator) =>
-        holder.Name == (holder.Kind == QuotaKind.Tenant ? Tenants.OwnerOf(name) : holder.Kind == QuotaKind.User ? creator.User : creator.Client);
+        holder.Name
+        == (
+            holder.Kind == QuotaKind.Tenant ? Tenants.OwnerOf(name)
+            : holder.Kind == QuotaKind.User ? creator.User
+            : creator.Client
+        );
 
     /// <summary>Validates a topic name, including its tenant prefix. Returns null if it is valid.</summary>
-    public Error? ValidateTopicName(string? name) => name is not null && Tenants.OwnerOf(name) != TenantName.Default ? TopicName.ValidateQualified(name) : TopicName.Validate(name);
+    public Error? ValidateTopicName(string? name) =>
+        name is not null && Tenants.OwnerOf(name) != TenantName.Default ? TopicName.ValidateQualified(name) : TopicName.Validate(name);
 
     /// <summary>Validates a topic name or pattern in a subscription (<see cref="TopicPattern"/>). Returns null if it is valid.</summary>
     public Error? ValidateTopicPattern(string? text) => ValidateTopicName(text?.Replace('*', '-')) is null ? null : ValidateTopicName(text);
 
     /// <summary>Validates a group name, including its tenant prefix. Returns null if it is valid.</summary>
-    public Error? ValidateGroupName(string? name) => name is not null && Tenants.OwnerOf(name) != TenantName.Default ? GroupName.ValidateQualified(name) : GroupName.Validate(name);
+    public Error? ValidateGroupName(string? name) =>
+        name is not null && Tenants.OwnerOf(name) != TenantName.Default ? GroupName.ValidateQualified(name) : GroupName.Validate(name);
 
     /// <summary>Groups that changed in any way after the image of that version, oldest change first.</summary>
     public IEnumerable<GroupImage> GroupsChangedSince(long version) => GroupRegistry.ChangedSince(version);
@@ -203,7 +209,13 @@ public sealed record MetadataImage
     /// (<see cref="IsDeleted"/>).
     /// </summary>
     public IEnumerable<TopicId> TopicsDeletedSince(long version) =>
-        Registry.DeletedSince(version).Concat(DeletedTopics.Count == 0 ? [] : DeletedTopics.All.Where(topic => topic.Version > version).Select(static topic => topic.Topic.Id));
+        Registry
+            .DeletedSince(version)
+            .Concat(
+                DeletedTopics.Count == 0
+                    ? []
+                    : DeletedTopics.All.Where(topic => topic.Version > version).Select(static topic => topic.Topic.Id)
+            );
 
     /// <summary>
     /// Returns true if the topic is soft-deleted or permanently deleted. False is inconclusive, because only the last 10,000 permanent

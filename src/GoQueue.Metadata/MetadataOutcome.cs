@@ -18,9 +18,7 @@ namespace GoQueue.Metadata;
 /// </summary>
 public abstract record MetadataOutcome
 {
-    private MetadataOutcome()
-    {
-    }
+    private MetadataOutcome() { }
 
     /// <summary>Why nothing changed, or null when the command took effect.</summary>
     public virtual Error? Error => null;

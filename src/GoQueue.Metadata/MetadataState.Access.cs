@@ -19,8 +19,10 @@ public sealed partial class MetadataState
 
             if (change is AccessChange.AddKey { Key: var key } && !Image.Tenants.Contains(key.Tenant))
             {
-                return Refused(ErrorCode.UnknownTenant,
-                    $"tenant {key.Tenant} does not exist; create it with `goqueue tenant create {key.Tenant}`");
+                return Refused(
+                    ErrorCode.UnknownTenant,
+                    $"tenant {key.Tenant} does not exist; create it with `goqueue tenant create {key.Tenant}`"
+                );
             }
 
             access = next;
@@ -28,9 +30,11 @@ public sealed partial class MetadataState
 
         if (!command.MayLeaveNoAdmin && Image.Access.HasPermanentAdmin && !access.HasPermanentAdmin)
         {
-            return Refused(ErrorCode.PreconditionFailed,
+            return Refused(
+                ErrorCode.PreconditionFailed,
                 "no user would keep the admin role through a non-expiring key or an ACL; create another admin first, or force the "
-                + "change");
+                    + "change"
+            );
         }
 
         if (access != Image.Access)

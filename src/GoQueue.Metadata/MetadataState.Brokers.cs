@@ -16,8 +16,10 @@ public sealed partial class MetadataState
         bool isKnown = Image.TryGetBroker(command.Node, out BrokerImage? before);
         if (!isKnown && Image.BrokerRegistry.Count >= BrokerRegistry.MaxBrokers)
         {
-            return Refused(ErrorCode.PreconditionFailed,
-                $"the cluster has reached the limit of {BrokerRegistry.MaxBrokers} brokers and cannot add {command.Node}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {BrokerRegistry.MaxBrokers} brokers and cannot add {command.Node}"
+            );
         }
 
         bool isOtherDisk = isKnown && before!.Incarnation != command.Incarnation;
@@ -26,7 +28,8 @@ public sealed partial class MetadataState
             return Refused(
                 ErrorCode.PreconditionFailed,
                 $"node {command.Node} is running with data directory {before.Incarnation}; a node with data directory "
-                    + $"{command.Incarnation} can use its id only after it has stopped");
+                    + $"{command.Incarnation} can use its id only after it has stopped"
+            );
         }
 
         BrokerImage after = new()
@@ -39,7 +42,10 @@ public sealed partial class MetadataState
             IsFenced = true,
             IsDraining = isKnown && before!.IsDraining,
         };
-        RestartKind how = isOtherDisk ? RestartKind.WithOtherDisk : isKnown && before!.Epoch != command.Previous ? RestartKind.AfterUncleanStop : RestartKind.AfterCleanStop;
+        RestartKind how =
+            isOtherDisk ? RestartKind.WithOtherDisk
+            : isKnown && before!.Epoch != command.Previous ? RestartKind.AfterUncleanStop
+            : RestartKind.AfterCleanStop;
         int removedFrom = DemoteRestartedBroker(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
         DemoteInDeletedTopics(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
         Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.With(after) };
@@ -89,10 +95,18 @@ public sealed partial class MetadataState
 
         if (!before.IsFenced || Image.Registry.IsHost(command.Node))
         {
-            return Refused(ErrorCode.PreconditionFailed, $"broker {command.Node} {(before.IsFenced ? "still has replicas" : "is running")}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"broker {command.Node} {(before.IsFenced ? "still has replicas" : "is running")}"
+            );
         }
 
-        Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.Without(command.Node), Settings = Image.Settings.Without(command.Node) };
+        Image = Image with
+        {
+            Version = version,
+            BrokerRegistry = Image.BrokerRegistry.Without(command.Node),
+            Settings = Image.Settings.Without(command.Node),
+        };
         RemoveFromDeletedTopics(command.Node, version);
         return new MetadataOutcome.BrokerUnregistered(before);
     }
@@ -126,8 +140,19 @@ public sealed partial class MetadataState
 
                 if (hadPlace && mayLackRecords && isLast)
                 {
-                    ClusterEventKind kind = how == RestartKind.WithOtherDisk ? ClusterEventKind.LastReplicaLost : ClusterEventKind.LastReplicaUnclean;
-                    events.Add(new ClusterEvent(version, kind, new TopicPartition(topic.Id, partition.Index), node, partition.Leader ?? partition.LastKnownLeader, partition.LeaderEpoch, null));
+                    ClusterEventKind kind =
+                        how == RestartKind.WithOtherDisk ? ClusterEventKind.LastReplicaLost : ClusterEventKind.LastReplicaUnclean;
+                    events.Add(
+                        new ClusterEvent(
+                            version,
+                            kind,
+                            new TopicPartition(topic.Id, partition.Index),
+                            node,
+                            partition.Leader ?? partition.LastKnownLeader,
+                            partition.LeaderEpoch,
+                            null
+                        )
+                    );
                 }
             }
 
@@ -142,7 +167,8 @@ public sealed partial class MetadataState
     /// Returns true if the topic was in flush mode for the whole lifetime of the stopped process. In that mode a record counts towards the
     /// high watermark only after fsync, so an unclean shutdown loses no committed record (docs/adr/0009).
     /// </summary>
-    private static bool WasFlushedBy(TopicImage topic, BrokerEpoch registered) => topic.FlushedSince >= 0 && topic.FlushedSince < Math.Max(registered.Value, 1);
+    private static bool WasFlushedBy(TopicImage topic, BrokerEpoch registered) =>
+        topic.FlushedSince >= 0 && topic.FlushedSince < Math.Max(registered.Value, 1);
 
     private static MetadataOutcome.Refused UnknownNode(NodeId node) => Refused(ErrorCode.UnknownNode, $"broker {node} is not registered");
 

@@ -44,15 +44,29 @@ public sealed partial class MetadataState
         }
 
         int partitions = deleted.Topic.Partitions.Count;
-        if ((CheckTenantOf(command.Name, TopicName.Validate(command.Name)) ?? Image.Registry.CheckAdd(command.Name, partitions) ?? CheckTopicQuotas(command.Name, deleted.Topic.Creator, 1, partitions)) is { } rejection)
+        if (
+            (
+                CheckTenantOf(command.Name, TopicName.Validate(command.Name))
+                ?? Image.Registry.CheckAdd(command.Name, partitions)
+                ?? CheckTopicQuotas(command.Name, deleted.Topic.Creator, 1, partitions)
+            ) is
+            { } rejection
+        )
         {
             return new MetadataOutcome.Refused(rejection);
         }
 
         // Transactions that are still ending may have skipped the markers for this topic while it was deleted.
-        IEnumerable<MissedMarker> passed = Image.Transactions.Open.Where(static transaction => transaction.IsEnding).SelectMany(transaction => MissedMarker.Of(transaction, id => id == command.Id));
+        IEnumerable<MissedMarker> passed = Image
+            .Transactions.Open.Where(static transaction => transaction.IsEnding)
+            .SelectMany(transaction => MissedMarker.Of(transaction, id => id == command.Id));
         TopicImage topic = WithLeaders(deleted.Topic, version).Renamed(command.Name, version);
-        Image = Image with { Version = version, Registry = Image.Registry.Add(topic), DeletedTopics = Image.DeletedTopics.Restored(deleted, command.At, passed) };
+        Image = Image with
+        {
+            Version = version,
+            Registry = Image.Registry.Add(topic),
+            DeletedTopics = Image.DeletedTopics.Restored(deleted, command.At, passed),
+        };
         return new MetadataOutcome.TopicRestored(topic);
     }
 
@@ -63,7 +77,11 @@ public sealed partial class MetadataState
             return Refused(ErrorCode.PreconditionFailed, $"topic {command.Id} is not at version {command.ExpectedVersion}");
         }
 
-        Image = Image with { Version = version, DeletedTopics = Image.DeletedTopics with { MissedMarkers = Image.DeletedTopics.WithoutMarkers(command.Id) } };
+        Image = Image with
+        {
+            Version = version,
+            DeletedTopics = Image.DeletedTopics with { MissedMarkers = Image.DeletedTopics.WithoutMarkers(command.Id) },
+        };
         return new MetadataOutcome.MissedMarkersForgotten();
     }
 
@@ -77,11 +95,27 @@ public sealed partial class MetadataState
     }
 
     /// <summary>Permanently deletes a topic, which allows nodes to remove its data.</summary>
-    private void Forget(TopicId id, long version) => Image = Image with { Registry = Image.Registry.Forget(id, version), DeletedTopics = Image.DeletedTopics.Without(id) };
+    private void Forget(TopicId id, long version) =>
+        Image = Image with { Registry = Image.Registry.Forget(id, version), DeletedTopics = Image.DeletedTopics.Without(id) };
 
     /// <summary>Removes the leaders of a closed topic. The ISRs are preserved, because nothing is written.</summary>
     private static TopicImage WithoutLeaders(TopicImage topic, long version) =>
-        topic.With([.. topic.Partitions.Select(partition => PartitionRules.Next(partition, null, partition.InSync, null, NodeList.Empty, ElectionKind.Clean, topic.Settings.MinInSyncReplicas))], version);
+        topic.With(
+            [
+                .. topic.Partitions.Select(partition =>
+                    PartitionRules.Next(
+                        partition,
+                        null,
+                        partition.InSync,
+                        null,
+                        NodeList.Empty,
+                        ElectionKind.Clean,
+                        topic.Settings.MinInSyncReplicas
+                    )
+                ),
+            ],
+            version
+        );
 
     /// <summary>Elects the first in-sync replica that may lead. If a partition has none, the controller elects a leader later.</summary>
     private TopicImage WithLeaders(TopicImage topic, long version)
@@ -89,10 +123,25 @@ public sealed partial class MetadataState
         List<PartitionImage> led = [];
         foreach (PartitionImage partition in topic.Partitions)
         {
-            NodeId[] able = [.. partition.InSync.Where(node => Image.BrokerRegistry.Count == 0 || (Image.TryGetBroker(node, out BrokerImage? broker) && broker.MayLead))];
+            NodeId[] able =
+            [
+                .. partition.InSync.Where(node =>
+                    Image.BrokerRegistry.Count == 0 || (Image.TryGetBroker(node, out BrokerImage? broker) && broker.MayLead)
+                ),
+            ];
             if (able.Length > 0)
             {
-                led.Add(PartitionRules.Next(partition, able[0], partition.InSync, null, NodeList.Empty, ElectionKind.Clean, topic.Settings.MinInSyncReplicas));
+                led.Add(
+                    PartitionRules.Next(
+                        partition,
+                        able[0],
+                        partition.InSync,
+                        null,
+                        NodeList.Empty,
+                        ElectionKind.Clean,
+                        topic.Settings.MinInSyncReplicas
+                    )
+                );
             }
         }
 
@@ -107,13 +156,27 @@ public sealed partial class MetadataState
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => deleted.Topic.Hosts.Contains(node)))
         {
-            bool mayLackRecords = how == RestartKind.WithOtherDisk || (how == RestartKind.AfterUncleanStop && before.Value <= deleted.Version && !WasFlushedBy(deleted.Topic, before));
-            PartitionImage[] changed = mayLackRecords ? [.. deleted.Topic.Partitions
-                .Where(partition => partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == RestartKind.WithOtherDisk))
-                .Select(partition => PartitionRules.WithoutReturned(partition, node, losesPlace: true, deleted.Topic.Settings.MinInSyncReplicas))] : [];
+            bool mayLackRecords =
+                how == RestartKind.WithOtherDisk
+                || (how == RestartKind.AfterUncleanStop && before.Value <= deleted.Version && !WasFlushedBy(deleted.Topic, before));
+            PartitionImage[] changed = mayLackRecords
+                ?
+                [
+                    .. deleted
+                        .Topic.Partitions.Where(partition =>
+                            partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == RestartKind.WithOtherDisk)
+                        )
+                        .Select(partition =>
+                            PartitionRules.WithoutReturned(partition, node, losesPlace: true, deleted.Topic.Settings.MinInSyncReplicas)
+                        ),
+                ]
+                : [];
             if (changed.Length > 0)
             {
-                Image = Image with { DeletedTopics = Image.DeletedTopics.With(deleted with { Topic = deleted.Topic.With(changed, version) }) };
+                Image = Image with
+                {
+                    DeletedTopics = Image.DeletedTopics.With(deleted with { Topic = deleted.Topic.With(changed, version) }),
+                };
             }
         }
     }
@@ -125,20 +188,36 @@ public sealed partial class MetadataState
     {
         foreach (DeletedTopic deleted in Image.DeletedTopics.All.Where(deleted => deleted.Topic.Hosts.Contains(node)))
         {
-            if (deleted.Topic.Partitions.Any(partition => partition.InSync.Without(node).Count == 0 || partition.Target.Without(node).Count == 0))
+            if (
+                deleted.Topic.Partitions.Any(partition =>
+                    partition.InSync.Without(node).Count == 0 || partition.Target.Without(node).Count == 0
+                )
+            )
             {
                 Forget(deleted.Topic.Id, version);
                 continue;
             }
 
-            PartitionImage[] left = [.. deleted.Topic.Partitions.Where(partition => partition.Replicas.Contains(node)).Select(partition => PartitionRules.Next(
-                partition,
-                null,
-                partition.InSync.Without(node),
-                new ReplicaAssignment(partition.Replicas.Without(node), partition.Adding.Without(node), partition.Removing.Without(node)),
-                NodeList.Of(node),
-                ElectionKind.Clean,
-                deleted.Topic.Settings.MinInSyncReplicas))];
+            PartitionImage[] left =
+            [
+                .. deleted
+                    .Topic.Partitions.Where(partition => partition.Replicas.Contains(node))
+                    .Select(partition =>
+                        PartitionRules.Next(
+                            partition,
+                            null,
+                            partition.InSync.Without(node),
+                            new ReplicaAssignment(
+                                partition.Replicas.Without(node),
+                                partition.Adding.Without(node),
+                                partition.Removing.Without(node)
+                            ),
+                            NodeList.Of(node),
+                            ElectionKind.Clean,
+                            deleted.Topic.Settings.MinInSyncReplicas
+                        )
+                    ),
+            ];
             Image = Image with { DeletedTopics = Image.DeletedTopics.With(deleted with { Topic = deleted.Topic.With(left, version) }) };
         }
     }

@@ -18,7 +18,10 @@ public sealed partial class MetadataState
 
         if (groups.SpellingOf(command.Name) is { } spelling)
         {
-            return Refused(ErrorCode.PreconditionFailed, spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name, spelling));
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name, spelling)
+            );
         }
 
         if (groups.TryGet(command.Id, out GroupImage? other))
@@ -28,9 +31,11 @@ public sealed partial class MetadataState
 
         if (groups.Count >= GroupRegistry.MaxGroups)
         {
-            return Refused(ErrorCode.PreconditionFailed,
+            return Refused(
+                ErrorCode.PreconditionFailed,
                 $"the cluster has reached the limit of {GroupRegistry.MaxGroups} groups and cannot create {command.Name}; delete "
-                + "unused groups");
+                    + "unused groups"
+            );
         }
 
         GroupImage group = new()
@@ -63,7 +68,10 @@ public sealed partial class MetadataState
 
         if (group.Version != command.ExpectedVersion)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"group {group.Name} is at version {group.Version}, the deletion was based on {command.ExpectedVersion}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"group {group.Name} is at version {group.Version}, the deletion was based on {command.ExpectedVersion}"
+            );
         }
 
         Image = Image with { Version = version, GroupRegistry = Image.GroupRegistry.Remove(group) };
@@ -84,7 +92,9 @@ public sealed partial class MetadataState
             GroupChange.Use => before with { LastUsed = command.At > before.LastUsed ? command.At : before.LastUsed },
             _ => throw new InvariantViolationException($"group change {command.Change} has no rule"),
         };
-        return after.IsPaused == before.IsPaused && after.LastUsed == before.LastUsed ? new MetadataOutcome.GroupChanged(before) : Store(after with { Version = version });
+        return after.IsPaused == before.IsPaused && after.LastUsed == before.LastUsed
+            ? new MetadataOutcome.GroupChanged(before)
+            : Store(after with { Version = version });
     }
 
     private MetadataOutcome RebalanceGroup(RebalanceGroupCommand command, long version)
@@ -99,11 +109,16 @@ public sealed partial class MetadataState
             int known = Image.TryGetTopic(topic.Id, out TopicImage? image) ? image.Partitions.Count : 0;
             if (topic.PartitionCount > known)
             {
-                return Refused(ErrorCode.PreconditionFailed, $"topic {topic.Name} has {known} partitions, group {before.Name} was to read {topic.PartitionCount}");
+                return Refused(
+                    ErrorCode.PreconditionFailed,
+                    $"topic {topic.Name} has {known} partitions, group {before.Name} was to read {topic.PartitionCount}"
+                );
             }
         }
 
-        return GroupRules.Next(before, command, version).TryGet(out GroupImage? after, out Error error) ? Store(after) : new MetadataOutcome.Refused(error);
+        return GroupRules.Next(before, command, version).TryGet(out GroupImage? after, out Error error)
+            ? Store(after)
+            : new MetadataOutcome.Refused(error);
     }
 
     private MetadataOutcome.GroupChanged Store(GroupImage after)

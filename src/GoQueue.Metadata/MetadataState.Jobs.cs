@@ -17,15 +17,17 @@ public sealed partial class MetadataState
                 : Image.Jobs.Values.FirstOrDefault(static job => !job.IsActive);
             if (oldest is null)
             {
-                return Refused(ErrorCode.PreconditionFailed,
-                    $"the cluster has reached the limit of {JobImage.MaxCount} active jobs: wait for one to finish, or cancel one");
+                return Refused(
+                    ErrorCode.PreconditionFailed,
+                    $"the cluster has reached the limit of {JobImage.MaxCount} active jobs: wait for one to finish, or cancel one"
+                );
             }
         }
 
         if (command.Id != 0 && Image.Jobs.GetValueOrDefault(command.Id)?.Version is var seen && seen != command.ExpectedVersion)
         {
-            return seen is null ? Refused(ErrorCode.UnknownJob,
-                $"job {command.Id} does not exist, or it has finished and its record was removed")
+            return seen is null
+                ? Refused(ErrorCode.UnknownJob, $"job {command.Id} does not exist, or it has finished and its record was removed")
                 : Refused(ErrorCode.PreconditionFailed, $"job {command.Id} was modified concurrently");
         }
 

@@ -48,12 +48,30 @@ public sealed partial class MetadataState
     {
         PartitionImage before = topic.Partitions[change.Partition.Partition.Value];
         PartitionImage after = PartitionRules.Next(
-            before, change.Leader, change.InSync, change.Assignment, change.Distrusted, change.Election, topic.Settings.MinInSyncReplicas);
+            before,
+            change.Leader,
+            change.InSync,
+            change.Assignment,
+            change.Distrusted,
+            change.Election,
+            topic.Settings.MinInSyncReplicas
+        );
         if (change.Election != ElectionKind.Clean)
         {
             Invariant.Check(after.Leader is not null, "an election has a winner");
-            ClusterEventKind kind = change.Election == ElectionKind.Forced ? ClusterEventKind.ForcedElection : ClusterEventKind.UncleanElection;
-            events.Add(new ClusterEvent(version, kind, change.Partition, after.Leader.Value, before.Leader ?? before.LastKnownLeader, after.LeaderEpoch, change.AtRisk));
+            ClusterEventKind kind =
+                change.Election == ElectionKind.Forced ? ClusterEventKind.ForcedElection : ClusterEventKind.UncleanElection;
+            events.Add(
+                new ClusterEvent(
+                    version,
+                    kind,
+                    change.Partition,
+                    after.Leader.Value,
+                    before.Leader ?? before.LastKnownLeader,
+                    after.LeaderEpoch,
+                    change.AtRisk
+                )
+            );
         }
 
         return after;
@@ -74,7 +92,10 @@ public sealed partial class MetadataState
         NodeList removing = change.Assignment?.Removing ?? before.Removing;
         if (replicas.Count - removing.Count < topic.Settings.MinInSyncReplicas)
         {
-            return new Error(ErrorCode.InvalidReplicationFactor, $"partition {change.Partition} would have {replicas.Count - removing.Count} replicas, fewer than the {topic.Settings.MinInSyncReplicas} that must be in sync");
+            return new Error(
+                ErrorCode.InvalidReplicationFactor,
+                $"partition {change.Partition} would have {replicas.Count - removing.Count} replicas, fewer than the {topic.Settings.MinInSyncReplicas} that must be in sync"
+            );
         }
 
         foreach (NodeId node in replicas)
@@ -87,7 +108,10 @@ public sealed partial class MetadataState
 
         if (!replicas.ContainsAll(change.InSync))
         {
-            return new Error(ErrorCode.InvalidArgument, $"the ISR {change.InSync} of partition {change.Partition} is not part of its replicas {replicas}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the ISR {change.InSync} of partition {change.Partition} is not part of its replicas {replicas}"
+            );
         }
 
         return change.Election == ElectionKind.Clean ? CheckCleanElection(before, change) : CheckUncleanElection(topic, before, change);
@@ -98,13 +122,19 @@ public sealed partial class MetadataState
         bool isElectedFromEligible = change.Leader is { } elected && change.InSync.Count == 1 && before.EligibleLeaders.Contains(elected);
         if (!isElectedFromEligible && !before.InSync.ContainsAll(change.InSync))
         {
-            return new Error(ErrorCode.InvalidArgument, $"the ISR {change.InSync} of partition {change.Partition} has members that were not in {before.InSync}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the ISR {change.InSync} of partition {change.Partition} has members that were not in {before.InSync}"
+            );
         }
 
         bool isEmptied = change.InSync.Count == 0 && !change.Distrusted.ContainsAll(before.InSync);
         if (isEmptied)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the ISR of partition {change.Partition} is emptied, though {before.InSync} hold every record");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the ISR of partition {change.Partition} is emptied, though {before.InSync} hold every record"
+            );
         }
 
         return CheckLeader(before, change);
@@ -132,10 +162,18 @@ public sealed partial class MetadataState
     /// </summary>
     private MetadataOutcome ReportLoss(ReportLossCommand command, long version)
     {
-        EventHistory? history = Image.EventHistory.WithLoss(command.Partition, command.LeaderEpoch, command.Range, out ClusterEvent? amended);
+        EventHistory? history = Image.EventHistory.WithLoss(
+            command.Partition,
+            command.LeaderEpoch,
+            command.Range,
+            out ClusterEvent? amended
+        );
         if (history is null || amended is null)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"no unclean election of partition {command.Partition} to epoch {command.LeaderEpoch} is known");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"no unclean election of partition {command.Partition} to epoch {command.LeaderEpoch} is known"
+            );
         }
 
         if (!ReferenceEquals(history, Image.EventHistory))
@@ -153,7 +191,10 @@ public sealed partial class MetadataState
             return UnknownTopic(command.Partition.Topic);
         }
 
-        if (Find(topic, command.Partition, command.Expected, command.LeaderEpoch).TryGet(out PartitionImage? before, out Error error) == false)
+        if (
+            Find(topic, command.Partition, command.Expected, command.LeaderEpoch).TryGet(out PartitionImage? before, out Error error)
+            == false
+        )
         {
             return new MetadataOutcome.Refused(error);
         }
@@ -175,7 +216,15 @@ public sealed partial class MetadataState
 
         // An unchanged ISR also increments the partition epoch. A leader uses this to invalidate an earlier proposal whose outcome is
         // unknown.
-        PartitionImage after = PartitionRules.Next(before, before.Leader, inSync, null, NodeList.Empty, ElectionKind.Clean, topic.Settings.MinInSyncReplicas);
+        PartitionImage after = PartitionRules.Next(
+            before,
+            before.Leader,
+            inSync,
+            null,
+            NodeList.Empty,
+            ElectionKind.Clean,
+            topic.Settings.MinInSyncReplicas
+        );
         Image = Image with { Version = version, Registry = Image.Registry.Replace(topic.With([after], version), [after]) };
         return new MetadataOutcome.InSyncAltered(after);
     }
@@ -184,40 +233,62 @@ public sealed partial class MetadataState
     {
         if (!partition.Replicas.Contains(member.Node))
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"{member.Node} is not a replica of partition {partition.Index}, whose replicas are {partition.Replicas}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"{member.Node} is not a replica of partition {partition.Index}, whose replicas are {partition.Replicas}"
+            );
         }
 
         if (!Image.TryGetBroker(member.Node, out BrokerImage? broker) || broker.Epoch != member.Epoch)
         {
-            return new Error(ErrorCode.StaleBrokerEpoch, $"broker {member.Node} is registered with epoch {broker?.Epoch}, it was seen caught up under {member.Epoch}");
+            return new Error(
+                ErrorCode.StaleBrokerEpoch,
+                $"broker {member.Node} is registered with epoch {broker?.Epoch}, it was seen caught up under {member.Epoch}"
+            );
         }
 
         return broker.MayJoinInSync || (partition.InSync.Contains(member.Node) && !broker.IsFenced)
             ? null
-            : new Error(ErrorCode.PreconditionFailed,
-                $"broker {member.Node} is fenced or stopping and cannot join the ISR of partition {partition.Index}");
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"broker {member.Node} is fenced or stopping and cannot join the ISR of partition {partition.Index}"
+            );
     }
 
-    private static Result<PartitionImage> Find(TopicImage topic, TopicPartition id, PartitionEpoch expected, LeaderEpoch? leaderEpoch = null)
+    private static Result<PartitionImage> Find(
+        TopicImage topic,
+        TopicPartition id,
+        PartitionEpoch expected,
+        LeaderEpoch? leaderEpoch = null
+    )
     {
         if (id.Partition.Value >= topic.Partitions.Count)
         {
-            return new Error(ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {id.Partition}");
+            return new Error(
+                ErrorCode.UnknownPartition,
+                $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {id.Partition}"
+            );
         }
 
         PartitionImage partition = topic.Partitions[id.Partition.Value];
         if (leaderEpoch is { } led && led != partition.LeaderEpoch)
         {
             return led < partition.LeaderEpoch
-                ? new Error(ErrorCode.FencedLeaderEpoch,
-                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}")
-                : new Error(ErrorCode.UnknownLeaderEpoch,
-                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}");
+                ? new Error(
+                    ErrorCode.FencedLeaderEpoch,
+                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}"
+                )
+                : new Error(
+                    ErrorCode.UnknownLeaderEpoch,
+                    $"partition {id} is at leader epoch {partition.LeaderEpoch}, but the change was for epoch {led}"
+                );
         }
 
         return partition.PartitionEpoch == expected
             ? partition
-            : new Error(ErrorCode.PreconditionFailed, $"partition {id} is at epoch {partition.PartitionEpoch}, the change was based on {expected}");
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"partition {id} is at epoch {partition.PartitionEpoch}, the change was based on {expected}"
+            );
     }
 }

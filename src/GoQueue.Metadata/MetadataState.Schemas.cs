@@ -9,7 +9,11 @@ public sealed partial class MetadataState
 {
     private MetadataOutcome RegisterSchema(RegisterSchemaCommand command, long version)
     {
-        if (!SchemaRules.Register(Image.Schemas, command, version).TryGet(out (SchemaRegistry After, SubjectVersion Version) done, out Error error))
+        if (
+            !SchemaRules
+                .Register(Image.Schemas, command, version)
+                .TryGet(out (SchemaRegistry After, SubjectVersion Version) done, out Error error)
+        )
         {
             return new MetadataOutcome.Refused(error);
         }
@@ -20,7 +24,11 @@ public sealed partial class MetadataState
 
     private MetadataOutcome DeleteSchemas(DeleteSchemasCommand command, long version)
     {
-        if (!SchemaRules.Delete(Image.Schemas, command, version).TryGet(out (SchemaRegistry After, IReadOnlyList<int> Versions) done, out Error error))
+        if (
+            !SchemaRules
+                .Delete(Image.Schemas, command, version)
+                .TryGet(out (SchemaRegistry After, IReadOnlyList<int> Versions) done, out Error error)
+        )
         {
             return new MetadataOutcome.Refused(error);
         }

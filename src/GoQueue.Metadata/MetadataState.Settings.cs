@@ -22,8 +22,10 @@ public sealed partial class MetadataState
 
         if (settings.Count > SettingRegistry.MaxSettings)
         {
-            return Refused(ErrorCode.PreconditionFailed,
-                $"the cluster has reached the limit of {SettingRegistry.MaxSettings} stored settings");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {SettingRegistry.MaxSettings} stored settings"
+            );
         }
 
         if (settings != Image.Settings)

@@ -15,17 +15,20 @@ public sealed partial class MetadataState
     /// <summary>Returns the quota error that a command would cause if dead-letter topics were not exempt, or null.</summary>
     public static Error? CheckQuotasWithoutExemption(MetadataImage image, MetadataCommand command)
     {
-        Error? error = new MetadataState(image) { LimitsDeadLetterTopics = true }.Apply(command, image.Version).Error;
+        Error? error = new MetadataState(image) { LimitsDeadLetterTopics = true }
+            .Apply(command, image.Version)
+            .Error;
         return error is { Code: ErrorCode.QuotaExceeded } ? error : null;
     }
 
-    private MetadataOutcome AlterTenant(TenantChange change, long version) => change switch
-    {
-        TenantChange.Create create => CreateTenant(create, version),
-        TenantChange.Delete delete => DeleteTenant(delete, version),
-        TenantChange.SetQuota set => SetQuota(set.Subject, set.Quota, version),
-        _ => throw new InvariantViolationException($"change {change.GetType().Name} of a tenant has no rule"),
-    };
+    private MetadataOutcome AlterTenant(TenantChange change, long version) =>
+        change switch
+        {
+            TenantChange.Create create => CreateTenant(create, version),
+            TenantChange.Delete delete => DeleteTenant(delete, version),
+            TenantChange.SetQuota set => SetQuota(set.Subject, set.Quota, version),
+            _ => throw new InvariantViolationException($"change {change.GetType().Name} of a tenant has no rule"),
+        };
 
     private MetadataOutcome CreateTenant(TenantChange.Create command, long version)
     {
@@ -42,8 +45,10 @@ public sealed partial class MetadataState
         // Existing subject names and transactional ids may already contain a slash.
         if (FindOwned(command.Name) is { } taken)
         {
-            return Refused(ErrorCode.PreconditionFailed,
-                $"{taken} of the default tenant has a name in the namespace of tenant {command.Name}; choose another tenant name");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"{taken} of the default tenant has a name in the namespace of tenant {command.Name}; choose another tenant name"
+            );
         }
 
         Image = Image with { Version = version, Tenants = Image.Tenants.With(new TenantImage(command.Name, command.At)) };
@@ -63,7 +68,12 @@ public sealed partial class MetadataState
         }
 
         ForgetDeletedOf(command.Name, version);
-        Image = Image with { Version = version, Tenants = Image.Tenants.Without(command.Name), Quotas = Image.Quotas.With(new QuotaSubject(QuotaKind.Tenant, command.Name), Quota.None) };
+        Image = Image with
+        {
+            Version = version,
+            Tenants = Image.Tenants.Without(command.Name),
+            Quotas = Image.Quotas.With(new QuotaSubject(QuotaKind.Tenant, command.Name), Quota.None),
+        };
         return new MetadataOutcome.TenantsAltered(Image.Tenants);
     }
 
@@ -77,8 +87,10 @@ public sealed partial class MetadataState
         QuotaRegistry quotas = Image.Quotas.With(subject, quota);
         if (quotas.Count > QuotaRegistry.MaxCount)
         {
-            return Refused(ErrorCode.PreconditionFailed,
-                $"the cluster has reached the limit of {QuotaRegistry.MaxCount} quotas; one tenant quota can replace many");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"the cluster has reached the limit of {QuotaRegistry.MaxCount} quotas; one tenant quota can replace many"
+            );
         }
 
         Image = Image with { Version = version, Quotas = quotas };
@@ -105,7 +117,13 @@ public sealed partial class MetadataState
             }
 
             (int ownTopics, int ownPartitions) = Image.CountTopics(holder);
-            if ((Check(holder, quota, QuotaResource.Topics, ownTopics, topics) ?? Check(holder, quota, QuotaResource.Partitions, ownPartitions, partitions)) is { } error)
+            if (
+                (
+                    Check(holder, quota, QuotaResource.Topics, ownTopics, topics)
+                    ?? Check(holder, quota, QuotaResource.Partitions, ownPartitions, partitions)
+                ) is
+                { } error
+            )
             {
                 return error;
             }
@@ -128,7 +146,11 @@ public sealed partial class MetadataState
         foreach (QuotaSubject holder in creator.HoldersIn(Image.Tenants.OwnerOf(name)))
         {
             Quota quota = Image.Quotas.Of(holder);
-            if (quota.LimitOf(QuotaResource.OpenTransactions) > 0 && Check(holder, quota, QuotaResource.OpenTransactions, rules.CountOpen(open => Image.IsHeldBy(holder, open)), 1) is { } error)
+            if (
+                quota.LimitOf(QuotaResource.OpenTransactions) > 0
+                && Check(holder, quota, QuotaResource.OpenTransactions, rules.CountOpen(open => Image.IsHeldBy(holder, open)), 1)
+                    is { } error
+            )
             {
                 return error;
             }
@@ -147,10 +169,18 @@ public sealed partial class MetadataState
     private string? FindOwned(string tenant)
     {
         string prefix = TenantName.PrefixOf(tenant);
-        return Image.Topics.FirstOrDefault(topic => topic.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } owned ? $"topic {owned.Name}"
-            : Image.Groups.FirstOrDefault(group => group.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } group ? $"group {group.Name}"
-            : Image.Schemas.All.FirstOrDefault(subject => subject.Versions.Count > 0 && subject.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } subject ? $"schema subject {subject.Name}"
-            : Image.Transactions.Open.FirstOrDefault(transaction => transaction.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } transaction ? $"open transaction {transaction.Name}"
+        return Image.Topics.FirstOrDefault(topic => topic.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } owned
+                ? $"topic {owned.Name}"
+            : Image.Groups.FirstOrDefault(group => group.Name.StartsWith(prefix, StringComparison.Ordinal)) is { } group
+                ? $"group {group.Name}"
+            : Image.Schemas.All.FirstOrDefault(subject =>
+                subject.Versions.Count > 0 && subject.Name.StartsWith(prefix, StringComparison.Ordinal)
+            )
+                is { } subject
+                ? $"schema subject {subject.Name}"
+            : Image.Transactions.Open.FirstOrDefault(transaction => transaction.Name.StartsWith(prefix, StringComparison.Ordinal))
+                is { } transaction
+                ? $"open transaction {transaction.Name}"
             : Image.Access.Keys.FirstOrDefault(key => key.Tenant == tenant) is { } key ? $"API key {key.Id}"
             : null;
     }
@@ -158,5 +188,6 @@ public sealed partial class MetadataState
     /// <summary>
     /// Returns the name's validation error if its prefix is not an existing tenant. The slash is then an ordinary character.
     /// </summary>
-    private Error? CheckTenantOf(string name, Error? fault) => TenantName.Of(name) is { } tenant && !Image.Tenants.Contains(tenant) ? fault : null;
+    private Error? CheckTenantOf(string name, Error? fault) =>
+        TenantName.Of(name) is { } tenant && !Image.Tenants.Contains(tenant) ? fault : null;
 }

@@ -9,7 +9,16 @@ public sealed partial class MetadataState
 {
     private MetadataOutcome CreateTopic(CreateTopicCommand command, long version)
     {
-        if ((CheckTenantOf(command.Name, TopicName.Validate(command.Name)) ?? CheckTopicId(command.Id) ?? Image.Registry.CheckAdd(command.Name, command.Partitions.Count) ?? CheckTopicQuotas(command.Name, command.Creator, 1, command.Partitions.Count) ?? CheckPlacement(command.Partitions, command.Settings)) is { } rejection)
+        if (
+            (
+                CheckTenantOf(command.Name, TopicName.Validate(command.Name))
+                ?? CheckTopicId(command.Id)
+                ?? Image.Registry.CheckAdd(command.Name, command.Partitions.Count)
+                ?? CheckTopicQuotas(command.Name, command.Creator, 1, command.Partitions.Count)
+                ?? CheckPlacement(command.Partitions, command.Settings)
+            ) is
+            { } rejection
+        )
         {
             return new MetadataOutcome.Refused(rejection);
         }
@@ -30,7 +39,8 @@ public sealed partial class MetadataState
         return new MetadataOutcome.TopicCreated(topic);
     }
 
-    private Error? CheckTopicId(TopicId id) => Image.TryGetTopic(id, out TopicImage? other) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belongs to topic {other.Name}")
+    private Error? CheckTopicId(TopicId id) =>
+        Image.TryGetTopic(id, out TopicImage? other) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belongs to topic {other.Name}")
         : Image.IsDeleted(id) ? new Error(ErrorCode.TopicAlreadyExists, $"the id {id} belonged to a topic that was deleted")
         : null;
 
@@ -43,10 +53,16 @@ public sealed partial class MetadataState
 
         if (before.Version != command.ExpectedVersion)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"topic {before.Name} is at version {before.Version}, the change was based on {command.ExpectedVersion}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"topic {before.Name} is at version {before.Version}, the change was based on {command.ExpectedVersion}"
+            );
         }
 
-        if (command.Settings.MinInSyncReplicas > before.Settings.MinInSyncReplicas && CheckPlacement(before.Partitions, command.Settings) is { } rejection)
+        if (
+            command.Settings.MinInSyncReplicas > before.Settings.MinInSyncReplicas
+            && CheckPlacement(before.Partitions, command.Settings) is { } rejection
+        )
         {
             return new MetadataOutcome.Refused(rejection);
         }
@@ -66,7 +82,10 @@ public sealed partial class MetadataState
         int count = before.Partitions.Count;
         if (before.Version != command.ExpectedVersion || command.Added[0].Index.Value != count)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"topic {before.Name} is at version {before.Version} with {count} partitions, the change was based on {command.ExpectedVersion}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"topic {before.Name} is at version {before.Version} with {count} partitions, the change was based on {command.ExpectedVersion}"
+            );
         }
 
         if (PartitionLayout.ValidateCount(count + command.Added.Count) is { } tooMany)
@@ -76,8 +95,10 @@ public sealed partial class MetadataState
 
         if (Image.PartitionCount + command.Added.Count > TopicRegistry.MaxPartitions)
         {
-            return Refused(ErrorCode.InvalidPartitionCount,
-                $"adding {command.Added.Count} partitions would exceed the cluster limit of {TopicRegistry.MaxPartitions}");
+            return Refused(
+                ErrorCode.InvalidPartitionCount,
+                $"adding {command.Added.Count} partitions would exceed the cluster limit of {TopicRegistry.MaxPartitions}"
+            );
         }
 
         if (CheckTopicQuotas(before.Name, before.Creator, 0, command.Added.Count) is { } exceeded)
@@ -92,7 +113,10 @@ public sealed partial class MetadataState
             HashRange whole = index < count ? before.Partitions[index].Keys : default;
             if (index >= count || cut.Keys.First < whole.First || cut.Keys.Last > whole.Last)
             {
-                return Refused(ErrorCode.InvalidArgument, $"partition {index} of topic {before.Name} cannot keep the hashes {cut.Keys.First} to {cut.Keys.Last}");
+                return Refused(
+                    ErrorCode.InvalidArgument,
+                    $"partition {index} of topic {before.Name} cannot keep the hashes {cut.Keys.First} to {cut.Keys.Last}"
+                );
             }
 
             layout[index] = before.Partitions[index] with { Keys = cut.Keys };
@@ -124,14 +148,29 @@ public sealed partial class MetadataState
         }
 
         PartitionIndex parent = command.Parent.Partition;
-        PartitionImage[] ended = [.. before.Partitions
-            .Take(command.Partitions)
-            .Where(partition => partition.Origin is { End.IsNone: true } origin && origin.Parent == parent)
-            .Select(partition => partition with { Origin = partition.Origin!.Value with { End = command.End }, PartitionEpoch = partition.PartitionEpoch.Next })];
-        bool leads = parent.Value < before.Partitions.Count && before.Partitions[parent.Value] is { Leader: not null } image && image.LeaderEpoch == command.LeaderEpoch;
+        PartitionImage[] ended =
+        [
+            .. before
+                .Partitions.Take(command.Partitions)
+                .Where(partition => partition.Origin is { End.IsNone: true } origin && origin.Parent == parent)
+                .Select(partition =>
+                    partition with
+                    {
+                        Origin = partition.Origin!.Value with { End = command.End },
+                        PartitionEpoch = partition.PartitionEpoch.Next,
+                    }
+                ),
+        ];
+        bool leads =
+            parent.Value < before.Partitions.Count
+            && before.Partitions[parent.Value] is { Leader: not null } image
+            && image.LeaderEpoch == command.LeaderEpoch;
         if (!leads || ended.Length == 0)
         {
-            return Refused(ErrorCode.PreconditionFailed, $"partition {parent} of topic {before.Name} has no leader in epoch {command.LeaderEpoch}, or has no pending split");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"partition {parent} of topic {before.Name} has no leader in epoch {command.LeaderEpoch}, or has no pending split"
+            );
         }
 
         TopicImage after = before.With(ended, version);
@@ -149,7 +188,10 @@ public sealed partial class MetadataState
         {
             if (partition.Target.Count < settings.MinInSyncReplicas)
             {
-                return new Error(ErrorCode.InvalidReplicationFactor, $"partition {partition.Index} has {partition.Target.Count} replicas, fewer than the {settings.MinInSyncReplicas} that must be in sync");
+                return new Error(
+                    ErrorCode.InvalidReplicationFactor,
+                    $"partition {partition.Index} has {partition.Target.Count} replicas, fewer than the {settings.MinInSyncReplicas} that must be in sync"
+                );
             }
 
             foreach (NodeId node in partition.Replicas)

@@ -25,7 +25,10 @@ public sealed partial class MetadataState
             Image = Image with { NextProducerId = rules.NextProducerId, Transactions = rules.Build() };
             if (rules.Missed.Count > 0)
             {
-                Image = Image with { DeletedTopics = Image.DeletedTopics with { MissedMarkers = Image.DeletedTopics.MissedMarkers.Union(rules.Missed) } };
+                Image = Image with
+                {
+                    DeletedTopics = Image.DeletedTopics with { MissedMarkers = Image.DeletedTopics.MissedMarkers.Union(rules.Missed) },
+                };
             }
         }
 

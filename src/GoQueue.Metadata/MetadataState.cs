@@ -20,9 +20,7 @@ namespace GoQueue.Metadata;
 public sealed partial class MetadataState
 {
     public MetadataState()
-        : this(MetadataImage.Empty)
-    {
-    }
+        : this(MetadataImage.Empty) { }
 
     private MetadataState(MetadataImage image) => Image = image;
 
@@ -53,11 +51,18 @@ public sealed partial class MetadataState
 
         if (command.BasedOn is { } seen && seen != Image.Version)
         {
-            return Refused(ErrorCode.PreconditionFailed,
-                $"the metadata is now at version {Image.Version}, but the change was based on version {seen}");
+            return Refused(
+                ErrorCode.PreconditionFailed,
+                $"the metadata is now at version {Image.Version}, but the change was based on version {seen}"
+            );
         }
 
-        if (Image.Level < FormatLevel.Newest && CommandLevel.Of(command) is var needed && needed > Image.Level && command is not RaiseLevelCommand)
+        if (
+            Image.Level < FormatLevel.Newest
+            && CommandLevel.Of(command) is var needed
+            && needed > Image.Level
+            && command is not RaiseLevelCommand
+        )
         {
             // Builds between releases wrote such commands without raising the level, so every node can read them.
             Image = Image with { Level = needed };
@@ -99,7 +104,8 @@ public sealed partial class MetadataState
     }
 
     /// <summary>Returns the outcome that a command would have, without changing the image.</summary>
-    public static MetadataOutcome Preview(MetadataImage image, MetadataCommand command) => new MetadataState(image).Apply(command, image.Version);
+    public static MetadataOutcome Preview(MetadataImage image, MetadataCommand command) =>
+        new MetadataState(image).Apply(command, image.Version);
 
     /// <summary>Creates an independent state from an image, for a dry run of several commands.</summary>
     public static MetadataState CopyOf(MetadataImage image) => new(image);
@@ -149,7 +155,12 @@ public sealed partial class MetadataState
         if (Image.ClusterId is null)
         {
             // This is the first command, except in tests.
-            Image = Image with { Version = version, ClusterId = command.ClusterId, Level = Image.Version == 0 ? command.Level : Image.Level };
+            Image = Image with
+            {
+                Version = version,
+                ClusterId = command.ClusterId,
+                Level = Image.Version == 0 ? command.Level : Image.Level,
+            };
         }
 
         return Image.ClusterId == command.ClusterId

@@ -77,7 +77,8 @@ public sealed class PartitionState
     public LanePart Lanes => (LanePart)parts[5];
 
     /// <summary>The parts' long-lived entries by section number. The caller writes their seals to files.</summary>
-    public IEnumerable<(short Part, PendingSeals Entries)> Pending => parts.Where(static part => part.Pending is not null).Select(static part => (part.Section, part.Pending!));
+    public IEnumerable<(short Part, PendingSeals Entries)> Pending =>
+        parts.Where(static part => part.Pending is not null).Select(static part => (part.Section, part.Pending!));
 
     /// <summary>Whether any sealed entries are not in a file yet. Checked after every batch.</summary>
     public bool HasUnwritten
@@ -205,7 +206,10 @@ public sealed class PartitionState
     /// </summary>
     public SharedBuffer? SnapshotRecordDue(UnixMillis now, Offset end, int maxBytes)
     {
-        if (recordsSinceSnapshot < RecordsPerSnapshot || parts.Any(static part => part is { IsKeptByCompaction: false, Pending.IsInMemory: false }))
+        if (
+            recordsSinceSnapshot < RecordsPerSnapshot
+            || parts.Any(static part => part is { IsKeptByCompaction: false, Pending.IsInMemory: false })
+        )
         {
             return null;
         }
@@ -330,15 +334,25 @@ public sealed class PartitionState
 
             recordsSinceSnapshot++;
             AppliedRecords++;
-            ApplyRecord(header, new StateRecord(record.Offset, key.Type, record.Timestamp, record.Value, header.ProducerId, header.ProducerEpoch));
+            ApplyRecord(
+                header,
+                new StateRecord(record.Offset, key.Type, record.Timestamp, record.Value, header.ProducerId, header.ProducerEpoch)
+            );
             if (key.Type == ControlRecordKey.CommitMarker)
             {
                 foreach (EnlistedRecord enlisted in Transactions.TakeCommitted())
                 {
-                    ApplyRecord(header, new StateRecord(enlisted.Offset, enlisted.Type, enlisted.Time, enlisted.Value.Span, ProducerId.None, -1));
+                    ApplyRecord(
+                        header,
+                        new StateRecord(enlisted.Offset, enlisted.Type, enlisted.Time, enlisted.Value.Span, ProducerId.None, -1)
+                    );
                 }
             }
-            else if (key.Type == ControlRecordKey.AbortMarker && Transactions.TakeWithdrawn() is { Count: > 0 } withdrawn && header.BaseOffset >= foldedTo[CursorsAt])
+            else if (
+                key.Type == ControlRecordKey.AbortMarker
+                && Transactions.TakeWithdrawn() is { Count: > 0 } withdrawn
+                && header.BaseOffset >= foldedTo[CursorsAt]
+            )
             {
                 Cursors.Hide(withdrawn);
             }

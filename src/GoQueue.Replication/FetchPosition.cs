@@ -12,7 +12,13 @@ namespace GoQueue.Replication;
 /// The lowest log start that the follower would report as leader, already persisted (ADR 0017). Never above <paramref name="FetchOffset"/>.
 /// </param>
 /// <param name="Round">A correlation number that the leader echoes. Responses for other rounds are ignored.</param>
-public readonly record struct FetchPosition(LeaderEpoch LeaderEpoch, Offset FetchOffset, LeaderEpoch LastEpoch, Offset PromisedStart, int Round)
+public readonly record struct FetchPosition(
+    LeaderEpoch LeaderEpoch,
+    Offset FetchOffset,
+    LeaderEpoch LastEpoch,
+    Offset PromisedStart,
+    int Round
+)
 {
     /// <summary>Whether the follower cannot append because its disk is full. It keeps fetching to detect when space is available.</summary>
     public bool IsStuck { get; init; }
@@ -47,7 +53,14 @@ public readonly record struct FetchVerdict(ErrorCode Error, EpochEnd Diverging, 
 
 /// <summary>The leader's fetch response for one partition, without the data.</summary>
 /// <param name="LeaderLogStart">The first offset that the leader stores. A follower whose log ends earlier restarts there.</param>
-public readonly record struct PartitionFetchResponse(LeaderEpoch LeaderEpoch, int Round, ErrorCode Error, EpochEnd Diverging, Offset HighWatermark, Offset LeaderLogStart)
+public readonly record struct PartitionFetchResponse(
+    LeaderEpoch LeaderEpoch,
+    int Round,
+    ErrorCode Error,
+    EpochEnd Diverging,
+    Offset HighWatermark,
+    Offset LeaderLogStart
+)
 {
     /// <summary>The start that the leader itself promises; the follower is to promise it too (ADR 0017).</summary>
     public Offset PromisedStart { get; init; }

@@ -7,7 +7,12 @@ namespace GoQueue.Replication;
 /// <param name="InSync">
 /// The complete new ISR with each member's broker epoch. The proposal is rejected if a member has since registered again.
 /// </param>
-public sealed record InSyncProposal(LeaderEpoch LeaderEpoch, PartitionEpoch PartitionEpoch, IReadOnlyList<InSyncMember> InSync, bool IsExpansion);
+public sealed record InSyncProposal(
+    LeaderEpoch LeaderEpoch,
+    PartitionEpoch PartitionEpoch,
+    IReadOnlyList<InSyncMember> InSync,
+    bool IsExpansion
+);
 
 /// <summary>A member of a proposed in-sync set.</summary>
 public readonly record struct InSyncMember(NodeId Node, BrokerEpoch BrokerEpoch);

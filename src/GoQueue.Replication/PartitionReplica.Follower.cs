@@ -45,7 +45,9 @@ public sealed partial class PartitionReplica
     {
         Invariant.Check(Role == ReplicaRole.Follower, "only a follower fetches");
         Invariant.Check(LogEnd == DurableEnd, "a follower asks from its durable end", LogEnd.Value, DurableEnd.Value);
-        bool isBlind = (options.Has(DeliberateBugs.OneRoundOfEpochTruncation) && hasTruncatedOnce) || options.Has(DeliberateBugs.TruncateToHighWatermark);
+        bool isBlind =
+            (options.Has(DeliberateBugs.OneRoundOfEpochTruncation) && hasTruncatedOnce)
+            || options.Has(DeliberateBugs.TruncateToHighWatermark);
         LeaderEpoch last = isBlind || LogEnd <= logStart ? LeaderEpoch.None : own.EpochAt(new Offset(LogEnd.Value - 1));
         isResponseExpected = true;
         return new FetchPosition(Epoch, LogEnd, last, PromisedStart, ++round);

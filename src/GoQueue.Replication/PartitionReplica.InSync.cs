@@ -136,15 +136,24 @@ public sealed partial class PartitionReplica
 
     private void ProposeIfInSync(FollowerProgress follower)
     {
-        if (pending is null && !follower.View.IsInSync && MayJoin(follower) && follower.DurableEnd >= HighWatermark && follower.DurableEnd >= EpochStart
-            && follower.PromisedStart >= LeastPromise)
+        if (
+            pending is null
+            && !follower.View.IsInSync
+            && MayJoin(follower)
+            && follower.DurableEnd >= HighWatermark
+            && follower.DurableEnd >= EpochStart
+            && follower.PromisedStart >= LeastPromise
+        )
         {
             joining = follower.Node;
             Want(Draft(with: follower, without: null));
         }
     }
 
-    private bool MayJoin(FollowerProgress follower) => follower.View.IsEligible && !follower.IsStuck && !follower.DurableEnd.IsNone
+    private bool MayJoin(FollowerProgress follower) =>
+        follower.View.IsEligible
+        && !follower.IsStuck
+        && !follower.DurableEnd.IsNone
         && (follower.BrokerEpoch == follower.View.BrokerEpoch || options.Has(DeliberateBugs.CountStaleBrokerEpoch));
 
     private void ProposeShrink(TimeSpan now)

@@ -46,9 +46,10 @@ public sealed partial class PartitionReplica
     public bool IsUnderReplicated => Role == ReplicaRole.Leader && committedInSync < View.Replicas.Count;
 
     /// <summary>Returns a follower's catch-up progress, or null if this node is not the leader or has no such follower.</summary>
-    public CatchUpPosition? CatchUpOf(NodeId node, TimeSpan now) => Role == ReplicaRole.Leader && Find(node) is { } follower
-        ? new CatchUpPosition(follower.DurableEnd, follower.First?.End ?? Offset.None, now - (follower.First?.At ?? now))
-        : null;
+    public CatchUpPosition? CatchUpOf(NodeId node, TimeSpan now) =>
+        Role == ReplicaRole.Leader && Find(node) is { } follower
+            ? new CatchUpPosition(follower.DurableEnd, follower.First?.End ?? Offset.None, now - (follower.First?.At ?? now))
+            : null;
 
     /// <summary>
     /// Starts a leader epoch, even if this node led the previous one. The caller must already have recorded the epoch at its log end (E5).
@@ -102,7 +103,14 @@ public sealed partial class PartitionReplica
     /// <param name="brokerEpoch">The follower's broker epoch.</param>
     /// <param name="logStart">First offset of this leader's log.</param>
     /// <param name="epochs">The leader's epoch history.</param>
-    public FetchVerdict Fetched(NodeId node, BrokerEpoch brokerEpoch, in FetchPosition position, Offset logStart, IEpochHistory epochs, TimeSpan now)
+    public FetchVerdict Fetched(
+        NodeId node,
+        BrokerEpoch brokerEpoch,
+        in FetchPosition position,
+        Offset logStart,
+        IEpochHistory epochs,
+        TimeSpan now
+    )
     {
         if (Role != ReplicaRole.Leader)
         {
@@ -120,7 +128,10 @@ public sealed partial class PartitionReplica
             return FetchVerdict.Refused(ErrorCode.UnknownLeaderEpoch); // removed, or added by a change not yet applied here
         }
 
-        if (brokerEpoch < follower.BrokerEpoch || (brokerEpoch < follower.View.BrokerEpoch && !options.Has(DeliberateBugs.CountStaleBrokerEpoch)))
+        if (
+            brokerEpoch < follower.BrokerEpoch
+            || (brokerEpoch < follower.View.BrokerEpoch && !options.Has(DeliberateBugs.CountStaleBrokerEpoch))
+        )
         {
             return FetchVerdict.Refused(ErrorCode.StaleBrokerEpoch);
         }
@@ -264,7 +275,11 @@ public sealed partial class PartitionReplica
             }
 
             FollowerProgress follower = Find(replica.Node) ?? new FollowerProgress(replica.Node);
-            if (!follower.BrokerEpoch.IsNone && replica.BrokerEpoch > follower.BrokerEpoch && !options.Has(DeliberateBugs.CountStaleBrokerEpoch))
+            if (
+                !follower.BrokerEpoch.IsNone
+                && replica.BrokerEpoch > follower.BrokerEpoch
+                && !options.Has(DeliberateBugs.CountStaleBrokerEpoch)
+            )
             {
                 follower.Forget();
                 follower.CaughtUpAt = replica.IsInSync ? now : null;
@@ -330,9 +345,7 @@ public sealed partial class PartitionReplica
     /// otherwise never reach the moving watermark.
     /// </summary>
     private bool HoldsBack(FollowerProgress follower, TimeSpan now) =>
-        follower.View.IsInSync
-        || joining == follower.Node
-        || (MayJoin(follower) && IsCaughtUp(follower, now));
+        follower.View.IsInSync || joining == follower.Node || (MayJoin(follower) && IsCaughtUp(follower, now));
 
     private bool IsCaughtUp(FollowerProgress follower, TimeSpan now)
     {

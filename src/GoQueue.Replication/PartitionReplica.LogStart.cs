@@ -42,7 +42,8 @@ public sealed partial class PartitionReplica
     public bool KnowsStart => Role == ReplicaRole.Leader && knowsStart;
 
     /// <summary>The start that this follower must persist and then pass to <see cref="PromiseStart"/>, or None.</summary>
-    public Offset DuePromise => Role == ReplicaRole.Follower && leaderPromise > PromisedStart && leaderPromise <= HighWatermark ? leaderPromise : Offset.None;
+    public Offset DuePromise =>
+        Role == ReplicaRole.Follower && leaderPromise > PromisedStart && leaderPromise <= HighWatermark ? leaderPromise : Offset.None;
 
     /// <summary>What a follower must have promised to join the in-sync set.</summary>
     private Offset LeastPromise => knowsStart ? LogStart : PromisedStart;

@@ -11,11 +11,13 @@ public sealed partial class PartitionReplica
 {
     /// <summary>On the leader, returns whether a follower that lags by this many sealed segments should copy one.</summary>
     /// <param name="sealedAhead">Sealed segments from the follower's end on; 0 when none begins exactly there.</param>
-    public bool OffersSegments(int sealedAhead) => Role == ReplicaRole.Leader && options.ShipBehindSegments is { } most && sealedAhead > most;
+    public bool OffersSegments(int sealedAhead) =>
+        Role == ReplicaRole.Leader && options.ShipBehindSegments is { } most && sealedAhead > most;
 
     /// <summary>
     /// On a follower, returns whether a segment offered in <paramref name="epoch"/> that starts at <paramref name="baseOffset"/> can be
     /// installed now.
     /// </summary>
-    public bool MayAdopt(LeaderEpoch epoch, Offset baseOffset) => Role == ReplicaRole.Follower && Epoch == epoch && LogEnd == baseOffset && DurableEnd == baseOffset;
+    public bool MayAdopt(LeaderEpoch epoch, Offset baseOffset) =>
+        Role == ReplicaRole.Follower && Epoch == epoch && LogEnd == baseOffset && DurableEnd == baseOffset;
 }

@@ -15,7 +15,8 @@ public sealed record PartitionView(
     PartitionEpoch PartitionEpoch,
     NodeId? Leader,
     IReadOnlyList<ReplicaView> Replicas,
-    int MinInSyncReplicas)
+    int MinInSyncReplicas
+)
 {
     /// <summary>Before anything is known.</summary>
     public static readonly PartitionView Unknown = new(LeaderEpoch.None, new PartitionEpoch(-1), null, [], 1);

@@ -42,7 +42,9 @@ internal sealed class CompatibilityFindings
 
     /// <summary>Removes the middle of a long path or reason, which would otherwise grow with each level of nesting.</summary>
     public static string Shorten(string text) =>
-        text.Length <= MaxReasonLength ? text : $"{text.AsSpan(0, MaxReasonLength / 3)}...{text.AsSpan(text.Length - (MaxReasonLength / 2))}";
+        text.Length <= MaxReasonLength
+            ? text
+            : $"{text.AsSpan(0, MaxReasonLength / 3)}...{text.AsSpan(text.Length - (MaxReasonLength / 2))}";
 
     /// <summary>Compares a pair of possibly recursive schemas.</summary>
     public IReadOnlyList<string> Pair(object pair, Func<IReadOnlyList<string>> compare)

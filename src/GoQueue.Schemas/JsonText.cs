@@ -9,7 +9,11 @@ namespace GoQueue.Schemas;
 internal static class JsonText
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 64, AllowDuplicateProperties = false };
-    private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    private static readonly JsonWriterOptions Compact = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
 
     /// <exception cref="JsonException">The text is not JSON, has a duplicate property, or is nested too deeply.</exception>
     public static JsonElement Parse(string text)

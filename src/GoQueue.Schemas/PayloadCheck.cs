@@ -20,9 +20,7 @@ public sealed class PayloadCheck
     private readonly List<string> path = [];
     private long stepsLeft;
 
-    private PayloadCheck()
-    {
-    }
+    private PayloadCheck() { }
 
     /// <summary>The error message. Valid only after a failed validation.</summary>
     public string Reason { get; private set; } = string.Empty;
@@ -62,11 +60,10 @@ public sealed class PayloadCheck
     /// <summary>Creates a check that is independent of the thread's own and only limits work.</summary>
     internal static PayloadCheck WithBudget(long steps) => new() { stepsLeft = steps };
 
-    internal bool Spend(long steps) => !IsAborted
-        && ((stepsLeft -= steps) >= 0 || Abort("validation takes too many steps because the schema nests alternatives"));
+    internal bool Spend(long steps) =>
+        !IsAborted && ((stepsLeft -= steps) >= 0 || Abort("validation takes too many steps because the schema nests alternatives"));
 
-    internal bool Step() => Spend(1)
-        && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || Abort("the value is nested too deeply"));
+    internal bool Step() => Spend(1) && (RuntimeHelpers.TryEnsureSufficientExecutionStack() || Abort("the value is nested too deeply"));
 
     /// <summary>Returns the reason of a failure and clears its path, for a caller that tracks locations itself.</summary>
     internal string TakeReason()

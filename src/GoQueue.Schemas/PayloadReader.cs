@@ -49,7 +49,8 @@ internal ref struct PayloadReader(ReadOnlySpan<byte> payload, PayloadCheck check
         return true;
     }
 
-    public bool TryReadText(long length, out ReadOnlySpan<byte> text) => TryTake(length, out text) && (Utf8.IsValid(text) || Check.Fail("a string is not valid UTF-8"));
+    public bool TryReadText(long length, out ReadOnlySpan<byte> text) =>
+        TryTake(length, out text) && (Utf8.IsValid(text) || Check.Fail("a string is not valid UTF-8"));
 
     public bool TryReadSingle(out float value)
     {

@@ -21,7 +21,13 @@ public abstract class SchemaDocument
         StringBuilder identity = new($"{(int)source.Type}\n{canonical}");
         foreach (ReferencedSchema reference in source.References)
         {
-            identity.Append('\0').Append(reference.Reference.Name).Append('\0').Append(reference.Reference.Subject).Append('\0').Append(reference.Reference.Version);
+            identity
+                .Append('\0')
+                .Append(reference.Reference.Name)
+                .Append('\0')
+                .Append(reference.Reference.Subject)
+                .Append('\0')
+                .Append(reference.Reference.Version);
         }
 
         Fingerprint = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(identity.ToString())).AsSpan(0, 16), bigEndian: true);
@@ -45,8 +51,15 @@ public abstract class SchemaDocument
     {
         try
         {
-            return writer.Type != Type ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"]
-                : [.. CompatibilityFindings.Of(lengthWithReferences + writer.lengthWithReferences, findings => Compare(writer, findings)).Distinct().Take(CompatibilityFindings.MaxCount)];
+            return writer.Type != Type
+                ? [$"the writer's schema type is {writer.Type}, but the reader expects {Type}"]
+                :
+                [
+                    .. CompatibilityFindings
+                        .Of(lengthWithReferences + writer.lengthWithReferences, findings => Compare(writer, findings))
+                        .Distinct()
+                        .Take(CompatibilityFindings.MaxCount),
+                ];
         }
         catch (RegexMatchTimeoutException late)
         {

@@ -15,13 +15,15 @@ public static class SchemaParser
 
     /// <summary>Codes: <see cref="ErrorCode.InvalidSchema"/>, <see cref="ErrorCode.SchemaTooLarge"/>.</summary>
     /// <param name="isNormalized">Whether schemas that differ only in property order count as identical.</param>
-    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized = false) => Parse(source, isNormalized, isStored: false);
+    public static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized = false) =>
+        Parse(source, isNormalized, isStored: false);
 
     /// <summary>
     /// Parses a schema that a registry has already accepted. Tolerates the mistakes that earlier releases did not detect, such as an
     /// invalid Avro default, because stored messages still refer to such schemas.
     /// </summary>
-    public static Result<SchemaDocument> ParseStored(SchemaSource source, bool isNormalized = false) => Parse(source, isNormalized, isStored: true);
+    public static Result<SchemaDocument> ParseStored(SchemaSource source, bool isNormalized = false) =>
+        Parse(source, isNormalized, isStored: true);
 
     private static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
     {
@@ -32,7 +34,10 @@ public static class SchemaParser
 
         if (source.References.FirstOrDefault(reference => reference.Source.Type != source.Type) is { } other)
         {
-            return new Error(ErrorCode.InvalidSchema, $"the schema is {source.Type}, its reference '{other.Reference.Name}' is {other.Source.Type}");
+            return new Error(
+                ErrorCode.InvalidSchema,
+                $"the schema is {source.Type}, its reference '{other.Reference.Name}' is {other.Source.Type}"
+            );
         }
 
         int firstLine = 1 + source.Text.AsSpan(0, Math.Max(0, source.Text.AsSpan().IndexOfAnyExcept(Padding))).Count('\n');
@@ -60,5 +65,6 @@ public static class SchemaParser
         }
     }
 
-    internal static Error Invalid(SchemaType type, string reason) => new(ErrorCode.InvalidSchema, $"the {type} schema is not valid: {reason}");
+    internal static Error Invalid(SchemaType type, string reason) =>
+        new(ErrorCode.InvalidSchema, $"the {type} schema is not valid: {reason}");
 }

@@ -11,9 +11,10 @@ public sealed record SchemaSource(SchemaType Type, string Text, IReadOnlyList<Re
         HashSet<(string, int)> seen = [];
         return Visit(this);
 
-        IEnumerable<ReferencedSchema> Visit(SchemaSource of) => of.References
-            .Where(reference => seen.Add((reference.Reference.Subject, reference.Reference.Version)))
-            .SelectMany(reference => Visit(reference.Source).Append(reference));
+        IEnumerable<ReferencedSchema> Visit(SchemaSource of) =>
+            of
+                .References.Where(reference => seen.Add((reference.Reference.Subject, reference.Reference.Version)))
+                .SelectMany(reference => Visit(reference.Source).Append(reference));
     }
 }
 

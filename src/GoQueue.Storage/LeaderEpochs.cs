@@ -145,10 +145,13 @@ public sealed class LeaderEpochs
         {
             ReadOnlySpan<byte> bytes = payload[(4 + (index * EntrySize))..];
             parsed[index] = new EpochStart(
-                new LeaderEpoch(BinaryPrimitives.ReadInt32BigEndian(bytes)), new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes[4..])));
-            bool follows = index == 0
-                ? parsed[0].Epoch.Value >= 0 && parsed[0].StartOffset.Value >= 0
-                : parsed[index].Epoch > parsed[index - 1].Epoch && parsed[index].StartOffset > parsed[index - 1].StartOffset;
+                new LeaderEpoch(BinaryPrimitives.ReadInt32BigEndian(bytes)),
+                new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes[4..]))
+            );
+            bool follows =
+                index == 0
+                    ? parsed[0].Epoch.Value >= 0 && parsed[0].StartOffset.Value >= 0
+                    : parsed[index].Epoch > parsed[index - 1].Epoch && parsed[index].StartOffset > parsed[index - 1].StartOffset;
             if (!follows)
             {
                 return null;

@@ -30,7 +30,8 @@ public readonly record struct LogIdentity(Guid Owner, int Number)
         BinaryPrimitives.WriteInt32BigEndian(target[16..], Number);
     }
 
-    internal static LogIdentity Read(ReadOnlySpan<byte> source) => new(new Guid(source[..16], bigEndian: true), BinaryPrimitives.ReadInt32BigEndian(source[16..]));
+    internal static LogIdentity Read(ReadOnlySpan<byte> source) =>
+        new(new Guid(source[..16], bigEndian: true), BinaryPrimitives.ReadInt32BigEndian(source[16..]));
 
     /// <summary>Formats the identity like a partition's directory name.</summary>
     public override string ToString() => Number < 0 ? $"metadata of {Owner:n}" : $"{new TopicId(Owner)}-{Number}";

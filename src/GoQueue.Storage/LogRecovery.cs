@@ -19,4 +19,9 @@ public readonly record struct CorruptRange(Offset Start, Offset End, Offset Segm
 /// <param name="ScannedBytes">Bytes verified.</param>
 /// <param name="CorruptRanges">Corruption that precedes the checkpoint or is followed by valid batches.</param>
 public sealed record LogRecovery(
-    bool WasClean, long TruncatedBytes, int ScannedSegments, long ScannedBytes, IReadOnlyList<CorruptRange> CorruptRanges);
+    bool WasClean,
+    long TruncatedBytes,
+    int ScannedSegments,
+    long ScannedBytes,
+    IReadOnlyList<CorruptRange> CorruptRanges
+);

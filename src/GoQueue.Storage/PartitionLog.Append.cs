@@ -68,7 +68,7 @@ public sealed partial class PartitionLog
         appending.Clear();
         bool hasGaps = false;
         Offset expected = EndOffset;
-        for (int at = 0; at < run.Length;)
+        for (int at = 0; at < run.Length; )
         {
             RecordBatchHeader header = new(run.Span[at..]);
             hasGaps |= header.BaseOffset > expected;
@@ -169,7 +169,12 @@ public sealed partial class PartitionLog
         foreach (BufferSlice batch in CollectionsMarshal.AsSpan(appending))
         {
             RecordBatchHeader header = new(batch.Span);
-            Invariant.Check(header.BaseOffset == expected || (mayHaveGaps && header.BaseOffset > expected), "batches are appended at the end of the log", expected.Value, header.BaseOffset.Value);
+            Invariant.Check(
+                header.BaseOffset == expected || (mayHaveGaps && header.BaseOffset > expected),
+                "batches are appended at the end of the log",
+                expected.Value,
+                header.BaseOffset.Value
+            );
             Invariant.Check(header.TotalSize == batch.Length, "a buffer holds exactly one batch", batch.Length, header.TotalSize);
             Invariant.Check(header.LastOffsetDelta >= 0, "a batch covers at least one offset", 0, header.LastOffsetDelta);
             Invariant.Check(header.LeaderEpoch.Value >= 0, "batches are stamped with a leader epoch", 0, header.LeaderEpoch.Value);
@@ -201,10 +206,12 @@ public sealed partial class PartitionLog
 
         int taken = 1;
         long bytes = batches[0].Length;
-        while (taken < batches.Length
+        while (
+            taken < batches.Length
             && active.Size + bytes + batches[taken].Length <= options.SegmentBytes
             && unflushedBytes + bytes + batches[taken].Length <= options.UnflushedWindowBytes
-            && new RecordBatchHeader(batches[taken].Span).LastOffset - active.BaseOffset <= int.MaxValue)
+            && new RecordBatchHeader(batches[taken].Span).LastOffset - active.BaseOffset <= int.MaxValue
+        )
         {
             bytes += batches[taken].Length;
             taken++;
@@ -213,7 +220,8 @@ public sealed partial class PartitionLog
         return taken;
     }
 
-    private bool IsAged(Segment active, UnixMillis now) => !active.CreatedAt.IsNone && now.Value - active.CreatedAt.Value >= options.SegmentMillis;
+    private bool IsAged(Segment active, UnixMillis now) =>
+        !active.CreatedAt.IsNone && now.Value - active.CreatedAt.Value >= options.SegmentMillis;
 
     private void Write(ReadOnlySpan<BufferSlice> batches, UnixMillis now)
     {

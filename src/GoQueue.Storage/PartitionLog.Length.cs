@@ -53,8 +53,10 @@ public sealed partial class PartitionLog
         }
 
         throw new DamagedLogException(
-            $"{directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}", lost,
-                $"its file was truncated to {segment.File.Length} bytes of batches, but {segment.Size} were written");
+            $"{directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
+            lost,
+            $"its file was truncated to {segment.File.Length} bytes of batches, but {segment.Size} were written"
+        );
     }
 
     /// <summary>Scans the segment and returns the offset of the first batch that is not intact; None if all are.</summary>

@@ -37,7 +37,7 @@ public sealed partial class PartitionLog
         int room = most - (int)((SegmentHeader.Size + position) % most);
         foreach (ReadOnlyMemory<byte> part in writeVector)
         {
-            for (ReadOnlyMemory<byte> rest = part; !rest.IsEmpty;)
+            for (ReadOnlyMemory<byte> rest = part; !rest.IsEmpty; )
             {
                 if (length == room)
                 {

@@ -106,7 +106,8 @@ public sealed partial class PartitionLog
             try
             {
                 LogRead read = ReadSegment(segment, from, limit, maxBytes);
-                bool isBehindLastBatch = read.Error is null && read.Slices.Count == 0 && index + 1 < list.Length && list[index + 1].BaseOffset < limit;
+                bool isBehindLastBatch =
+                    read.Error is null && read.Slices.Count == 0 && index + 1 < list.Length && list[index + 1].BaseOffset < limit;
                 if (!isBehindLastBatch)
                 {
                     return read;
@@ -144,7 +145,10 @@ public sealed partial class PartitionLog
         }
 
         // Data written with direct I/O is not in the page cache until it is read, and most data is read only once (ADR 0012).
-        bool isFirstLarge = wanted >= LargeReadBytes && options.WriteThrough && !segment.Verified.Contains(position + (wanted / 2), position + (wanted / 2) + 1);
+        bool isFirstLarge =
+            wanted >= LargeReadBytes
+            && options.WriteThrough
+            && !segment.Verified.Contains(position + (wanted / 2), position + (wanted / 2) + 1);
         if (wanted >= LargeReadBytes && !isFirstLarge && position + wanted < size)
         {
             // Overlaps with reading and sending the current range.
@@ -154,7 +158,9 @@ public sealed partial class PartitionLog
         SharedBuffer buffer = SharedBuffer.Rent(wanted + (isFirstLarge ? ILogFile.ReadThroughSlackBytes : 0));
         try
         {
-            (int start, int length) = isFirstLarge ? segment.File.ReadThrough(position, wanted, buffer.Span) : (0, segment.File.Read(position, buffer.Span));
+            (int start, int length) = isFirstLarge
+                ? segment.File.ReadThrough(position, wanted, buffer.Span)
+                : (0, segment.File.Read(position, buffer.Span));
             BufferSlice read = new(buffer, start, length);
             BatchRun run = new(read.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
             long resume = ResumePosition(segment, from);
@@ -190,7 +196,10 @@ public sealed partial class PartitionLog
                 return LogRead.Nothing(from);
             }
 
-            if (segment.File.Read(position, header) != header.Length || !BatchScanner.TryMeasure(header, size - position, out int batchSize))
+            if (
+                segment.File.Read(position, header) != header.Length
+                || !BatchScanner.TryMeasure(header, size - position, out int batchSize)
+            )
             {
                 return Corrupt(segment, from, position);
             }
@@ -203,7 +212,9 @@ public sealed partial class PartitionLog
                 {
                     buffer.Truncate(segment.File.Read(position, buffer.Span));
                     BatchRun run = new(buffer.Span, position, size, from, limit, maxBytes, MayHaveGaps(segment));
-                    return run.Status == RunStatus.NeedsMore ? Corrupt(segment, from, position) : Finish(segment, new BufferSlice(buffer, 0, buffer.Length), position, run, from);
+                    return run.Status == RunStatus.NeedsMore
+                        ? Corrupt(segment, from, position)
+                        : Finish(segment, new BufferSlice(buffer, 0, buffer.Length), position, run, from);
                 }
                 finally
                 {
@@ -240,7 +251,9 @@ public sealed partial class PartitionLog
             }
         }
 
-        return length == 0 ? LogRead.Nothing(from) : new LogRead(null, [new BufferSlice(read.Buffer.Retain(), read.Start + run.Start, length)], next);
+        return length == 0
+            ? LogRead.Nothing(from)
+            : new LogRead(null, [new BufferSlice(read.Buffer.Retain(), read.Start + run.Start, length)], next);
     }
 
     /// <summary>
@@ -286,10 +299,12 @@ public sealed partial class PartitionLog
         }
     }
 
-    private LogRead Corrupt(Segment segment, Offset from, long position) => LogRead.Failed(
-        ErrorCode.CorruptLog,
-        $"offset {from}: corrupt data at position {position} of {directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
-        from);
+    private LogRead Corrupt(Segment segment, Offset from, long position) =>
+        LogRead.Failed(
+            ErrorCode.CorruptLog,
+            $"offset {from}: corrupt data at position {position} of {directory.Path}/{SegmentName.Of(segment.BaseOffset, SegmentName.Log)}",
+            from
+        );
 
     /// <summary>Returns true if the segment may have been compacted. In any other segment, an offset gap is corruption.</summary>
     private bool MayHaveGaps(Segment segment) => segment.BaseOffset < GapsBelow;

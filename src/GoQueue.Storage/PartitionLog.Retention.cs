@@ -52,7 +52,8 @@ public sealed partial class PartitionLog
         CheckUsable();
         Segment active = Active;
         int expired = CountExpired(retentionMillis, retentionBytes, notBeyond, now);
-        bool isAll = expired == segments.Length - 1 && active.Size > 0 && EndOffset <= notBeyond && IsExpired(expired, retentionMillis, now);
+        bool isAll =
+            expired == segments.Length - 1 && active.Size > 0 && EndOffset <= notBeyond && IsExpired(expired, retentionMillis, now);
         return isAll ? EndOffset : segments[expired].BaseOffset;
     }
 

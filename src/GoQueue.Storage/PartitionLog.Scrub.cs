@@ -29,9 +29,18 @@ public sealed partial class PartitionLog
             UnixMillis last = segment.ScrubbedAt;
             // A future time means that the clock was set back.
             bool isDue = last.IsNone || last > now || now.Value - last.Value >= interval.TotalMilliseconds;
-            if (isDue && size > 0 && segment != Volatile.Read(ref unsealed) && seenTruncations % 2 == 0 && !HasCorruption(segment.BaseOffset))
+            if (
+                isDue
+                && size > 0
+                && segment != Volatile.Read(ref unsealed)
+                && seenTruncations % 2 == 0
+                && !HasCorruption(segment.BaseOffset)
+            )
             {
-                return new ScrubPosition(segment.BaseOffset, 0, segment.BaseOffset) { Pass = new ScrubPass(segment, size, end, seenTruncations) };
+                return new ScrubPosition(segment.BaseOffset, 0, segment.BaseOffset)
+                {
+                    Pass = new ScrubPass(segment, size, end, seenTruncations),
+                };
             }
         }
 
@@ -109,6 +118,10 @@ public sealed partial class PartitionLog
             scanner.Advance(batch.Length);
         }
 
-        return start with { Position = scanner.Position, Next = next };
+        return start with
+        {
+            Position = scanner.Position,
+            Next = next,
+        };
     }
 }

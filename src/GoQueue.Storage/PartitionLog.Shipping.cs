@@ -20,8 +20,8 @@ public sealed partial class PartitionLog
         Segment[] list = Volatile.Read(ref segments);
         int first = FindSegment(list, end);
         Segment candidate = list[first];
-        bool isFit = candidate.BaseOffset == end && !candidate.End.IsNone && candidate.Size > 0 && !candidate.IsUnfitToShip
-            && !HasCorruption(end);
+        bool isFit =
+            candidate.BaseOffset == end && !candidate.End.IsNone && candidate.Size > 0 && !candidate.IsUnfitToShip && !HasCorruption(end);
         return isFit ? list.Length - 1 - first : 0;
     }
 
@@ -74,7 +74,10 @@ public sealed partial class PartitionLog
         {
             // A segment has no checksum until it is described in this process. Its size and end offset then distinguish it from a compacted
             // version.
-            bool isSame = segment.Size == wanted.SizeBytes && segment.End == wanted.EndOffset && (segment.Checksum is null || segment.Checksum == wanted.Checksum);
+            bool isSame =
+                segment.Size == wanted.SizeBytes
+                && segment.End == wanted.EndOffset
+                && (segment.Checksum is null || segment.Checksum == wanted.Checksum);
             if (!isSame)
             {
                 return NoSuchSegment(wanted.BaseOffset);
@@ -90,7 +93,10 @@ public sealed partial class PartitionLog
             if (read != bytes.Length)
             {
                 bytes.Release();
-                return new Error(ErrorCode.CorruptLog, $"the segment at {wanted.BaseOffset} of {directory.Path} ends at {position + read}, not at {wanted.SizeBytes}");
+                return new Error(
+                    ErrorCode.CorruptLog,
+                    $"the segment at {wanted.BaseOffset} of {directory.Path} ends at {position + read}, not at {wanted.SizeBytes}"
+                );
             }
 
             return bytes;
@@ -124,7 +130,12 @@ public sealed partial class PartitionLog
     {
         CheckUsable();
         Invariant.Check(incoming.IsComplete, "a segment is adopted when it is there and verified");
-        Invariant.Check(incoming.Described.BaseOffset == EndOffset, "a segment is adopted at the end of the log", EndOffset.Value, incoming.Described.BaseOffset.Value);
+        Invariant.Check(
+            incoming.Described.BaseOffset == EndOffset,
+            "a segment is adopted at the end of the log",
+            EndOffset.Value,
+            incoming.Described.BaseOffset.Value
+        );
         RequireRollFinished();
         try
         {
@@ -180,7 +191,12 @@ public sealed partial class PartitionLog
     private void PersistGapsAndEpochs(IncomingSegment incoming)
     {
         Epochs.DropContradicting(incoming.Epochs[0].Epoch, EndOffset);
-        Invariant.Check(incoming.Epochs[0].Epoch >= Epochs.Latest, "leader epochs do not go back in a log", Epochs.Latest.Value, incoming.Epochs[0].Epoch.Value);
+        Invariant.Check(
+            incoming.Epochs[0].Epoch >= Epochs.Latest,
+            "leader epochs do not go back in a log",
+            Epochs.Latest.Value,
+            incoming.Epochs[0].Epoch.Value
+        );
         if (incoming.HasGaps && incoming.Described.EndOffset > GapsBelow)
         {
             (CleanerState.Load(directory) with { GapsBelow = incoming.Described.EndOffset }).Store(directory);
@@ -216,7 +232,8 @@ public sealed partial class PartitionLog
         return found.BaseOffset == baseOffset && !found.End.IsNone && found.Size > 0 && found.TryAcquire() ? found : null;
     }
 
-    private Error NoSuchSegment(Offset baseOffset) => new(ErrorCode.PreconditionFailed, $"{directory.Path} has no such sealed segment at {baseOffset} now");
+    private Error NoSuchSegment(Offset baseOffset) =>
+        new(ErrorCode.PreconditionFailed, $"{directory.Path} has no such sealed segment at {baseOffset} now");
 
     private static bool TryChecksum(Segment segment, out uint checksum)
     {

@@ -109,7 +109,8 @@ public sealed partial class PartitionLog
     /// The log cannot derive this, and needs it to detect divergence in a follower at the log start (see
     /// <see cref="LeaderEpochs.RaiseStart"/>).
     /// </summary>
-    public static void KeepEpochBefore(ILogDirectory directory, LogIdentity identity, EpochStart before) => LeaderEpochs.Begin(new LogFolder(directory, identity), before);
+    public static void KeepEpochBefore(ILogDirectory directory, LogIdentity identity, EpochStart before) =>
+        LeaderEpochs.Begin(new LogFolder(directory, identity), before);
 
     /// <summary>Loads the snapshot stored by <see cref="KeepIncomingState"/>, unless it has been dropped.</summary>
     public bool TryLoadIncomingState(out Offset at, out byte[] state)

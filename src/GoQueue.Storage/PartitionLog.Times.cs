@@ -86,8 +86,10 @@ public sealed partial class PartitionLog
             {
                 return status == ScanStatus.End && scanner.Position >= segment.Size
                     ? Offset.None
-                    : new Error(ErrorCode.CorruptLog,
-                        $"corrupt data at position {scanner.Position} of segment {segment.BaseOffset} in {directory.Path}");
+                    : new Error(
+                        ErrorCode.CorruptLog,
+                        $"corrupt data at position {scanner.Position} of segment {segment.BaseOffset} in {directory.Path}"
+                    );
             }
 
             RecordBatchHeader header = new(batch);

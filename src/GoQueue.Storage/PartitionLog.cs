@@ -160,7 +160,13 @@ public sealed partial class PartitionLog : IDisposable
     /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
     /// <exception cref="OlderFormatException">A file has a format version that is no longer supported. Nothing was changed.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
-    public static PartitionLog Open(ILogDirectory directory, LogIdentity identity, PartitionLogOptions options, UnixMillis now, bool hasMoreToRead = false)
+    public static PartitionLog Open(
+        ILogDirectory directory,
+        LogIdentity identity,
+        PartitionLogOptions options,
+        UnixMillis now,
+        bool hasMoreToRead = false
+    )
     {
         options.Check();
         LogFolder folder = new(directory, identity);

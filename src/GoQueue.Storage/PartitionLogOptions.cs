@@ -64,6 +64,9 @@ public sealed record PartitionLogOptions
         Invariant.Check(SegmentBytes is >= 1024 and <= 1024 * 1024 * 1024, "segments have 1 KiB to 1 GiB");
         Invariant.Check(SegmentMillis > 0 && IndexIntervalBytes > 0 && TailCacheBytes >= 0, "intervals of a log are positive");
         Invariant.Check(FirstOffset >= Offset.Zero, "a log begins at an offset");
-        Invariant.Check(CheckpointBytes > 0 && UnflushedWindowBytes > 0 && ReserveBytes >= 0 && StateSnapshots > 0, "sizes of a log are positive");
+        Invariant.Check(
+            CheckpointBytes > 0 && UnflushedWindowBytes > 0 && ReserveBytes >= 0 && StateSnapshots > 0,
+            "sizes of a log are positive"
+        );
     }
 }

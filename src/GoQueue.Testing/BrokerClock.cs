@@ -73,7 +73,8 @@ internal sealed class BrokerClock : TimeProvider
                 },
                 null,
                 Timeout.InfiniteTimeSpan,
-                Timeout.InfiniteTimeSpan);
+                Timeout.InfiniteTimeSpan
+            );
         }
 
         private TimeSpan Now => clock.GetElapsedTime(0);

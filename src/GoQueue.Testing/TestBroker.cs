@@ -101,8 +101,7 @@ public sealed class TestBroker : IAsyncDisposable
                 step = step < left ? step : left;
                 clock.Advance(step);
                 left -= step;
-            }
-            while (left > TimeSpan.Zero);
+            } while (left > TimeSpan.Zero);
 
             await WhenDoneAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -127,7 +126,18 @@ public sealed class TestBroker : IAsyncDisposable
     {
         string[] arguments =
         [
-            "--data", folder, "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", "--peer-port", "0", "--shutdown-timeout", "1s",
+            "--data",
+            folder,
+            "--http-port",
+            "0",
+            "--grpc-port",
+            "0",
+            "--metrics-port",
+            "0",
+            "--peer-port",
+            "0",
+            "--shutdown-timeout",
+            "1s",
             .. options.Settings.SelectMany(static setting => new[] { "--set", $"{setting.Key}={setting.Value}" }),
         ];
         ConfigurationOutcome outcome = ConfigurationLoader.Load(arguments, new Dictionary<string, string>(StringComparer.Ordinal));

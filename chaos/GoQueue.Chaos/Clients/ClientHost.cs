@@ -16,7 +16,13 @@ namespace GoQueue.Chaos.Clients;
 /// <param name="program">The command that starts <c>goqueue-chaos</c>.</param>
 /// <param name="run">Name of the run.</param>
 /// <param name="orderOf">Builds each process's configuration from its name and start offsets.</param>
-internal sealed class ClientHost(string name, IReadOnlyList<string> program, string run, IHistoryRecorder recorder, Func<string, IReadOnlyDictionary<int, long>, ClientProcessConfig> orderOf) : IAsyncDisposable
+internal sealed class ClientHost(
+    string name,
+    IReadOnlyList<string> program,
+    string run,
+    IHistoryRecorder recorder,
+    Func<string, IReadOnlyDictionary<int, long>, ClientProcessConfig> orderOf
+) : IAsyncDisposable
 {
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(45);
 

@@ -14,9 +14,28 @@ internal sealed class RemoteRecorder(TextWriter toHarness) : IHistoryRecorder
     /// <summary>Delivers a reply from the harness.</summary>
     public void OnReply(string line) => replies.Add(line);
 
-    public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)
+    public HistoryEvent Record(
+        int process,
+        EventType type,
+        Operation operation,
+        OperationValue value,
+        string? error = null,
+        string? node = null,
+        IReadOnlyDictionary<string, string>? extra = null
+    )
     {
-        HistoryEvent recorded = new() { Index = 0, Time = 0, Process = process, Type = type, Operation = operation, Value = value, Error = error, Node = node, Extra = extra };
+        HistoryEvent recorded = new()
+        {
+            Index = 0,
+            Time = 0,
+            Process = process,
+            Type = type,
+            Operation = operation,
+            Value = value,
+            Error = error,
+            Node = node,
+            Extra = extra,
+        };
         Ask(HistoryFormat.Line(recorded));
         return recorded;
     }

@@ -42,7 +42,9 @@ internal sealed class Arguments
     public string? Text(string name)
     {
         IReadOnlyList<string> all = All(name);
-        return all.Count == 0 ? null : all.Count == 1 ? all[0] : throw new UsageException($"{name} is given {all.Count} times");
+        return all.Count == 0 ? null
+            : all.Count == 1 ? all[0]
+            : throw new UsageException($"{name} is given {all.Count} times");
     }
 
     public IReadOnlyList<string> All(string name)

@@ -70,7 +70,9 @@ internal sealed record ChaosOptions
         {
             Bin = Path.GetFullPath(given.Text("--bin") ?? ownFolder),
             Server = given.Text("--server") is { } server ? Path.GetFullPath(server) : null,
-            Out = Path.GetFullPath(given.Text("--out") ?? Path.Combine("goqueue-chaos", DateTime.Now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture))),
+            Out = Path.GetFullPath(
+                given.Text("--out") ?? Path.Combine("goqueue-chaos", DateTime.Now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture))
+            ),
             Seed = given.Number("--seed", freshSeed, 0, int.MaxValue),
             Length = TimeSpan.FromSeconds(given.Number("--seconds", 60, 5, 86_400)),
             Faults = given.List("--faults"),
@@ -107,9 +109,10 @@ internal sealed record ChaosOptions
         return isEmpty ? options with { Mixtures = 1 } : options;
     }
 
-    private static string SettingOf(string text) => text.IndexOf('=', StringComparison.Ordinal) > 0
-        ? text
-        : throw new UsageException($"--set '{text}': expected KEY=VALUE, for example metadata.engine=dotnext");
+    private static string SettingOf(string text) =>
+        text.IndexOf('=', StringComparison.Ordinal) > 0
+            ? text
+            : throw new UsageException($"--set '{text}': expected KEY=VALUE, for example metadata.engine=dotnext");
 
     private static (string Name, Uri Address) MemberOf(string text)
     {
@@ -125,7 +128,9 @@ internal sealed record ChaosOptions
         string road = given.Text("--interface") ?? Native;
         if (road is not (Native or Kafka))
         {
-            throw new UsageException($"unknown interface '{road}'; use {Native} (the client library and REST) or {Kafka} (a standard Kafka client)");
+            throw new UsageException(
+                $"unknown interface '{road}'; use {Native} (the client library and REST) or {Kafka} (a standard Kafka client)"
+            );
         }
 
         IReadOnlyList<string> known = road == Kafka ? KafkaClients.Workloads : WorkloadPlan.Names;
@@ -133,7 +138,9 @@ internal sealed record ChaosOptions
         string? unknown = chosen.FirstOrDefault(name => !known.Contains(name));
         if (unknown is not null)
         {
-            throw new UsageException($"unknown workload '{unknown}'{(road == Kafka ? " over Kafka" : string.Empty)}; available workloads: {string.Join(", ", known)}");
+            throw new UsageException(
+                $"unknown workload '{unknown}'{(road == Kafka ? " over Kafka" : string.Empty)}; available workloads: {string.Join(", ", known)}"
+            );
         }
 
         int replicas = given.Number("--replicas", usual.Replicas, 1, 9);
@@ -156,9 +163,15 @@ internal sealed record ChaosOptions
         {
             int equals = text.IndexOf('=', StringComparison.Ordinal);
             string name = equals > 0 ? text[..equals] : text;
-            if (equals <= 0 || name is not ("kill" or "start" or "pause" or "resume" or "cut" or "heal") || !text.Contains("{node}", StringComparison.Ordinal))
+            if (
+                equals <= 0
+                || name is not ("kill" or "start" or "pause" or "resume" or "cut" or "heal")
+                || !text.Contains("{node}", StringComparison.Ordinal)
+            )
             {
-                throw new UsageException($"--hook '{text}': expected kill|start|pause|resume|cut|heal=COMMAND, with {{node}} where the node's name belongs");
+                throw new UsageException(
+                    $"--hook '{text}': expected kill|start|pause|resume|cut|heal=COMMAND, with {{node}} where the node's name belongs"
+                );
             }
 
             if (!hooks.TryAdd(name, text[(equals + 1)..]))

@@ -8,7 +8,11 @@ namespace GoQueue.Chaos.Commands;
 /// <summary><c>check</c>: checks a history file.</summary>
 internal static class CheckCommand
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true, Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) } };
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        WriteIndented = true,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
 
     /// <summary>Returns the exit code: 0 valid, 1 invalid, 2 unknown.</summary>
     public static int Run(Arguments given, TextWriter output)
@@ -40,13 +44,24 @@ internal static class CheckCommand
 
         foreach (OperationCount count in verdict.Operations.Where(count => count.Invoked + count.Ok > 0))
         {
-            output.WriteLine($"{count.Operation,-14} {count.Ok,10} ok {count.Fail,8} fail {count.Info,8} info");
+            output.WriteLine($"{count.Operation, -14} {count.Ok, 10} ok {count.Fail, 8} fail {count.Info, 8} info");
         }
 
-        string word = verdict.Valid switch { Validity.True => "valid", Validity.False => "invalid", _ => "unknown" };
+        string word = verdict.Valid switch
+        {
+            Validity.True => "valid",
+            Validity.False => "invalid",
+            _ => "unknown",
+        };
         output.WriteLine($"{word}  {verdict.Events:N0} events  {verdict.Broken:N0} anomalies  {file}");
         return CodeOf(verdict);
     }
 
-    private static int CodeOf(Verdict verdict) => verdict.Valid switch { Validity.True => 0, Validity.False => 1, _ => 2 };
+    private static int CodeOf(Verdict verdict) =>
+        verdict.Valid switch
+        {
+            Validity.True => 0,
+            Validity.False => 1,
+            _ => 2,
+        };
 }

@@ -22,15 +22,25 @@ internal static class ClientCommand
         given.Finish();
         // The harness decides when to stop.
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, static signal => signal.Cancel = true);
-        ClientProcessConfig config = JsonSerializer.Deserialize<ClientProcessConfig>(await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"), JsonSerializerOptions.Web)!;
+        ClientProcessConfig config = JsonSerializer.Deserialize<ClientProcessConfig>(
+            await Console.In.ReadLineAsync() ?? throw new UsageException("the client command is for internal use by a run"),
+            JsonSerializerOptions.Web
+        )!;
         using CancellationTokenSource stop = new();
         RemoteRecorder recorder = new(new StreamWriter(Console.OpenStandardOutput()));
         Thread listening = new(() => Listen(recorder, stop)) { IsBackground = true, Name = "from the harness" };
         listening.Start();
 
-        WorkloadPlan plan = new() { Topic = config.Topic, Partitions = config.Partitions, Bytes = config.Bytes };
+        WorkloadPlan plan = new()
+        {
+            Topic = config.Topic,
+            Partitions = config.Partitions,
+            Bytes = config.Bytes,
+        };
         ProducerSender sender = new(() => config.Endpoints, plan, recorder, config.Name, Lanes, config.PerSecond);
-        Dictionary<int, long> from = Enumerable.Range(0, config.Partitions).ToDictionary(partition => partition, partition => config.Positions.GetValueOrDefault(partition));
+        Dictionary<int, long> from = Enumerable
+            .Range(0, config.Partitions)
+            .ToDictionary(partition => partition, partition => config.Positions.GetValueOrDefault(partition));
         ConsumerPoller poller = new(() => config.Endpoints, plan, recorder, from, rack: null);
         using Rest rest = new(reusesConnections: false);
         GroupClients groups = new(new AnyNode(rest, () => config.Addresses), plan, recorder);
@@ -38,11 +48,16 @@ internal static class ClientCommand
         Member? member = config.Groups.Contains("group") ? groups.Member(Random.Shared) : null;
         // Stable across restarts, so that a killed process's open transaction is aborted.
         string lasting = $"pipeline-{config.Name.Split('.')[0]}";
-        Pipeline? pipeline = config.Groups.Contains("pipeline") ? new Pipeline(() => config.Endpoints, plan, recorder, lasting, Random.Shared, stop.Token) : null;
+        Pipeline? pipeline = config.Groups.Contains("pipeline")
+            ? new Pipeline(() => config.Endpoints, plan, recorder, lasting, Random.Shared, stop.Token)
+            : null;
         await Task.WhenAll(
-            Task.Run(() => sender.RunAsync(stop.Token)), Task.Run(() => poller.RunAsync(stop.Token)),
-            Task.Run(() => worker?.RunAsync(stop.Token) ?? Task.CompletedTask), Task.Run(() => member?.RunAsync(stop.Token) ?? Task.CompletedTask),
-            Task.Run(() => pipeline?.RunAsync(stop.Token) ?? Task.CompletedTask));
+            Task.Run(() => sender.RunAsync(stop.Token)),
+            Task.Run(() => poller.RunAsync(stop.Token)),
+            Task.Run(() => worker?.RunAsync(stop.Token) ?? Task.CompletedTask),
+            Task.Run(() => member?.RunAsync(stop.Token) ?? Task.CompletedTask),
+            Task.Run(() => pipeline?.RunAsync(stop.Token) ?? Task.CompletedTask)
+        );
         return 0;
     }
 

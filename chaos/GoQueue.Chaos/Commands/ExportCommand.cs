@@ -22,7 +22,8 @@ internal static class ExportCommand
         try
         {
             using TextWriter writer = target is null ? Console.Out : new StreamWriter(new FileStream(target, FileMode.CreateNew));
-            written = format == "jepsen" ? JepsenExporter.Export(reader.Events(), writer) : IntervalExporter.Export(reader.Events(), writer);
+            written =
+                format == "jepsen" ? JepsenExporter.Export(reader.Events(), writer) : IntervalExporter.Export(reader.Events(), writer);
         }
         catch (IOException failure)
         {

@@ -12,7 +12,7 @@ internal static class ListCommand
         foreach (FaultKind kind in Catalogue.All)
         {
             string obstacle = abilities.Obstacle(kind.Needs) is { } reason ? $"  [not here: {reason}]" : string.Empty;
-            Console.WriteLine($"{kind.Name,-26}{kind.Title}{obstacle}");
+            Console.WriteLine($"{kind.Name, -26}{kind.Title}{obstacle}");
         }
 
         return 0;

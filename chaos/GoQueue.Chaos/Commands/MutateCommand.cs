@@ -25,7 +25,9 @@ internal static class MutateCommand
         List<HistoryEvent> events = [.. reader.Events()];
         if (reader.Run is not { } run || reader.ProblemCount > 0)
         {
-            throw new HarnessException($"{file}: {(reader.Problems.Count > 0 ? reader.Problems[0] : "no history")}; only a complete history can be mutated");
+            throw new HarnessException(
+                $"{file}: {(reader.Problems.Count > 0 ? reader.Problems[0] : "no history")}; only a complete history can be mutated"
+            );
         }
 
         CheckOptions options = new() { Configuration = run.Configuration, MinimumOk = TrialVerdict.MinimumOk };
@@ -41,7 +43,7 @@ internal static class MutateCommand
             Mutation? mutation = HistoryMutator.Mutate(events, kind, seed);
             if (mutation is null)
             {
-                Console.WriteLine($"{kind,-20} not applicable to this history");
+                Console.WriteLine($"{kind, -20} not applicable to this history");
                 continue;
             }
 
@@ -50,19 +52,28 @@ internal static class MutateCommand
             string[] ids = [.. found.Errors.Select(anomaly => anomaly.Definition.Id)];
             bool isSeen = ids.Intersect(mutation.Expected).Any();
             seen += isSeen ? 1 : 0;
-            Console.WriteLine($"{kind,-20} {(isSeen ? "detected" : "NOT DETECTED")}: {mutation.Words}; expected {string.Join(" or ", mutation.Expected)}, found {(ids.Length == 0 ? "nothing" : string.Join(", ", ids))}");
+            Console.WriteLine(
+                $"{kind, -20} {(isSeen ? "detected" : "NOT DETECTED")}: {mutation.Words}; expected {string.Join(" or ", mutation.Expected)}, found {(ids.Length == 0 ? "nothing" : string.Join(", ", ids))}"
+            );
         }
 
-        Console.WriteLine($"{seen} of {made} mutations detected, {HistoryMutator.Kinds.Count - made} others not applicable  seed {seed}  {file}");
-        return made == 0 ? 2 : seen == made ? 0 : 1;
+        Console.WriteLine(
+            $"{seen} of {made} mutations detected, {HistoryMutator.Kinds.Count - made} others not applicable  seed {seed}  {file}"
+        );
+        return made == 0 ? 2
+            : seen == made ? 0
+            : 1;
     }
 
     private static int Write(string file, string target, int seed)
     {
         try
         {
-            Mutation mutation = HistoryMutator.MutateFile(file, target, null, seed) ?? throw new HarnessException($"no detectable mutation is applicable to {file}");
-            Console.WriteLine($"{mutation.Kind}: {mutation.Words}; the checker must find {string.Join(" or ", mutation.Expected)} in {target}");
+            Mutation mutation = HistoryMutator.MutateFile(file, target, null, seed)
+                ?? throw new HarnessException($"no detectable mutation is applicable to {file}");
+            Console.WriteLine(
+                $"{mutation.Kind}: {mutation.Words}; the checker must find {string.Join(" or ", mutation.Expected)} in {target}"
+            );
             return 0;
         }
         catch (Exception refused) when (refused is InvalidDataException or IOException)

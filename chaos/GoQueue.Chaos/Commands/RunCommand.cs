@@ -34,7 +34,9 @@ internal sealed class RunCommand(ChaosOptions options)
 
         if (!IsAttached && options.Server is null && !File.Exists(Path.Combine(options.Bin, "goqueue-server")))
         {
-            throw new HarnessException($"goqueue-server was not found in {options.Bin}; build it with `make build`, or specify its folder with --bin");
+            throw new HarnessException(
+                $"goqueue-server was not found in {options.Bin}; build it with `make build`, or specify its folder with --bin"
+            );
         }
 
         int cleaned = await Leftovers.CleanAsync();
@@ -43,7 +45,9 @@ internal sealed class RunCommand(ChaosOptions options)
             Console.WriteLine($"removed {cleaned} resources left by a killed run");
         }
 
-        MachineCapabilities abilities = options.IsPlain ? MachineCapabilities.Plain("excluded by --plain") : await MachineCapabilities.OfThisMachineAsync();
+        MachineCapabilities abilities = options.IsPlain
+            ? MachineCapabilities.Plain("excluded by --plain")
+            : await MachineCapabilities.OfThisMachineAsync();
         Dictionary<string, string> leftOut = [];
         FaultKind[] possible = [.. Possible(abilities, leftOut)];
         foreach (IGrouping<string, string> left in leftOut.GroupBy(kind => kind.Value, kind => kind.Key))
@@ -52,7 +56,9 @@ internal sealed class RunCommand(ChaosOptions options)
             Console.WriteLine($"left out, {notPossible[^1]}");
         }
 
-        FaultKind[] alone = options.Faults.Contains("all") ? possible : [.. options.Faults.Where(name => name != "none").Select(name => Named(name, possible, leftOut))];
+        FaultKind[] alone = options.Faults.Contains("all")
+            ? possible
+            : [.. options.Faults.Where(name => name != "none").Select(name => Named(name, possible, leftOut))];
         IEnumerable<Trial> trials = Chosen(TrialsOf(alone, possible));
         if (options.IsDryRun)
         {
@@ -90,8 +96,19 @@ internal sealed class RunCommand(ChaosOptions options)
 
         Console.WriteLine($"{trial.Name} (seed {trial.Seed})");
         // An attached cluster may hold the topic of an earlier run.
-        WorkloadPlan work = IsAttached ? options.Workload with { Topic = $"{options.Workload.Topic}-{Environment.ProcessId}-{judgements.Count}" } : options.Workload;
-        TrialRunner runner = new((of, folder) => MakerOf(of, folder, abilities), work, IsAttached ? options.Attach.Count : options.Nodes, options.Settings, Console.WriteLine);
+        WorkloadPlan work = IsAttached
+            ? options.Workload with
+            {
+                Topic = $"{options.Workload.Topic}-{Environment.ProcessId}-{judgements.Count}",
+            }
+            : options.Workload;
+        TrialRunner runner = new(
+            (of, folder) => MakerOf(of, folder, abilities),
+            work,
+            IsAttached ? options.Attach.Count : options.Nodes,
+            options.Settings,
+            Console.WriteLine
+        );
         TrialOutcome outcome = await runner.RunAsync(trial, folder, stop.Token);
         TrialVerdict verdict = TrialVerdict.Of(outcome);
         judgements.Add(verdict);
@@ -111,7 +128,9 @@ internal sealed class RunCommand(ChaosOptions options)
             Console.WriteLine($"  {information}");
         }
 
-        Console.WriteLine($"  {Word(verdict.Valid)}: {string.Join(", ", verdict.Verdict.Operations.Where(count => count.Invoked > 0).Select(count => $"{count.Operation} {count.Ok}/{count.Fail}/{count.Info}"))} (ok/fail/info)");
+        Console.WriteLine(
+            $"  {Word(verdict.Valid)}: {string.Join(", ", verdict.Verdict.Operations.Where(count => count.Invoked > 0).Select(count => $"{count.Operation} {count.Ok}/{count.Fail}/{count.Info}"))} (ok/fail/info)"
+        );
     }
 
     /// <summary>
@@ -154,7 +173,10 @@ internal sealed class RunCommand(ChaosOptions options)
                 }
                 else
                 {
-                    leftOut.Add(kind.Name, kind.Hooks is { } deeds ? $"no --hook {deeds.Begin} and {deeds.End} given" : "not possible on an attached cluster");
+                    leftOut.Add(
+                        kind.Name,
+                        kind.Hooks is { } deeds ? $"no --hook {deeds.Begin} and {deeds.End} given" : "not possible on an attached cluster"
+                    );
                 }
             }
             else if (kind.Scope == FaultScope.Clients && options.Workload.IsOverKafka)
@@ -180,7 +202,10 @@ internal sealed class RunCommand(ChaosOptions options)
             for (int round = 0; ; round++)
             {
                 Trial mixture = Trials.Of([], possible, 0, 1, options.Length, unchecked(options.Seed + round) & int.MaxValue).Single();
-                yield return mixture with { Name = "soak-" + round.ToString(CultureInfo.InvariantCulture) };
+                yield return mixture with
+                {
+                    Name = "soak-" + round.ToString(CultureInfo.InvariantCulture),
+                };
             }
         }
 
@@ -211,25 +236,50 @@ internal sealed class RunCommand(ChaosOptions options)
 
     private static FaultKind Named(string name, FaultKind[] possible, Dictionary<string, string> leftOut) =>
         possible.FirstOrDefault(kind => kind.Name == name)
-        ?? (leftOut.TryGetValue(name, out string? reason) ? throw new HarnessException($"{name} is not possible here: {reason}") : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list"));
+        ?? (
+            leftOut.TryGetValue(name, out string? reason)
+                ? throw new HarnessException($"{name} is not possible here: {reason}")
+                : throw new UsageException($"unknown fault '{name}'; see: goqueue verify list")
+        );
 
     /// <summary>Prints the summary line and returns the exit code.</summary>
     private int Conclude()
     {
         // An interrupted soak counts only trials that completed or are invalid.
-        TrialVerdict[] counted = options.IsSoak ? [.. judgements.Where(verdict => verdict.Outcome.IsWhole || verdict.Valid == Validity.False)] : [.. judgements];
-        Validity valid = counted.Any(trialVerdict => trialVerdict.Valid == Validity.False) ? Validity.False
-            : counted.Length == 0 || counted.Any(judgement => judgement.Valid == Validity.Unknown) || (stop.IsCancellationRequested && !options.IsSoak) ? Validity.Unknown
+        TrialVerdict[] counted = options.IsSoak
+            ? [.. judgements.Where(verdict => verdict.Outcome.IsWhole || verdict.Valid == Validity.False)]
+            : [.. judgements];
+        Validity valid =
+            counted.Any(trialVerdict => trialVerdict.Valid == Validity.False) ? Validity.False
+            : counted.Length == 0
+            || counted.Any(judgement => judgement.Valid == Validity.Unknown)
+            || (stop.IsCancellationRequested && !options.IsSoak)
+                ? Validity.Unknown
             : Validity.True;
-        string where = counted.Length == 1 ? Path.Combine(counted[0].Outcome.Folder, RunReports.FileName) : File.Exists(ReportFile) ? ReportFile : options.Out;
+        string where =
+            counted.Length == 1 ? Path.Combine(counted[0].Outcome.Folder, RunReports.FileName)
+            : File.Exists(ReportFile) ? ReportFile
+            : options.Out;
         Console.WriteLine(
-            $"{Word(valid)}  seed {options.Seed}  {counted.Length} trials  {counted.Sum(judgement => judgement.Verdict.Asked):N0} operations  {counted.Sum(judgement => judgement.Verdict.Broken):N0} anomalies  {where}");
-        return valid switch { Validity.True => 0, Validity.False => 1, _ => 2 };
+            $"{Word(valid)}  seed {options.Seed}  {counted.Length} trials  {counted.Sum(judgement => judgement.Verdict.Asked):N0} operations  {counted.Sum(judgement => judgement.Verdict.Broken):N0} anomalies  {where}"
+        );
+        return valid switch
+        {
+            Validity.True => 0,
+            Validity.False => 1,
+            _ => 2,
+        };
     }
 
     private string ReportFile => Path.Combine(options.Out, RunReports.FileName);
 
-    private static string Word(Validity valid) => valid switch { Validity.True => "valid", Validity.False => "invalid", _ => "unknown" };
+    private static string Word(Validity valid) =>
+        valid switch
+        {
+            Validity.True => "valid",
+            Validity.False => "invalid",
+            _ => "unknown",
+        };
 
     private void Interrupt(PosixSignalContext signal)
     {

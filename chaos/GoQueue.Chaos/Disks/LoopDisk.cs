@@ -69,7 +69,12 @@ internal sealed class LoopDisk : IAsyncDisposable
     public async Task RemountAsync()
     {
         // A process that was killed may still be closing its files.
-        await Wait.UntilAsync($"{Folder} is unmounted", TimeSpan.FromSeconds(20), async () => (await Tool.TryAsync("umount", Folder)).IsOk, CancellationToken.None);
+        await Wait.UntilAsync(
+            $"{Folder} is unmounted",
+            TimeSpan.FromSeconds(20),
+            async () => (await Tool.TryAsync("umount", Folder)).IsOk,
+            CancellationToken.None
+        );
         await MountAsync();
     }
 

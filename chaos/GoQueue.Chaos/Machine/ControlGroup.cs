@@ -28,7 +28,8 @@ internal sealed class ControlGroup
 
         if (IsUnified)
         {
-            string[] there = File.ReadAllText($"{Root}/cgroup.controllers").Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+            string[] there = File.ReadAllText($"{Root}/cgroup.controllers")
+                .Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
             string[] missing = [.. new[] { "cpu", "memory", "io" }.Except(there)];
             return missing.Length == 0 ? null : $"the kernel offers no control group controller {string.Join(", ", missing)}";
         }
@@ -62,18 +63,23 @@ internal sealed class ControlGroup
 
     /// <summary>Names of all groups that are there.</summary>
     public static IEnumerable<string> Names() =>
-        (IsUnified ? [Root] : OldControllers.Select(controller => $"{Root}/{controller}")).Where(Directory.Exists).SelectMany(Directory.GetDirectories).Select(folder => Path.GetFileName(folder)!).Distinct();
+        (IsUnified ? [Root] : OldControllers.Select(controller => $"{Root}/{controller}"))
+            .Where(Directory.Exists)
+            .SelectMany(Directory.GetDirectories)
+            .Select(folder => Path.GetFileName(folder)!)
+            .Distinct();
 
     /// <summary>Returns the command prefix that runs a program in this cgroup.</summary>
     public IReadOnlyList<string> Into() =>
-    [
-        "sh", "-c", string.Join("; ", Folders(name).Select(folder => $"echo $$ > {folder}/cgroup.procs")) + "; exec \"$@\"", "sh",
-    ];
+        ["sh", "-c", string.Join("; ", Folders(name).Select(folder => $"echo $$ > {folder}/cgroup.procs")) + "; exec \"$@\"", "sh"];
 
     /// <summary>Limits the cgroup to a fraction of one CPU; null removes the limit.</summary>
     public void LimitCpu(double? share)
     {
-        string quota = share is { } part ? Text((long)(part * PeriodMicroseconds)) : IsUnified ? "max" : "-1";
+        string quota =
+            share is { } part ? Text((long)(part * PeriodMicroseconds))
+            : IsUnified ? "max"
+            : "-1";
         if (IsUnified)
         {
             Write("cpu", "cpu.max", $"{quota} {PeriodMicroseconds}");
@@ -88,7 +94,8 @@ internal sealed class ControlGroup
     public long TimesThrottled() => Statistic("cpu", "cpu.stat", "nr_throttled");
 
     /// <summary>Bytes it holds now, the page cache of its files included.</summary>
-    public long MemoryBytes() => long.Parse(Read("memory", IsUnified ? "memory.current" : "memory.usage_in_bytes"), CultureInfo.InvariantCulture);
+    public long MemoryBytes() =>
+        long.Parse(Read("memory", IsUnified ? "memory.current" : "memory.usage_in_bytes"), CultureInfo.InvariantCulture);
 
     /// <summary>Bytes that are not page cache.</summary>
     public long OwnMemoryBytes() => Statistic("memory", "memory.stat", IsUnified ? "anon" : "total_rss");
@@ -102,7 +109,13 @@ internal sealed class ControlGroup
     {
         try
         {
-            Write("memory", IsUnified ? "memory.high" : "memory.limit_in_bytes", bytes is { } most ? Text(most) : IsUnified ? "max" : "-1");
+            Write(
+                "memory",
+                IsUnified ? "memory.high" : "memory.limit_in_bytes",
+                bytes is { } most ? Text(most)
+                    : IsUnified ? "max"
+                    : "-1"
+            );
             return true;
         }
         catch (IOException)
@@ -112,7 +125,10 @@ internal sealed class ControlGroup
     }
 
     /// <summary>Returns how often the cgroup has hit its memory limit.</summary>
-    public long TimesShortOfMemory() => IsUnified ? Statistic("memory", "memory.events", "high") : long.Parse(Read("memory", "memory.failcnt"), CultureInfo.InvariantCulture);
+    public long TimesShortOfMemory() =>
+        IsUnified
+            ? Statistic("memory", "memory.events", "high")
+            : long.Parse(Read("memory", "memory.failcnt"), CultureInfo.InvariantCulture);
 
     /// <summary>Returns the number of OOM kills.</summary>
     public long OomKills() => Statistic("memory", IsUnified ? "memory.events" : "memory.oom_control", "oom_kill");
@@ -135,7 +151,9 @@ internal sealed class ControlGroup
 
     /// <summary>The processes in it.</summary>
     public static IEnumerable<int> Processes(string folder) =>
-        File.ReadAllLines(Path.Combine(folder, "cgroup.procs")).Where(line => line.Length > 0).Select(line => int.Parse(line, CultureInfo.InvariantCulture));
+        File.ReadAllLines(Path.Combine(folder, "cgroup.procs"))
+            .Where(line => line.Length > 0)
+            .Select(line => int.Parse(line, CultureInfo.InvariantCulture));
 
     /// <summary>Removes the cgroup. Its processes must have exited.</summary>
     public async Task RemoveAsync()
@@ -143,7 +161,12 @@ internal sealed class ControlGroup
         foreach (string folder in Folders(name).ToList())
         {
             // An exited process may stay in the cgroup briefly.
-            await Wait.UntilAsync($"{folder} is removed", TimeSpan.FromSeconds(5), () => Task.FromResult(TryRemove(folder)), CancellationToken.None);
+            await Wait.UntilAsync(
+                $"{folder} is removed",
+                TimeSpan.FromSeconds(5),
+                () => Task.FromResult(TryRemove(folder)),
+                CancellationToken.None
+            );
         }
     }
 
@@ -163,7 +186,12 @@ internal sealed class ControlGroup
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
     private long Statistic(string controller, string file, string key) =>
-        Read(controller, file).Split('\n').Select(line => line.Split(' ')).Where(words => words[0] == key).Select(words => long.Parse(words[1], CultureInfo.InvariantCulture)).FirstOrDefault();
+        Read(controller, file)
+            .Split('\n')
+            .Select(line => line.Split(' '))
+            .Where(words => words[0] == key)
+            .Select(words => long.Parse(words[1], CultureInfo.InvariantCulture))
+            .FirstOrDefault();
 
     private string Read(string controller, string file) => File.ReadAllText(PathOf(controller, file));
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using GoQueue.Harness.Clusters;
 using GoQueue.Chaos.Clients;
 using GoQueue.Chaos.Nemesis;
+using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Machine;
 
@@ -15,7 +15,8 @@ internal sealed record Inventory(
     IReadOnlyList<string> Groups,
     IReadOnlyList<(string Device, string File)> Loops,
     IReadOnlyList<(string Device, string Folder)> Mounts,
-    IReadOnlyList<(int Process, RunName Run)> Servers);
+    IReadOnlyList<(int Process, RunName Run)> Servers
+);
 
 /// <summary>The resources to remove, in dependency order.</summary>
 internal sealed record CleaningPlan(
@@ -24,7 +25,8 @@ internal sealed record CleaningPlan(
     IReadOnlyList<string> Groups,
     IReadOnlyList<string> Unmounts,
     IReadOnlyList<string> Loops,
-    IReadOnlyList<string> Links)
+    IReadOnlyList<string> Links
+)
 {
     public int Count => Servers.Count + Namespaces.Count + Groups.Count + Unmounts.Count + Loops.Count + Links.Count;
 
@@ -33,14 +35,18 @@ internal sealed record CleaningPlan(
     /// <summary>Selects the resources of runs whose process has exited. Directories are attributed by the run name in their path.</summary>
     public static CleaningPlan For(Inventory found, Func<int, bool> isAlive)
     {
-        string[] loops = [.. found.Loops.Where(loop => OwnerOf(loop.File) is { } owner && !isAlive(owner.ProcessId)).Select(loop => loop.Device)];
+        string[] loops =
+        [
+            .. found.Loops.Where(loop => OwnerOf(loop.File) is { } owner && !isAlive(owner.ProcessId)).Select(loop => loop.Device),
+        ];
         return new CleaningPlan(
             [.. found.Servers.Where(server => !isAlive(server.Run.ProcessId)).Select(server => server.Process)],
             [.. found.Namespaces.Where(IsDead)],
             [.. found.Groups.Where(IsDead)],
             [.. found.Mounts.Where(mount => loops.Contains(mount.Device)).Select(mount => mount.Folder)],
             loops,
-            [.. found.Links.Where(IsDead)]);
+            [.. found.Links.Where(IsDead)]
+        );
 
         bool IsDead(string thing) => RunName.Of(thing) is { } owner && !isAlive(owner.ProcessId);
     }
@@ -107,11 +113,27 @@ internal static class Leftovers
         string[] mounts = File.Exists("/proc/self/mounts") ? await File.ReadAllLinesAsync("/proc/self/mounts") : [];
         return new Inventory(
             Directory.Exists("/run/netns") ? [.. Directory.GetFiles("/run/netns").Select(file => Path.GetFileName(file)!)] : [],
-            [.. links.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1].TrimEnd(':').Split('@')[0])],
+            [
+                .. links
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1].TrimEnd(':').Split('@')[0]),
+            ],
             [.. ControlGroup.Names()],
-            [.. loops.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', 2)).Where(words => words.Length == 2).Select(words => (words[0], words[1]))],
-            [.. mounts.Select(line => line.Split(' ')).Where(words => words.Length > 1).Select(words => (words[0], words[1].Replace("\\040", " ", StringComparison.Ordinal)))],
-            [.. ServersOf()]);
+            [
+                .. loops
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(line => line.Split(' ', 2))
+                    .Where(words => words.Length == 2)
+                    .Select(words => (words[0], words[1])),
+            ],
+            [
+                .. mounts
+                    .Select(line => line.Split(' '))
+                    .Where(words => words.Length > 1)
+                    .Select(words => (words[0], words[1].Replace("\\040", " ", StringComparison.Ordinal))),
+            ],
+            [.. ServersOf()]
+        );
     }
 
     /// <summary>

@@ -31,7 +31,16 @@ internal sealed record MachineCapabilities(IReadOnlyDictionary<Needs, string> Ob
 {
     /// <summary>Nothing but signals: what a run on loopback has.</summary>
     public static MachineCapabilities Plain(string reason) =>
-        new(new SortedDictionary<Needs, string> { [Needs.Network] = reason, [Needs.Rates] = reason, [Needs.Disk] = reason, [Needs.Groups] = reason, [Needs.Clock] = reason });
+        new(
+            new SortedDictionary<Needs, string>
+            {
+                [Needs.Network] = reason,
+                [Needs.Rates] = reason,
+                [Needs.Disk] = reason,
+                [Needs.Groups] = reason,
+                [Needs.Clock] = reason,
+            }
+        );
 
     public static async Task<MachineCapabilities> OfThisMachineAsync()
     {
@@ -45,14 +54,27 @@ internal sealed record MachineCapabilities(IReadOnlyDictionary<Needs, string> Ob
         }
         else
         {
-            await ProbeAsync(obstacles, Needs.Network, ("ip", "-V", "install iproute2"), ("nft", "--version", "install nftables"), ("ss", "-V", "install iproute2"), ("nsenter", "--version", "install util-linux"));
+            await ProbeAsync(
+                obstacles,
+                Needs.Network,
+                ("ip", "-V", "install iproute2"),
+                ("nft", "--version", "install nftables"),
+                ("ss", "-V", "install iproute2"),
+                ("nsenter", "--version", "install util-linux")
+            );
             if (!obstacles.ContainsKey(Needs.Network) && await NamespaceObstacleAsync() is { } refused)
             {
                 obstacles.Add(Needs.Network, refused);
             }
 
             await ProbeAsync(obstacles, Needs.Rates, ("tc", "-V", "install iproute2"));
-            await ProbeAsync(obstacles, Needs.Disk, ("losetup", "--version", "install util-linux"), ("mkfs.ext4", "-V", "install e2fsprogs"), ("mount", "--version", "install util-linux"));
+            await ProbeAsync(
+                obstacles,
+                Needs.Disk,
+                ("losetup", "--version", "install util-linux"),
+                ("mkfs.ext4", "-V", "install e2fsprogs"),
+                ("mount", "--version", "install util-linux")
+            );
             if (!obstacles.ContainsKey(Needs.Disk) && !File.Exists("/dev/loop-control"))
             {
                 obstacles.Add(Needs.Disk, "the kernel offers no loop devices (modprobe loop)");
@@ -71,9 +93,14 @@ internal sealed record MachineCapabilities(IReadOnlyDictionary<Needs, string> Ob
     public bool Has(Needs needs) => Obstacles.Keys.All(missing => (needs & missing) == 0);
 
     /// <summary>Why these needs cannot be met; null when they can.</summary>
-    public string? Obstacle(Needs needs) => Obstacles.Where(missing => (needs & missing.Key) != 0).Select(missing => missing.Value).FirstOrDefault();
+    public string? Obstacle(Needs needs) =>
+        Obstacles.Where(missing => (needs & missing.Key) != 0).Select(missing => missing.Value).FirstOrDefault();
 
-    private static async Task ProbeAsync(SortedDictionary<Needs, string> obstacles, Needs need, params (string Program, string Argument, string Remedy)[] programs)
+    private static async Task ProbeAsync(
+        SortedDictionary<Needs, string> obstacles,
+        Needs need,
+        params (string Program, string Argument, string Remedy)[] programs
+    )
     {
         foreach ((string program, string argument, string remedy) in programs)
         {

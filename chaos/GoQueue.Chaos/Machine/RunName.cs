@@ -38,6 +38,15 @@ internal readonly record struct RunName(int ProcessId)
         }
 
         bool isOurs = digits == thing.Length || thing[digits] is 'b' or 'v' or '-';
-        return isOurs && int.TryParse(thing.AsSpan(Prefix.Length, digits - Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int process) ? new RunName(process) : null;
+        return
+            isOurs
+            && int.TryParse(
+                thing.AsSpan(Prefix.Length, digits - Prefix.Length),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out int process
+            )
+            ? new RunName(process)
+            : null;
     }
 }

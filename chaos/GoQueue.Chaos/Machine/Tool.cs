@@ -21,7 +21,9 @@ internal static class Tool
     public static async Task<string> RunAsync(string program, params string[] arguments)
     {
         ToolResult result = await TryAsync(program, arguments);
-        return result.IsOk ? result.Output : throw new HarnessException($"{program} {string.Join(' ', arguments)}: {Reason(program, result)}");
+        return result.IsOk
+            ? result.Output
+            : throw new HarnessException($"{program} {string.Join(' ', arguments)}: {Reason(program, result)}");
     }
 
     public static Task<ToolResult> TryAsync(string program, params string[] arguments) => FeedAsync(program, null, arguments);
@@ -46,7 +48,11 @@ internal static class Tool
             await process.WaitForExitAsync().WaitAsync(WaitTimeout);
             // A background child may keep the output pipes open indefinitely.
             await ((Task)Task.WhenAll(output, errors)).WaitAsync(OutputTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return new ToolResult(process.ExitCode, output.IsCompletedSuccessfully ? await output : string.Empty, errors.IsCompletedSuccessfully ? await errors : string.Empty);
+            return new ToolResult(
+                process.ExitCode,
+                output.IsCompletedSuccessfully ? await output : string.Empty,
+                errors.IsCompletedSuccessfully ? await errors : string.Empty
+            );
         }
         catch (Win32Exception)
         {

@@ -27,13 +27,20 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
 
     public override Task BeginAsync(CancellationToken cancellationToken)
     {
-        Target = sort switch { Sort.Leaders => "leaders of partitions", Sort.Controller => "the controller", _ => "replicas of partitions" };
+        Target = sort switch
+        {
+            Sort.Leaders => "leaders of partitions",
+            Sort.Controller => "the controller",
+            _ => "replicas of partitions",
+        };
         storming = StormAsync(new Random(random.Next()));
         return Task.CompletedTask;
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Volatile.Read(ref accepted) > 0 ? null : $"none of {Volatile.Read(ref asked)} requests was accepted; last response: {last}");
+        Task.FromResult(
+            Volatile.Read(ref accepted) > 0 ? null : $"none of {Volatile.Read(ref asked)} requests was accepted; last response: {last}"
+        );
 
     public override async Task EndAsync(CancellationToken cancellationToken)
     {
@@ -52,7 +59,14 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
             {
                 Node node = asking[draw.Next(asking.Length)];
                 (string path, object body) = await RequestAsync(node, draw, all);
-                NodeRestResponse response = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Post, path, body, WaitTimeout, CancellationToken.None);
+                NodeRestResponse response = await bed.Cluster.Rest.SendAsync(
+                    node,
+                    HttpMethod.Post,
+                    path,
+                    body,
+                    WaitTimeout,
+                    CancellationToken.None
+                );
                 last = response.ToString();
                 Interlocked.Increment(ref asked);
                 if (response.IsOk)
@@ -84,12 +98,34 @@ internal sealed class AdminStorm(TestBed bed, Random random, AdminStorm.Sort sor
             string[] others = [.. partition.InSync.Where(replica => replica != partition.Leader)];
             return others.Length == 0 || draw.Next(8) == 0
                 ? ("/v1/admin/balance-leaders", new { })
-                : ("/v1/admin/transfer-leader", new { topic = topic.Name, partition = partition.Partition, to = others[draw.Next(others.Length)] });
+                : (
+                    "/v1/admin/transfer-leader",
+                    new
+                    {
+                        topic = topic.Name,
+                        partition = partition.Partition,
+                        to = others[draw.Next(others.Length)],
+                    }
+                );
         }
 
         // As many replicas as before, in another order, and on other nodes where there are more nodes than replicas.
         string[] target = [.. all];
         draw.Shuffle(target);
-        return ("/v1/admin/reassignments", new { moves = new[] { new { topic = topic.Name, partition = partition.Partition, to = target.Take(partition.Replicas.Count) } } });
+        return (
+            "/v1/admin/reassignments",
+            new
+            {
+                moves = new[]
+                {
+                    new
+                    {
+                        topic = topic.Name,
+                        partition = partition.Partition,
+                        to = target.Take(partition.Replicas.Count),
+                    },
+                },
+            }
+        );
     }
 }

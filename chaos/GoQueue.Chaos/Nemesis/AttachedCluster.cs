@@ -55,14 +55,33 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
         {
             try
             {
-                using JsonDocument response = JsonDocument.Parse(await http.GetStringAsync(new Uri(address, "/v1/admin/brokers"), cancellationToken));
-                Dictionary<string, (int, int)> ports = response.RootElement.GetProperty("brokers").EnumerateArray().ToDictionary(
-                    broker => broker.GetProperty("node").GetString()!,
-                    broker => (PortOf(broker.GetProperty("grpcEndpoint")), broker.TryGetProperty("kafkaEndpoint", out JsonElement kafka) && kafka.ValueKind == JsonValueKind.String ? PortOf(kafka) : 0));
+                using JsonDocument response = JsonDocument.Parse(
+                    await http.GetStringAsync(new Uri(address, "/v1/admin/brokers"), cancellationToken)
+                );
+                Dictionary<string, (int, int)> ports = response
+                    .RootElement.GetProperty("brokers")
+                    .EnumerateArray()
+                    .ToDictionary(
+                        broker => broker.GetProperty("node").GetString()!,
+                        broker =>
+                            (
+                                PortOf(broker.GetProperty("grpcEndpoint")),
+                                broker.TryGetProperty("kafkaEndpoint", out JsonElement kafka) && kafka.ValueKind == JsonValueKind.String
+                                    ? PortOf(kafka)
+                                    : 0
+                            )
+                    );
                 string? stranger = members.Select(member => member.Name).FirstOrDefault(member => !ports.ContainsKey(member));
-                return stranger is null ? ports : throw new HarnessException($"{address} belongs to a cluster of {string.Join(", ", ports.Keys)}; {stranger} is not a member");
+                return stranger is null
+                    ? ports
+                    : throw new HarnessException(
+                        $"{address} belongs to a cluster of {string.Join(", ", ports.Keys)}; {stranger} is not a member"
+                    );
             }
-            catch (Exception failure) when (failure is HttpRequestException or JsonException or KeyNotFoundException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+            catch (Exception failure)
+                when (failure is HttpRequestException or JsonException or KeyNotFoundException
+                    || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+                )
             {
                 failures.Add($"{name} at {address}: {failure.Message}");
             }

@@ -12,7 +12,10 @@ internal abstract class ClientFault(TestBed bed, Random random) : Fault
 
     public sealed override async Task BeginAsync(CancellationToken cancellationToken)
     {
-        client = bed.Clients.Count == 0 ? throw new NoFaultTargetException("no client runs in a separate process in this run") : bed.Clients[random.Next(bed.Clients.Count)];
+        client =
+            bed.Clients.Count == 0
+                ? throw new NoFaultTargetException("no client runs in a separate process in this run")
+                : bed.Clients[random.Next(bed.Clients.Count)];
         Target = $"{client.Name} (process {client.ProcessId})";
         int sends = await client.SomeSendsAsync(SendTimeout, cancellationToken);
         if (sends == 0)
@@ -41,8 +44,12 @@ internal sealed class ClientKill(TestBed bed, Random random) : ClientFault(bed, 
         leftOpen = Client.LeftOpen - before;
     }
 
-    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Task.FromResult(
-        Processes.IsThere(Client.ProcessId) ? $"process {Client.ProcessId} is still running" : leftOpen == 0 ? "the client had no request in flight" : null);
+    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(
+            Processes.IsThere(Client.ProcessId) ? $"process {Client.ProcessId} is still running"
+            : leftOpen == 0 ? "the client had no request in flight"
+            : null
+        );
 
     public override Task EndAsync(CancellationToken cancellationToken)
     {
@@ -67,7 +74,8 @@ internal sealed class ClientPause(TestBed bed, Random random) : ClientFault(bed,
         return Task.CompletedTask;
     }
 
-    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Processes.CheckStoppedAsync(Client.ProcessId, cancellationToken);
+    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
+        Processes.CheckStoppedAsync(Client.ProcessId, cancellationToken);
 
     public override Task EndAsync(CancellationToken cancellationToken)
     {

@@ -28,9 +28,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
         // The node is not reserved, so other faults may hit it while its clock is skewed.
         victim = bed.Nodes[random.Next(bed.Nodes.Count)];
         int seconds = random.Next(30, MaxSeconds) * (random.Next(2) == 0 ? 1 : -1);
-        shown = isDrift
-            ? (random.Next(2) == 0 ? "+0 x3.0" : "+0 x0.3")
-            : string.Create(CultureInfo.InvariantCulture, $"{seconds:+0;-0}");
+        shown = isDrift ? (random.Next(2) == 0 ? "+0 x3.0" : "+0 x0.3") : string.Create(CultureInfo.InvariantCulture, $"{seconds:+0;-0}");
         Target = $"{victim.Node.Id} {shown}";
         File.WriteAllText(victim.ClockFile!, shown + "\n");
         return Task.CompletedTask;
@@ -71,7 +69,10 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
     {
         try
         {
-            using HttpResponseMessage response = await http.GetAsync(new Uri(resources.Node.Ports.HttpAddress, "/health"), cancellationToken);
+            using HttpResponseMessage response = await http.GetAsync(
+                new Uri(resources.Node.Ports.HttpAddress, "/health"),
+                cancellationToken
+            );
             return (response.Headers.Date ?? DateTimeOffset.UtcNow) - DateTimeOffset.UtcNow;
         }
         catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)

@@ -48,12 +48,16 @@ internal sealed class CorruptionFault(TestBed bed, Random random, CorruptionMeth
         Target = $"{Victims[0].Node.Id}: {string.Join(", ", damaged)}";
         if (damaged.Count == 0)
         {
-            throw new NoFaultTargetException($"no file of {Victims[0].Node.Id} could be changed this way ({string.Join(", ", unchanged.Distinct())})");
+            throw new NoFaultTargetException(
+                $"no file of {Victims[0].Node.Id} could be changed this way ({string.Join(", ", unchanged.Distinct())})"
+            );
         }
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(damaged.Count > 0 ? null : $"no file of {Victims[0].Node.Id} was changed ({string.Join(", ", unchanged.Distinct())})");
+        Task.FromResult(
+            damaged.Count > 0 ? null : $"no file of {Victims[0].Node.Id} was changed ({string.Join(", ", unchanged.Distinct())})"
+        );
 
     protected override Task HealAsync(CancellationToken cancellationToken) => RepairAsync(Bed, Victims[0].Node, cancellationToken);
 
@@ -78,7 +82,8 @@ internal sealed class CorruptionFault(TestBed bed, Random random, CorruptionMeth
 
         int before = node.CountLogged(VotesNoMore);
         Launch(node);
-        string? trouble = !await node.BecomesReadyAsync(StartTimeout, cancellationToken) ? "did not start with corrupt files"
+        string? trouble =
+            !await node.BecomesReadyAsync(StartTimeout, cancellationToken) ? "did not start with corrupt files"
             : node.CountLogged(VotesNoMore) > before ? "reports that its Raft vote is lost"
             : null;
         if (trouble is not null)

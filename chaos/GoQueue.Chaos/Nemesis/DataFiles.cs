@@ -17,7 +17,13 @@ internal static class DataFiles
         {
             CorruptionTarget.Segments => Files(partitions, "*.log"),
             CorruptionTarget.Indexes => [.. Files(partitions, "*.index"), .. Files(partitions, "*.timeindex")],
-            CorruptionTarget.Checkpoints => [.. Files(partitions, "checkpoint"), .. Files(partitions, "leader-epochs"), .. Files(partitions, "*.state"), .. Files(partitions, "clean")],
+            CorruptionTarget.Checkpoints =>
+            [
+                .. Files(partitions, "checkpoint"),
+                .. Files(partitions, "leader-epochs"),
+                .. Files(partitions, "*.state"),
+                .. Files(partitions, "clean"),
+            ],
             CorruptionTarget.RaftLog => Files(metadata, "*.log"),
             CorruptionTarget.Vote => Files(metadata, "raft-state"),
             _ => Files(metadata, "snapshot-*"),
@@ -81,7 +87,14 @@ internal static class DataFiles
     }
 
     /// <summary>Lists matching files, excluding quarantined replicas, which the broker no longer reads.</summary>
-    private static string[] Files(string folder, string pattern) => Directory.Exists(folder)
-        ? [.. Directory.GetFiles(folder, pattern, SearchOption.AllDirectories).Where(static file => !file.Contains(".damaged/", StringComparison.Ordinal)).Order(StringComparer.Ordinal)]
-        : [];
+    private static string[] Files(string folder, string pattern) =>
+        Directory.Exists(folder)
+            ?
+            [
+                .. Directory
+                    .GetFiles(folder, pattern, SearchOption.AllDirectories)
+                    .Where(static file => !file.Contains(".damaged/", StringComparison.Ordinal))
+                    .Order(StringComparer.Ordinal),
+            ]
+            : [];
 }

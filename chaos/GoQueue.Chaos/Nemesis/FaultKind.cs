@@ -37,7 +37,13 @@ internal enum FaultScope
 /// <param name="Name">As on the command line.</param>
 /// <param name="Title">A human-readable description.</param>
 /// <param name="Seconds">The minimum and maximum duration.</param>
-internal sealed record FaultKind(string Name, string Title, FaultScope Scope, (double Least, double Most) Seconds, Func<TestBed, Random, Fault> Make)
+internal sealed record FaultKind(
+    string Name,
+    string Title,
+    FaultScope Scope,
+    (double Least, double Most) Seconds,
+    Func<TestBed, Random, Fault> Make
+)
 {
     public Needs Needs { get; init; }
 
@@ -64,20 +70,27 @@ internal sealed record FaultKind(string Name, string Title, FaultScope Scope, (d
         }
 
         return Hooks is { } deeds && hooks.TryGetValue(deeds.Begin, out string? begin) && hooks.TryGetValue(deeds.End, out string? end)
-            ? this with { Needs = Needs.Nothing, Scope = FaultScope.SomeNodes, Make = (bed, random) => new HookFault(bed, random, begin, end) }
+            ? this with
+            {
+                Needs = Needs.Nothing,
+                Scope = FaultScope.SomeNodes,
+                Make = (bed, random) => new HookFault(bed, random, begin, end),
+            }
             : null;
     }
 
     /// <summary>Returns whether the two faults can run concurrently.</summary>
-    public bool GoesWith(FaultKind other) => (Scope, other.Scope) switch
-    {
-        (FaultScope.Cuts, FaultScope.Roads) or (FaultScope.Roads, FaultScope.Cuts) => false,
-        (FaultScope.Loose or FaultScope.Cuts, _) or (_, FaultScope.Loose or FaultScope.Cuts) => true,
-        (FaultScope.SomeNodes, FaultScope.SomeNodes or FaultScope.DamagedNode) or (FaultScope.DamagedNode, FaultScope.SomeNodes) => FitsWith(other, Math.Max(Nodes, other.Nodes)),
-        (FaultScope.AllNodes, FaultScope.SomeNodes or FaultScope.AllNodes or FaultScope.DamagedNode) => false,
-        (FaultScope.SomeNodes or FaultScope.DamagedNode, FaultScope.AllNodes) => false,
-        _ => Scope != other.Scope,
-    };
+    public bool GoesWith(FaultKind other) =>
+        (Scope, other.Scope) switch
+        {
+            (FaultScope.Cuts, FaultScope.Roads) or (FaultScope.Roads, FaultScope.Cuts) => false,
+            (FaultScope.Loose or FaultScope.Cuts, _) or (_, FaultScope.Loose or FaultScope.Cuts) => true,
+            (FaultScope.SomeNodes, FaultScope.SomeNodes or FaultScope.DamagedNode) or (FaultScope.DamagedNode, FaultScope.SomeNodes) =>
+                FitsWith(other, Math.Max(Nodes, other.Nodes)),
+            (FaultScope.AllNodes, FaultScope.SomeNodes or FaultScope.AllNodes or FaultScope.DamagedNode) => false,
+            (FaultScope.SomeNodes or FaultScope.DamagedNode, FaultScope.AllNodes) => false,
+            _ => Scope != other.Scope,
+        };
 
     private bool FitsWith(FaultKind other, int nodes) => Takes(nodes) + other.Takes(nodes) <= nodes;
 }

@@ -43,13 +43,15 @@ internal static class FileCorruption
 
             using FileStream stream = Open(file, FileAccess.ReadWrite);
             int length = (int)Math.Min(stream.Length, Math.Min(DataFiles.UsedBytes(file), int.MaxValue));
-            return length == 0 ? new FileChange(false, "empty") : method switch
-            {
-                CorruptionMethod.FlipBits => Flip(stream, length, random),
-                CorruptionMethod.Truncate => Truncate(stream, length, random),
-                CorruptionMethod.Zero => Zero(stream, length, random),
-                _ => Swap(stream, file, data, random),
-            };
+            return length == 0
+                ? new FileChange(false, "empty")
+                : method switch
+                {
+                    CorruptionMethod.FlipBits => Flip(stream, length, random),
+                    CorruptionMethod.Truncate => Truncate(stream, length, random),
+                    CorruptionMethod.Zero => Zero(stream, length, random),
+                    _ => Swap(stream, file, data, random),
+                };
         }
         catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -73,14 +75,20 @@ internal static class FileCorruption
             Write(stream, at, [flipped[at]]);
         }
 
-        return new FileChange(flipped.Count > 0 && flipped.All(one => Read(stream, one.Key, 1) is [byte now] && now == one.Value), $"{flipped.Count} bits");
+        return new FileChange(
+            flipped.Count > 0 && flipped.All(one => Read(stream, one.Key, 1) is [byte now] && now == one.Value),
+            $"{flipped.Count} bits"
+        );
     }
 
     private static FileChange Truncate(FileStream stream, int length, Random random)
     {
         long left = random.NextInt64(length);
         stream.SetLength(left);
-        return new FileChange(stream.Length < length || Read(stream, left, (int)(length - left)).All(one => one == 0), $"truncated to {left} bytes");
+        return new FileChange(
+            stream.Length < length || Read(stream, left, (int)(length - left)).All(one => one == 0),
+            $"truncated to {left} bytes"
+        );
     }
 
     private static FileChange Zero(FileStream stream, int length, Random random)
@@ -103,7 +111,13 @@ internal static class FileCorruption
     private static FileChange Swap(FileStream stream, string file, string data, Random random)
     {
         byte[] own = Read(stream, 0, (int)stream.Length);
-        string[] siblings = [.. Directory.GetFiles(data, $"*{Path.GetExtension(file)}", SearchOption.AllDirectories).Where(other => other != file && Path.GetExtension(other) == Path.GetExtension(file) && DataFiles.IsUsed(other)).Order(StringComparer.Ordinal)];
+        string[] siblings =
+        [
+            .. Directory
+                .GetFiles(data, $"*{Path.GetExtension(file)}", SearchOption.AllDirectories)
+                .Where(other => other != file && Path.GetExtension(other) == Path.GetExtension(file) && DataFiles.IsUsed(other))
+                .Order(StringComparer.Ordinal),
+        ];
         random.Shuffle(siblings);
         foreach (string other in siblings)
         {
@@ -120,7 +134,8 @@ internal static class FileCorruption
         return new FileChange(false, "nothing else to swap with");
     }
 
-    private static FileStream Open(string file, FileAccess access) => new(file, FileMode.Open, access, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+    private static FileStream Open(string file, FileAccess access) =>
+        new(file, FileMode.Open, access, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
 
     private static byte[] Read(FileStream stream, long at, int count)
     {

@@ -19,7 +19,9 @@ internal sealed class Flapping(TestBed bed, Random random, Cut cut) : LinkFault(
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Volatile.Read(ref silences) > 0 ? null : $"the node stayed reachable during all {Volatile.Read(ref cuts)} network partitions");
+        Task.FromResult(
+            Volatile.Read(ref silences) > 0 ? null : $"the node stayed reachable during all {Volatile.Read(ref cuts)} network partitions"
+        );
 
     public override async Task EndAsync(CancellationToken cancellationToken)
     {

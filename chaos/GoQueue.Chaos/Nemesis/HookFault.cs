@@ -23,8 +23,23 @@ internal sealed class HookFault(TestBed bed, Random random, string begin, string
 
         foreach (Node other in Bed.Cluster.Nodes.Where(node => node != victim))
         {
-            NodeRestResponse brokers = await Bed.Cluster.Rest.SendAsync(other, HttpMethod.Get, "/v1/admin/brokers", null, WaitTimeout, cancellationToken);
-            if (brokers.IsOk && brokers.Body.GetProperty("brokers").EnumerateArray().Any(broker => broker.GetProperty("node").GetString() == victim.Id && broker.GetProperty("state").GetString() != "online"))
+            NodeRestResponse brokers = await Bed.Cluster.Rest.SendAsync(
+                other,
+                HttpMethod.Get,
+                "/v1/admin/brokers",
+                null,
+                WaitTimeout,
+                cancellationToken
+            );
+            if (
+                brokers.IsOk
+                && brokers
+                    .Body.GetProperty("brokers")
+                    .EnumerateArray()
+                    .Any(broker =>
+                        broker.GetProperty("node").GetString() == victim.Id && broker.GetProperty("state").GetString() != "online"
+                    )
+            )
             {
                 return null;
             }

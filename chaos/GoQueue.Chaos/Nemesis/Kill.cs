@@ -16,7 +16,11 @@ internal sealed class Kill(TestBed bed, Random random, int count) : NodeFault(be
     }
 
     public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(Victims.FirstOrDefault(victim => Processes.IsThere(victim.Node.ProcessId)) is { } alive ? $"process {alive.Node.ProcessId} of {alive.Node.Id} is still running" : null);
+        Task.FromResult(
+            Victims.FirstOrDefault(victim => Processes.IsThere(victim.Node.ProcessId)) is { } alive
+                ? $"process {alive.Node.ProcessId} of {alive.Node.Id} is still running"
+                : null
+        );
 
     protected override Task HealAsync(CancellationToken cancellationToken)
     {

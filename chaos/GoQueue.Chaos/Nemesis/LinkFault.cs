@@ -26,7 +26,8 @@ internal abstract class LinkFault(TestBed bed, Random random, Func<IReadOnlyList
     }
 
     /// <summary>Chooses the first node of the pattern; null keeps the random order.</summary>
-    protected virtual Task<string?> FirstAsync(IReadOnlyList<string> drawn, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+    protected virtual Task<string?> FirstAsync(IReadOnlyList<string> drawn, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>(null);
 
     protected abstract Task InjectAsync(CancellationToken cancellationToken);
 

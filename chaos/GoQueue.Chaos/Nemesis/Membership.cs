@@ -70,8 +70,14 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         try
         {
             await AskAsync(other, HttpMethod.Post, $"/v1/admin/brokers/{leaving.Id}/drain", cancellationToken);
-            await Wait.UntilAsync($"{leaving.Id} has no replicas", StepTimeout, async () =>
-                await Bed.Cluster.TryTopicAsync(other, Bed.Topic, cancellationToken) is { } topic && topic.Partitions.All(partition => !partition.Replicas.Contains(leaving.Id)), cancellationToken);
+            await Wait.UntilAsync(
+                $"{leaving.Id} has no replicas",
+                StepTimeout,
+                async () =>
+                    await Bed.Cluster.TryTopicAsync(other, Bed.Topic, cancellationToken) is { } topic
+                    && topic.Partitions.All(partition => !partition.Replicas.Contains(leaving.Id)),
+                cancellationToken
+            );
             await leaving.StopAsync();
             await AskAsync(other, HttpMethod.Delete, $"/v1/admin/brokers/{leaving.Id}", cancellationToken);
             return null;
@@ -85,10 +91,22 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
     private async Task AskAsync(Node node, HttpMethod method, string path, CancellationToken cancellationToken)
     {
         NodeRestResponse response = new(0, default);
-        await Wait.UntilAsync($"{method} {path}", StepTimeout, async () =>
-        {
-            response = await Bed.Cluster.Rest.SendAsync(node, method, path, method == HttpMethod.Post ? new { } : null, TimeSpan.FromSeconds(10), cancellationToken);
-            return response.IsOk;
-        }, cancellationToken);
+        await Wait.UntilAsync(
+            $"{method} {path}",
+            StepTimeout,
+            async () =>
+            {
+                response = await Bed.Cluster.Rest.SendAsync(
+                    node,
+                    method,
+                    path,
+                    method == HttpMethod.Post ? new { } : null,
+                    TimeSpan.FromSeconds(10),
+                    cancellationToken
+                );
+                return response.IsOk;
+            },
+            cancellationToken
+        );
     }
 }

@@ -54,10 +54,20 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
             {
                 bed.IsDamageDue = windows[i].Faults.Any(static fault => fault.Kind.Scope == FaultScope.DamagedNode);
                 await Task.WhenAll(windows[i].Faults.Select(fault => RunFaultAsync(fault, cancellationToken)));
-                if (windows[i].IsFollowedByRecovery && i + 1 < windows.Count && await Healing.WaitAsync(bed, cancellationToken) is { } wrong)
+                if (
+                    windows[i].IsFollowedByRecovery
+                    && i + 1 < windows.Count
+                    && await Healing.WaitAsync(bed, cancellationToken) is { } wrong
+                )
                 {
                     say($"  NOT RECOVERED: {wrong}");
-                    recorder.Record(HistoryProcess.Harness, EventType.Fail, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, wrong);
+                    recorder.Record(
+                        HistoryProcess.Harness,
+                        EventType.Fail,
+                        Operation.Phase,
+                        new PhaseValue { Phase = RunPhase.Recovered },
+                        wrong
+                    );
                 }
 
                 if (windows[i].IsFollowedByWork && i + 1 < windows.Count)
@@ -195,8 +205,13 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         recorder.Observe(Operation.Nemesis, value);
         if (edge == FaultEdge.Begin)
         {
-            string outcome = seenInstead is null ? "" : isSkipped ? $": not possible now ({seenInstead})" : $": NO EFFECT ({seenInstead})";
-            say($"  {clock.Elapsed.TotalSeconds,6:0.0} s  {planned.Kind.Name} {fault.Target}, {planned.Length.TotalSeconds:0.0} s{outcome}");
+            string outcome =
+                seenInstead is null ? ""
+                : isSkipped ? $": not possible now ({seenInstead})"
+                : $": NO EFFECT ({seenInstead})";
+            say(
+                $"  {clock.Elapsed.TotalSeconds, 6:0.0} s  {planned.Kind.Name} {fault.Target}, {planned.Length.TotalSeconds:0.0} s{outcome}"
+            );
             if (isSkipped)
             {
                 bed.Note($"{planned.Kind.Name} was not possible {clock.Elapsed.TotalSeconds:0} s after the start: {seenInstead}");
@@ -205,7 +220,8 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     }
 
     /// <summary>Returns whether an exception is expected when concurrent faults remove processes and files.</summary>
-    private static bool IsOfHarness(Exception failure) => failure is HarnessException or IOException or UnauthorizedAccessException or InvalidOperationException;
+    private static bool IsOfHarness(Exception failure) =>
+        failure is HarnessException or IOException or UnauthorizedAccessException or InvalidOperationException;
 
     private async Task UntilAsync(TimeSpan at, CancellationToken cancellationToken)
     {
@@ -239,7 +255,11 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
     {
         while (!over.IsCancellationRequested)
         {
-            foreach (TestNodeResources resources in bed.Nodes.Where(testNodeResources => !testNodeResources.Node.IsRunning && !bed.IsTaken(testNodeResources.Node.Id)))
+            foreach (
+                TestNodeResources resources in bed.Nodes.Where(testNodeResources =>
+                    !testNodeResources.Node.IsRunning && !bed.IsTaken(testNodeResources.Node.Id)
+                )
+            )
             {
                 int process = resources.Node.ProcessId;
                 // Check again: a fault may have just released and restarted the node.

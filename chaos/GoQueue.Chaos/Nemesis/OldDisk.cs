@@ -28,7 +28,9 @@ internal sealed class OldDisk(TestBed bed, Random random) : NodeFault(bed, rando
         node.Launch();
         if (!hasJoined)
         {
-            throw new NoFaultTargetException($"{node.Id} did not join with an empty disk within {JoinTimeout.TotalSeconds:0} s, so its previous disk never became stale");
+            throw new NoFaultTargetException(
+                $"{node.Id} did not join with an empty disk within {JoinTimeout.TotalSeconds:0} s, so its previous disk never became stale"
+            );
         }
 
         cameBack = true;

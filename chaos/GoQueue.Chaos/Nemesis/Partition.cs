@@ -6,7 +6,8 @@ namespace GoQueue.Chaos.Nemesis;
 /// A network partition: drops or resets packets on some links. Links to the clients are cut only in the client-to-node direction, which
 /// also stalls the node's traffic.
 /// </summary>
-internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadOnlyList<string>, IEnumerable<DirectedLink>> pattern) : LinkFault(bed, random, pattern)
+internal sealed class Partition(TestBed bed, Random random, Cut cut, Func<IReadOnlyList<string>, IEnumerable<DirectedLink>> pattern)
+    : LinkFault(bed, random, pattern)
 {
     private readonly List<DirectedLink> made = [];
 

@@ -24,6 +24,7 @@ internal static class Processes
             return null;
         }
     }
+
     /// <summary>
     /// Waits for a process to stop, which takes a while if it is starved of CPU. Returns null on success, otherwise its state.
     /// </summary>

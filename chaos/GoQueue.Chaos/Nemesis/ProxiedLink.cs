@@ -21,7 +21,10 @@ internal sealed class ProxiedLink(TestBed bed, Random random, Func<Random, LinkB
         LinkBehavior chosen = manners(Random);
         foreach (DirectedLink link in Links)
         {
-            LinkProxy proxy = new(IPAddress.Parse(Bed.Network.OwnAddress), new IPEndPoint(IPAddress.Parse(Bed.Network.AddressOf(link.To)), Bed[link.To].Node.Ports.Peer));
+            LinkProxy proxy = new(
+                IPAddress.Parse(Bed.Network.OwnAddress),
+                new IPEndPoint(IPAddress.Parse(Bed.Network.AddressOf(link.To)), Bed[link.To].Node.Ports.Peer)
+            );
             proxies.Add(link, proxy);
             await Bed.Cuts.RedirectAsync(link.From, Bed.Network.AddressOf(link.To), Bed.Network.OwnAddress, proxy.Port);
         }

@@ -23,7 +23,10 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
         string[] into = [.. Victims[0].Group!.Into()];
         string probe = Path.Combine(Victims[0].Disk!.Folder, "slow-probe");
         long began = Stopwatch.GetTimestamp();
-        Machine.ToolResult wrote = await Machine.Tool.TryAsync(into[0], [.. into[1..], "dd", "if=/dev/zero", $"of={probe}", "bs=1k", $"count={ProbeKibibytes}", "conv=fdatasync"]);
+        Machine.ToolResult wrote = await Machine.Tool.TryAsync(
+            into[0],
+            [.. into[1..], "dd", "if=/dev/zero", $"of={probe}", "bs=1k", $"count={ProbeKibibytes}", "conv=fdatasync"]
+        );
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         return took >= Slow ? null
             : wrote.IsOk ? $"{ProbeKibibytes} KiB were flushed on the disk of {Target} in {took.TotalMilliseconds:0} ms"

@@ -61,7 +61,20 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
     {
         Target = $"outbound traffic of {Victim}, {kilobits} kbit/s";
         await TcAsync("qdisc", "delete", "dev", PrivateNetwork.LinkInside, "root");
-        ToolResult result = await TcAsync("qdisc", "add", "dev", PrivateNetwork.LinkInside, "root", "tbf", "rate", $"{kilobits}kbit", "burst", "16kb", "latency", "400ms");
+        ToolResult result = await TcAsync(
+            "qdisc",
+            "add",
+            "dev",
+            PrivateNetwork.LinkInside,
+            "root",
+            "tbf",
+            "rate",
+            $"{kilobits}kbit",
+            "burst",
+            "16kb",
+            "latency",
+            "400ms"
+        );
         if (!result.IsOk)
         {
             throw new HarnessException($"tc in the network of {Victim}: {result.Errors.Trim()}");
@@ -79,7 +92,9 @@ internal sealed class SlowLink(TestBed bed, Random random) : LinkFault(bed, rand
         return Number(words, dropped) + Number(words, late);
     }
 
-    private static long Number(string[] words, int at) => at >= 0 && at + 1 < words.Length && long.TryParse(words[at + 1], out long number) ? number : 0;
+    private static long Number(string[] words, int at) =>
+        at >= 0 && at + 1 < words.Length && long.TryParse(words[at + 1], out long number) ? number : 0;
 
-    private Task<ToolResult> TcAsync(params string[] arguments) => Tool.TryAsync("nsenter", [.. Bed.Network.Into(Victim).Skip(1), "tc", .. arguments]);
+    private Task<ToolResult> TcAsync(params string[] arguments) =>
+        Tool.TryAsync("nsenter", [.. Bed.Network.Into(Victim).Skip(1), "tc", .. arguments]);
 }

@@ -12,7 +12,14 @@ namespace GoQueue.Chaos.Nemesis;
 internal sealed record TestNodeResources(Node Node, LoopDisk? Disk, ControlGroup? Group, string? ClockFile);
 
 /// <summary>The cluster under test and its system resources.</summary>
-internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cuts, IReadOnlyList<TestNodeResources> grounds, string damagedNode, string topic)
+internal sealed class TestBed(
+    Cluster cluster,
+    PrivateNetwork? network,
+    Cuts? cuts,
+    IReadOnlyList<TestNodeResources> grounds,
+    string damagedNode,
+    string topic
+)
 {
     private readonly ConcurrentQueue<string> notes = new();
     private readonly ConcurrentDictionary<string, byte> damagedFiles = new(StringComparer.Ordinal);
@@ -80,7 +87,11 @@ internal sealed class TestBed(Cluster cluster, PrivateNetwork? network, Cuts? cu
 
             TestNodeResources[] chosen =
             [
-                .. order.Where(id => !taken.Contains(id)).OrderBy(id => SparesDamagedNode && (count > 1 || IsDamageDue) && id == damagedNode).Take(count).Select(id => this[id]),
+                .. order
+                    .Where(id => !taken.Contains(id))
+                    .OrderBy(id => SparesDamagedNode && (count > 1 || IsDamageDue) && id == damagedNode)
+                    .Take(count)
+                    .Select(id => this[id]),
             ];
             taken.UnionWith(chosen.Select(ground => ground.Node.Id));
             return chosen;

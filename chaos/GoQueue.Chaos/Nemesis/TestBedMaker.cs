@@ -14,7 +14,8 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 /// <param name="settings">For all nodes, KEY=VALUE each.</param>
 /// <param name="hasKafka">Whether to enable the Kafka listeners.</param>
-internal sealed class TestBedMaker(string bin, string folder, RunName name, Needs needs, IReadOnlyList<string> settings, bool hasKafka) : ITestBedMaker
+internal sealed class TestBedMaker(string bin, string folder, RunName name, Needs needs, IReadOnlyList<string> settings, bool hasKafka)
+    : ITestBedMaker
 {
     private const int DiskMebibytes = 384;
     private const int KafkaPort = 9092;
@@ -24,7 +25,11 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
     /// Reduces tiered JIT recompilation, which took half the CPU time of short-lived nodes. The runtime parses the call count as
     /// hexadecimal.
     /// </summary>
-    private static readonly Dictionary<string, string> ShortLived = new() { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "2000" };
+    private static readonly Dictionary<string, string> ShortLived = new()
+    {
+        ["DOTNET_TieredPGO"] = "0",
+        ["DOTNET_TC_CallCountThreshold"] = "2000",
+    };
 
     private readonly List<LoopDisk> disks = [];
     private readonly List<ControlGroup> groups = [];
@@ -66,7 +71,14 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
                 TestNodeResources testNodeResources = await MakeGroundAsync($"n{next++.ToString(CultureInfo.InvariantCulture)}");
                 Node node = testNodeResources.Node;
                 cluster.Add(node);
-                node.Arguments = ["--peers", cluster.Peers([.. grounds.Select(other => other.Node), node]), "--cluster-id", cluster.Id, .. node.Arguments];
+                node.Arguments =
+                [
+                    "--peers",
+                    cluster.Peers([.. grounds.Select(other => other.Node), node]),
+                    "--cluster-id",
+                    cluster.Id,
+                    .. node.Arguments,
+                ];
                 await node.StartAsync(stop);
                 return node;
             },
@@ -151,12 +163,24 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         {
             Through = through,
             Arguments = ["--rack", id, .. Scrubs.Arguments, .. settings.SelectMany(static setting => new[] { "--set", setting })],
-            Variables = clock is null ? ShortLived : new Dictionary<string, string>([.. ShortLived, .. WallClock.Variables(clockLibrary!, clock)]),
+            Variables = clock is null
+                ? ShortLived
+                : new Dictionary<string, string>([.. ShortLived, .. WallClock.Variables(clockLibrary!, clock)]),
         };
         return new TestNodeResources(node, disk, group, clock);
     }
 
     private async Task<string?> AddressAsync(string id) => network is null ? null : await network.AddAsync(id);
 
-    private NodePorts NodePortsOf(string? address) => address is null ? NodePorts.Take() with { Kafka = hasKafka ? LoopbackPorts.Take() : 0 } : InsidePorts with { Host = address, Kafka = hasKafka ? KafkaPort : 0 };
+    private NodePorts NodePortsOf(string? address) =>
+        address is null
+            ? NodePorts.Take() with
+            {
+                Kafka = hasKafka ? LoopbackPorts.Take() : 0,
+            }
+            : InsidePorts with
+            {
+                Host = address,
+                Kafka = hasKafka ? KafkaPort : 0,
+            };
 }

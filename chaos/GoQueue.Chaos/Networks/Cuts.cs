@@ -27,24 +27,28 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
     /// <summary>Installs the empty nftables rule set in a node's namespace.</summary>
     /// <param name="node">The node.</param>
     /// <param name="peerPort">The peer port, whose outgoing connections can be redirected (<see cref="RedirectAsync"/>).</param>
-    public Task PrepareAsync(string node, int peerPort) => ApplyAsync(node, $$"""
-        table inet {{Table}} {
-          set dropped { type ipv4_addr; }
-          set severed { type ipv4_addr; }
-          chain arriving {
-            type filter hook input priority 0; policy accept;
-            ip saddr @dropped counter drop
-            ip saddr @severed meta l4proto tcp counter reject with tcp reset
-          }
-        }
-        table ip {{Table}}roads {
-          map roads { type ipv4_addr : ipv4_addr . inet_service; }
-          chain leaving {
-            type nat hook output priority -100; policy accept;
-            tcp dport {{peerPort}} dnat ip to ip daddr map @roads
-          }
-        }
-        """);
+    public Task PrepareAsync(string node, int peerPort) =>
+        ApplyAsync(
+            node,
+            $$"""
+            table inet {{Table}} {
+              set dropped { type ipv4_addr; }
+              set severed { type ipv4_addr; }
+              chain arriving {
+                type filter hook input priority 0; policy accept;
+                ip saddr @dropped counter drop
+                ip saddr @severed meta l4proto tcp counter reject with tcp reset
+              }
+            }
+            table ip {{Table}}roads {
+              map roads { type ipv4_addr : ipv4_addr . inet_service; }
+              chain leaving {
+                type nat hook output priority -100; policy accept;
+                tcp dport {{peerPort}} dnat ip to ip daddr map @roads
+              }
+            }
+            """
+        );
 
     /// <summary>Blocks packets from an address to a node.</summary>
     public Task CutAsync(Cut kind, string fromAddress, string toNode) => CountAsync(kind, fromAddress, toNode, 1);
@@ -57,16 +61,23 @@ internal sealed class Cuts(PrivateNetwork network) : IDisposable
         ApplyAsync(node, $"add element ip {Table}roads roads {{ {toAddress} : {viaAddress} . {viaPort} }}");
 
     /// <summary>Removes a redirection.</summary>
-    public Task RemoveRedirectAsync(string node, string toAddress) => ApplyAsync(node, $"delete element ip {Table}roads roads {{ {toAddress} }}");
+    public Task RemoveRedirectAsync(string node, string toAddress) =>
+        ApplyAsync(node, $"delete element ip {Table}roads roads {{ {toAddress} }}");
 
     /// <summary>Ends the connections that the node has with a peer now; both ends see a reset.</summary>
-    public Task BreakAsync(string node, string peerAddress) => Tool.TryAsync("nsenter", [.. network.Into(node).Skip(1), "ss", "-K", "dst", peerAddress]);
+    public Task BreakAsync(string node, string peerAddress) =>
+        Tool.TryAsync("nsenter", [.. network.Into(node).Skip(1), "ss", "-K", "dst", peerAddress]);
 
     /// <summary>How many packets the rule of this kind has caught at the node so far.</summary>
     public async Task<long> CaughtAsync(Cut kind, string node)
     {
-        ToolResult listing = await Tool.TryAsync("nsenter", [.. network.Into(node).Skip(1), "nft", "list", "chain", "inet", Table, "arriving"]);
-        string? rule = listing.Output.Split('\n').FirstOrDefault(line => line.Contains(kind == Cut.Drop ? "@dropped" : "@severed", StringComparison.Ordinal));
+        ToolResult listing = await Tool.TryAsync(
+            "nsenter",
+            [.. network.Into(node).Skip(1), "nft", "list", "chain", "inet", Table, "arriving"]
+        );
+        string? rule = listing
+            .Output.Split('\n')
+            .FirstOrDefault(line => line.Contains(kind == Cut.Drop ? "@dropped" : "@severed", StringComparison.Ordinal));
         string[] words = rule?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
         int at = Array.IndexOf(words, "packets");
         return at >= 0 && at + 1 < words.Length && long.TryParse(words[at + 1], out long packets) ? packets : 0;

@@ -163,7 +163,8 @@ internal sealed class LinkProxy : IAsyncDisposable
         await Task.WhenAll([.. receiving, .. delivering]);
     }
 
-    private static Channel<(byte[] Piece, long At)> Pieces() => Channel.CreateBounded<(byte[] Piece, long At)>(new BoundedChannelOptions(MaxHeld) { SingleReader = true });
+    private static Channel<(byte[] Piece, long At)> Pieces() =>
+        Channel.CreateBounded<(byte[] Piece, long At)>(new BoundedChannelOptions(MaxHeld) { SingleReader = true });
 
     private async Task ReceiveAsync(Socket from, ChannelWriter<(byte[] Piece, long At)> pieces)
     {
@@ -175,7 +176,8 @@ internal sealed class LinkProxy : IAsyncDisposable
                 await pieces.WriteAsync((buffer[..count], Stopwatch.GetTimestamp()), stop.Token);
             }
         }
-        catch (Exception failure) when (failure is SocketException or OperationCanceledException or ObjectDisposedException or ChannelClosedException)
+        catch (Exception failure)
+            when (failure is SocketException or OperationCanceledException or ObjectDisposedException or ChannelClosedException)
         {
             // This direction has closed.
         }
@@ -212,7 +214,7 @@ internal sealed class LinkProxy : IAsyncDisposable
                     await Task.Delay(now.IsStalled || left > Look ? Look : TimeSpan.FromMilliseconds(1), stop.Token);
                 }
 
-                for (int sent = 0; sent < piece.Length;)
+                for (int sent = 0; sent < piece.Length; )
                 {
                     sent += await to.SendAsync(piece.AsMemory(sent), stop.Token);
                 }

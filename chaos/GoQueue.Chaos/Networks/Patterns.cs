@@ -31,10 +31,12 @@ internal static class Patterns
     }
 
     /// <summary>Cuts the first node's outbound links.</summary>
-    public static IEnumerable<DirectedLink> Mute(IReadOnlyList<string> nodes) => nodes.Skip(1).Select(other => new DirectedLink(nodes[0], other));
+    public static IEnumerable<DirectedLink> Mute(IReadOnlyList<string> nodes) =>
+        nodes.Skip(1).Select(other => new DirectedLink(nodes[0], other));
 
     /// <summary>Cuts the first node's inbound links.</summary>
-    public static IEnumerable<DirectedLink> Deaf(IReadOnlyList<string> nodes) => nodes.Skip(1).Select(other => new DirectedLink(other, nodes[0]));
+    public static IEnumerable<DirectedLink> Deaf(IReadOnlyList<string> nodes) =>
+        nodes.Skip(1).Select(other => new DirectedLink(other, nodes[0]));
 
     /// <summary>One link, one way.</summary>
     public static IEnumerable<DirectedLink> OneWay(IReadOnlyList<string> nodes) => [new DirectedLink(nodes[0], nodes[1])];

@@ -88,7 +88,10 @@ internal sealed class PrivateNetwork : IAsyncDisposable
                 done.SetException(failure);
             }
         })
-        { IsBackground = true, Name = $"network of {node}" };
+        {
+            IsBackground = true,
+            Name = $"network of {node}",
+        };
         thread.Start();
         return done.Task;
     }
@@ -114,10 +117,14 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     /// <summary>A /24 of 10.213.0.0/16 in which this machine has no address.</summary>
     private static string FreePrefix()
     {
-        HashSet<string> taken = [.. NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(link => link.GetIPProperties().UnicastAddresses)
-            .Where(address => address.Address.AddressFamily == AddressFamily.InterNetwork)
-            .Select(address => address.Address.ToString())];
+        HashSet<string> taken =
+        [
+            .. NetworkInterface
+                .GetAllNetworkInterfaces()
+                .SelectMany(link => link.GetIPProperties().UnicastAddresses)
+                .Where(address => address.Address.AddressFamily == AddressFamily.InterNetwork)
+                .Select(address => address.Address.ToString()),
+        ];
         for (int third = FirstThird; third <= LastThird; third++)
         {
             string prefix = $"10.213.{((third + Environment.ProcessId) % (LastThird - FirstThird + 1)) + FirstThird}.";

@@ -42,6 +42,8 @@ internal static class Reach
         }
 
         int error = (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
-        return error == 0 ? Reached.Connected : error is (int)SocketError.TimedOut or 110 or (int)SocketError.HostUnreachable ? Reached.Silence : Reached.Refused;
+        return error == 0 ? Reached.Connected
+            : error is (int)SocketError.TimedOut or 110 or (int)SocketError.HostUnreachable ? Reached.Silence
+            : Reached.Refused;
     }
 }

@@ -27,9 +27,12 @@ internal sealed class DelayedDrain(TestBed bed, WorkloadPlan plan, IHistoryRecor
         do
         {
             await Task.Delay(Between, cancellationToken);
-            left = await bed.Cluster.Rest.GetAsync(bed.Cluster.Serving(), $"/v1/topics/{plan.Topic}/delayed?limit={MaxListed}", cancellationToken);
-        }
-        while ((!left.IsOk || left.Body.GetProperty("count").GetInt64() > 0) && Stopwatch.GetElapsedTime(began) < Bound);
+            left = await bed.Cluster.Rest.GetAsync(
+                bed.Cluster.Serving(),
+                $"/v1/topics/{plan.Topic}/delayed?limit={MaxListed}",
+                cancellationToken
+            );
+        } while ((!left.IsOk || left.Body.GetProperty("count").GetInt64() > 0) && Stopwatch.GetElapsedTime(began) < Bound);
 
         if (!left.IsOk)
         {
@@ -43,6 +46,9 @@ internal sealed class DelayedDrain(TestBed bed, WorkloadPlan plan, IHistoryRecor
             bed.Note($"{pending.Length} delayed messages are left after {Bound.TotalSeconds:0} s");
         }
 
-        recorder.Observe(Operation.DelayedState, new DelayedStateValue { Topic = plan.Topic, Pending = [.. pending.Select(static record => record.Message).OfType<MessageId>()] });
+        recorder.Observe(
+            Operation.DelayedState,
+            new DelayedStateValue { Topic = plan.Topic, Pending = [.. pending.Select(static record => record.Message).OfType<MessageId>()] }
+        );
     }
 }

@@ -37,11 +37,16 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         string? unread = null;
         foreach (string node in topic.Partitions.SelectMany(partition => partition.Replicas).Distinct().Order(StringComparer.Ordinal))
         {
-            unread ??= await ReadAsync(node, [.. topic.Partitions.Where(partition => partition.Replicas.Contains(node)).Select(partition => partition.Partition)], cancellationToken);
+            unread ??= await ReadAsync(
+                node,
+                [.. topic.Partitions.Where(partition => partition.Replicas.Contains(node)).Select(partition => partition.Partition)],
+                cancellationToken
+            );
         }
 
         // Brokers keep writing internal records, so reread any replica that ended before the others.
-        Dictionary<int, long> ends = logs.GroupBy(static log => log.Partition).ToDictionary(static all => all.Key, static all => all.Max(static log => log.End));
+        Dictionary<int, long> ends = logs.GroupBy(static log => log.Partition)
+            .ToDictionary(static all => all.Key, static all => all.Max(static log => log.End));
         for (int i = 0; i < Repeats && unread is null && logs.Exists(log => log.End < ends[log.Partition]); i++)
         {
             Log behind = logs.First(log => log.End < ends[log.Partition]);
@@ -58,7 +63,12 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         foreach (Log log in logs)
         {
             // Files can be read only if the node's data directory is known.
-            Record(log, dataOf.TryGetValue(log.Node, out string? data) ? ReadFiles(log, Path.Combine(data, "partitions", $"{topicId}-{log.Partition}")) : null);
+            Record(
+                log,
+                dataOf.TryGetValue(log.Node, out string? data)
+                    ? ReadFiles(log, Path.Combine(data, "partitions", $"{topicId}-{log.Partition}"))
+                    : null
+            );
         }
     }
 
@@ -102,8 +112,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
                 Batches = isLast ? batches : null,
             };
             recorder.Observe(Operation.FinalRead, value, log.Node);
-        }
-        while (from < log.Records.Count);
+        } while (from < log.Records.Count);
     }
 
     /// <summary>Reads one node's replicas. Returns the error, if any.</summary>
@@ -114,7 +123,8 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
             logs.AddRange(await ReadAllAsync(node, partitions, cancellationToken));
             return null;
         }
-        catch (Exception failure) when (failure is GoQueueException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is GoQueueException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return $"{node}: {failure.Message}";
         }
@@ -125,8 +135,18 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(WaitTimeout);
         Dictionary<int, Log> byPartition = partitions.ToDictionary(partition => partition, partition => new Log(node, partition, []));
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-final" });
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = plan.Topic, Partitions = partitions, Rack = node, StopAtEnd = true });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-final" }
+        );
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = plan.Topic,
+                Partitions = partitions,
+                Rack = node,
+                StopAtEnd = true,
+            }
+        );
         await foreach (MessageBatch batch in consumer.ReadBatchesAsync(limit.Token))
         {
             Log log = byPartition[batch.Partition];

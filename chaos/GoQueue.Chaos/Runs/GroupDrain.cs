@@ -31,14 +31,40 @@ internal sealed class GroupDrain(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         {
             RecordingQueueClient client = new(nodes, plan, recorder, "drain");
             long stuck = await EmptyAsync(plan.SharedGroup, () => TakeAsync(client), cancellationToken);
-            recorder.Observe(Operation.DeadLetters, new DeadLettersValue { Topic = plan.Topic, Group = plan.SharedGroup, Messages = await DeadLettersAsync(cancellationToken) });
-            recorder.Observe(Operation.QueueState, new QueueStateValue { Topic = plan.Topic, Group = plan.SharedGroup, Messages = [], Stuck = stuck });
+            recorder.Observe(
+                Operation.DeadLetters,
+                new DeadLettersValue
+                {
+                    Topic = plan.Topic,
+                    Group = plan.SharedGroup,
+                    Messages = await DeadLettersAsync(cancellationToken),
+                }
+            );
+            recorder.Observe(
+                Operation.QueueState,
+                new QueueStateValue
+                {
+                    Topic = plan.Topic,
+                    Group = plan.SharedGroup,
+                    Messages = [],
+                    Stuck = stuck,
+                }
+            );
         }
 
         if (plan.Chosen.Contains("group"))
         {
             long stuck = await EmptyAsync(plan.ExclusiveGroup, () => Task.Delay(Wait, cancellationToken), cancellationToken);
-            recorder.Observe(Operation.QueueState, new QueueStateValue { Topic = plan.Topic, Group = plan.ExclusiveGroup, Messages = [], Stuck = stuck });
+            recorder.Observe(
+                Operation.QueueState,
+                new QueueStateValue
+                {
+                    Topic = plan.Topic,
+                    Group = plan.ExclusiveGroup,
+                    Messages = [],
+                    Stuck = stuck,
+                }
+            );
         }
     }
 
@@ -105,8 +131,12 @@ internal sealed class GroupDrain(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     private async Task<IReadOnlyList<MessageId>> DeadLettersAsync(CancellationToken cancellationToken)
     {
         List<MessageId> deadLetters = [];
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-letters" });
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = GoQueueDeadLetters.TopicOf(plan.Topic), StopAtEnd = true });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-letters" }
+        );
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions { Topic = GoQueueDeadLetters.TopicOf(plan.Topic), StopAtEnd = true }
+        );
         try
         {
             await foreach (ConsumedMessage message in consumer.ReadAsync(cancellationToken))
@@ -132,28 +162,46 @@ internal sealed class GroupDrain(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         public static GroupView Read(JsonElement group, WorkloadPlan plan)
         {
             JsonElement[] partitions = [.. group.GetProperty("partitions").EnumerateArray()];
-            bool isWhole = partitions.Length == plan.Partitions && !partitions.Any(static one => one.TryGetProperty("error", out JsonElement error) && error.ValueKind != JsonValueKind.Null);
+            bool isWhole =
+                partitions.Length == plan.Partitions
+                && !partitions.Any(static one =>
+                    one.TryGetProperty("error", out JsonElement error) && error.ValueKind != JsonValueKind.Null
+                );
             return new GroupView(
                 isWhole ? partitions.Sum(static one => one.GetProperty("lag").GetInt64()) : null,
                 [.. partitions.Select(one => At(one, plan) with { Offset = CommittedOf(one) })],
-                group.GetRawText());
+                group.GetRawText()
+            );
         }
 
-        public static GroupStateValue StateOf(JsonElement group, WorkloadPlan plan) => new()
-        {
-            Group = group.GetProperty("group").GetString()!,
-            Generation = group.GetProperty("epoch").GetInt64(),
-            Members = [.. group.GetProperty("members").EnumerateArray().Select(member => new MemberState
+        public static GroupStateValue StateOf(JsonElement group, WorkloadPlan plan) =>
+            new()
             {
-                Member = member.GetProperty("member").GetString()!, Partitions = [.. member.GetProperty("assignment").EnumerateArray().Select(one => At(one, plan))],
-            })],
-            Partitions = [.. group.GetProperty("partitions").EnumerateArray().Select(one => At(one, plan))],
-        };
+                Group = group.GetProperty("group").GetString()!,
+                Generation = group.GetProperty("epoch").GetInt64(),
+                Members =
+                [
+                    .. group
+                        .GetProperty("members")
+                        .EnumerateArray()
+                        .Select(member => new MemberState
+                        {
+                            Member = member.GetProperty("member").GetString()!,
+                            Partitions = [.. member.GetProperty("assignment").EnumerateArray().Select(one => At(one, plan))],
+                        }),
+                ],
+                Partitions = [.. group.GetProperty("partitions").EnumerateArray().Select(one => At(one, plan))],
+            };
 
         /// <summary>Returns the committed offset, or null for 0, which a group reports before its first commit.</summary>
         private static long? CommittedOf(JsonElement partition) =>
-            partition.TryGetProperty("committed", out JsonElement offset) && offset.ValueKind == JsonValueKind.Number && offset.GetInt64() > 0 ? offset.GetInt64() : null;
+            partition.TryGetProperty("committed", out JsonElement offset)
+            && offset.ValueKind == JsonValueKind.Number
+            && offset.GetInt64() > 0
+                ? offset.GetInt64()
+                : null;
 
-        private static PartitionPosition At(JsonElement partition, WorkloadPlan plan) => new() { Topic = plan.Topic, Partition = partition.GetProperty("partition").GetInt32() };
+        private static PartitionPosition At(JsonElement partition, WorkloadPlan plan) =>
+            new() { Topic = plan.Topic, Partition = partition.GetProperty("partition").GetInt32() };
     }
 }

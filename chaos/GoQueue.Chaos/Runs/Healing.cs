@@ -18,7 +18,11 @@ internal static class Healing
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
-            foreach (TestNodeResources resources in bed.Nodes.Where(testNodeResources => bed.WasDamaged(testNodeResources.Node.Id) && CorruptionFault.HasMetadataLogFailed(testNodeResources.Node)))
+            foreach (
+                TestNodeResources resources in bed.Nodes.Where(testNodeResources =>
+                    bed.WasDamaged(testNodeResources.Node.Id) && CorruptionFault.HasMetadataLogFailed(testNodeResources.Node)
+                )
+            )
             {
                 await CorruptionFault.RepairAsync(bed, resources.Node, cancellationToken);
             }
@@ -53,13 +57,23 @@ internal static class Healing
                 return topic is null ? $"{node.Id} does not describe the topic" : topic.ToString();
             }
 
-            NodeRestResponse quorum = await bed.Cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/quorum", null, WaitTimeout, cancellationToken);
+            NodeRestResponse quorum = await bed.Cluster.Rest.SendAsync(
+                node,
+                HttpMethod.Get,
+                "/v1/admin/quorum",
+                null,
+                WaitTimeout,
+                cancellationToken
+            );
             if (!quorum.IsOk || quorum.Text("leader") is not { Length: > 0 })
             {
                 return $"{node.Id} knows no leader of the quorum: {quorum}";
             }
 
-            int voters = quorum.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() == "voter");
+            int voters = quorum
+                .Body.GetProperty("members")
+                .EnumerateArray()
+                .Count(member => member.GetProperty("role").GetString() == "voter");
             if (voters < ((Math.Min(bed.Nodes.Count, 5) - 1) | 1)) // the controller keeps an odd number of voters
             {
                 return $"{voters} of {bed.Nodes.Count} nodes vote";

@@ -15,13 +15,26 @@ internal static class RunReports
     /// <summary>Rereads the history for the charts, writes the trial's report and returns its entry for the run's report.</summary>
     public static TrialReport WriteTrial(TrialVerdict verdict)
     {
-        TrialReport trial = TrialReader.Read(verdict.Outcome.Trial.Name, verdict.Outcome.HistoryFile, verdict.Verdict, verdict.Outcome.Folder) with
+        TrialReport trial = TrialReader.Read(
+            verdict.Outcome.Trial.Name,
+            verdict.Outcome.HistoryFile,
+            verdict.Verdict,
+            verdict.Outcome.Folder
+        ) with
         {
             Valid = verdict.Valid,
-            Reasons = [.. verdict.Outcome.Crashes, .. verdict.Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(), .. verdict.Verdict.Reasons],
+            Reasons =
+            [
+                .. verdict.Outcome.Crashes,
+                .. verdict.Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(),
+                .. verdict.Verdict.Reasons,
+            ],
             Notes = [.. verdict.Notes],
         };
-        ReportPage.Write(RunOf(trial.Name, [trial with { HistoryFile = Path.GetFileName(verdict.Outcome.HistoryFile) }], [], null), Path.Combine(verdict.Outcome.Folder, FileName));
+        ReportPage.Write(
+            RunOf(trial.Name, [trial with { HistoryFile = Path.GetFileName(verdict.Outcome.HistoryFile) }], [], null),
+            Path.Combine(verdict.Outcome.Folder, FileName)
+        );
         return trial with { HistoryFile = Path.Combine(trial.Name, Path.GetFileName(verdict.Outcome.HistoryFile)) };
     }
 

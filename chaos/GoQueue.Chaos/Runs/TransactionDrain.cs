@@ -21,7 +21,9 @@ internal static class TransactionDrain
             return;
         }
 
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-ends" });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-ends" }
+        );
         long began = Stopwatch.GetTimestamp();
         while (await FindAsync(client, plan.Topic, cancellationToken) is { } open)
         {
@@ -40,8 +42,12 @@ internal static class TransactionDrain
     {
         try
         {
-            OpenTransaction? open = (await client.Transactions.ListAsync(cancellationToken)).FirstOrDefault(one => one.Stage != TransactionStage.Empty && one.Partitions.Any(partition => partition.Topic == topic));
-            return open is null ? null : $"transaction {open.TransactionalId} is {open.Stage}, {open.Age.TotalSeconds:0} s old with a timeout of {open.Timeout.TotalSeconds:0} s";
+            OpenTransaction? open = (await client.Transactions.ListAsync(cancellationToken)).FirstOrDefault(one =>
+                one.Stage != TransactionStage.Empty && one.Partitions.Any(partition => partition.Topic == topic)
+            );
+            return open is null
+                ? null
+                : $"transaction {open.TransactionalId} is {open.Stage}, {open.Age.TotalSeconds:0} s old with a timeout of {open.Timeout.TotalSeconds:0} s";
         }
         catch (GoQueueException failure)
         {

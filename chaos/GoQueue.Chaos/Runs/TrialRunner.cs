@@ -17,14 +17,29 @@ namespace GoQueue.Chaos.Runs;
 /// <param name="Events">The number of history events.</param>
 /// <param name="Crashes">Descriptions of unexpected node exits.</param>
 /// <param name="IsWhole">Whether the trial completed without an interruption or a harness failure.</param>
-internal sealed record TrialOutcome(Trial Trial, string Folder, string HistoryFile, long Events, IReadOnlyList<string> Crashes, IReadOnlyList<string> Notes, bool IsWhole, string? Failure)
+internal sealed record TrialOutcome(
+    Trial Trial,
+    string Folder,
+    string HistoryFile,
+    long Events,
+    IReadOnlyList<string> Crashes,
+    IReadOnlyList<string> Notes,
+    bool IsWhole,
+    string? Failure
+)
 {
     /// <summary>Messages that the clients would have sent at their rate, had nothing stopped them.</summary>
     public long DueSends { get; init; }
 }
 
 /// <summary>Runs one trial on one cluster: workloads, faults, recovery, final reads and file checks.</summary>
-internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, WorkloadPlan plan, int nodes, IReadOnlyList<string> settings, Action<string> say)
+internal sealed class TrialRunner(
+    Func<Trial, string, ITestBedMaker> makerOf,
+    WorkloadPlan plan,
+    int nodes,
+    IReadOnlyList<string> settings,
+    Action<string> say
+)
 {
     /// <summary>Name of the history in the folder of a trial.</summary>
     public const string HistoryFile = "history.jsonl";
@@ -87,10 +102,20 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             await maker.DisposeAsync();
         }
 
-        return new TrialOutcome(trial, folder, historyFile, history.Count, nemesis?.Crashes ?? [], bed?.Notes ?? [], isWhole, failure) { DueSends = (long)dueSends };
+        return new TrialOutcome(trial, folder, historyFile, history.Count, nemesis?.Crashes ?? [], bed?.Notes ?? [], isWhole, failure)
+        {
+            DueSends = (long)dueSends,
+        };
     }
 
-    private async Task RunAsync(Trial trial, TestBed bed, NemesisRunner nemesis, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
+    private async Task RunAsync(
+        Trial trial,
+        TestBed bed,
+        NemesisRunner nemesis,
+        WorkloadPlan work,
+        HistoryWriter history,
+        CancellationToken cancellationToken
+    )
     {
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Workload });
         long started = Stopwatch.GetTimestamp();
@@ -103,15 +128,31 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
             history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Healed });
             long healed = Stopwatch.GetTimestamp();
             wrong = await Healing.WaitAsync(bed, cancellationToken);
-            history.Record(HistoryProcess.Harness, wrong is null ? EventType.Ok : EventType.Fail, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, wrong);
-            say(wrong is null ? $"  recovered {Stopwatch.GetElapsedTime(healed).TotalSeconds:0.0} s after the last fault" : $"  NOT RECOVERED: {wrong}");
+            history.Record(
+                HistoryProcess.Harness,
+                wrong is null ? EventType.Ok : EventType.Fail,
+                Operation.Phase,
+                new PhaseValue { Phase = RunPhase.Recovered },
+                wrong
+            );
+            say(
+                wrong is null
+                    ? $"  recovered {Stopwatch.GetElapsedTime(healed).TotalSeconds:0.0} s after the last fault"
+                    : $"  NOT RECOVERED: {wrong}"
+            );
             if (wrong is null && bed.Nodes.Any(resources => bed.WasDamaged(resources.Node.Id)))
             {
                 await Scrubs.WaitAsync(bed, cancellationToken);
                 wrong = await Healing.WaitAsync(bed, cancellationToken); // what the scrub found is replaced
                 if (wrong is not null)
                 {
-                    history.Record(HistoryProcess.Harness, EventType.Fail, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, wrong);
+                    history.Record(
+                        HistoryProcess.Harness,
+                        EventType.Fail,
+                        Operation.Phase,
+                        new PhaseValue { Phase = RunPhase.Recovered },
+                        wrong
+                    );
                     say($"  NOT RECOVERED after the scrub: {wrong}");
                 }
             }
@@ -144,7 +185,12 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
 
         await DumpAsync(bed, work, history, cancellationToken);
         await StopAsync(bed);
-        topics.ForEach(topic => topic.Reads.Record(bed.Cluster.Nodes.Where(node => !node.IsRemote).ToDictionary(node => node.Id, node => node.Data), topic.TopicId));
+        topics.ForEach(topic =>
+            topic.Reads.Record(
+                bed.Cluster.Nodes.Where(node => !node.IsRemote).ToDictionary(node => node.Id, node => node.Data),
+                topic.TopicId
+            )
+        );
         if (unread is not null)
         {
             throw new HarnessException($"the final read was incomplete: {unread}");
@@ -156,18 +202,33 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     /// <summary>Checks that every partition accepts and delivers a message.</summary>
     private static async Task ProbeAsync(TestBed bed, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-probe" });
-        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = ProbeTimeout, MaxBlock = ProbeTimeout });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = string.Join(',', bed.Cluster.Endpoints), ClientId = "chaos-probe" }
+        );
+        await using GoQueueProducer producer = client.CreateProducer(
+            new ProducerOptions { DeliveryTimeout = ProbeTimeout, MaxBlock = ProbeTimeout }
+        );
         ClientProcess process = new(history);
         for (int partition = 0; partition < work.Partitions; partition++)
         {
             MessageId message = process.NextMessage();
-            SendValue value = new() { Topic = work.Topic, Partition = partition, Records = [new HistoryRecord(null, message)], IsIdempotent = true, Producer = "probe" };
+            SendValue value = new()
+            {
+                Topic = work.Topic,
+                Partition = partition,
+                Records = [new HistoryRecord(null, message)],
+                IsIdempotent = true,
+                Producer = "probe",
+            };
             process.Invoke(Operation.Send, value);
             ProbeValue probe = new() { Topic = work.Topic, Partition = partition };
             try
             {
-                DeliveryReport report = await producer.SendAsync(work.Topic, new ProducerMessage(null, MessageBody.Create(message, work.Bytes)) { Partition = partition }, cancellationToken);
+                DeliveryReport report = await producer.SendAsync(
+                    work.Topic,
+                    new ProducerMessage(null, MessageBody.Create(message, work.Bytes)) { Partition = partition },
+                    cancellationToken
+                );
                 process.Ok(Operation.Send, value with { Records = [new HistoryRecord(report.Offset < 0 ? null : report.Offset, message)] });
                 history.Observe(Operation.Probe, probe);
             }
@@ -202,12 +263,20 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
     /// <summary>
     /// Records this run's topics as a node lists them, while no client changes them. Other topics of an attached cluster are ignored.
     /// </summary>
-    private static async Task TopicsAsync(TestBed bed, Node node, WorkloadPlan work, HistoryWriter history, CancellationToken cancellationToken)
+    private static async Task TopicsAsync(
+        TestBed bed,
+        Node node,
+        WorkloadPlan work,
+        HistoryWriter history,
+        CancellationToken cancellationToken
+    )
     {
         NodeRestResponse topics = await bed.Cluster.Rest.GetAsync(node, "/v1/topics", cancellationToken);
         if (topics.IsOk)
         {
-            IEnumerable<TopicEntry> own = topics.Body.GetProperty("topics").EnumerateArray()
+            IEnumerable<TopicEntry> own = topics
+                .Body.GetProperty("topics")
+                .EnumerateArray()
                 .Select(static topic => new TopicEntry(topic.GetProperty("name").GetString()!, topic.GetProperty("id").GetString()!))
                 .Where(topic => topic.Name.StartsWith(work.Topic, StringComparison.Ordinal));
             history.Observe(Operation.Topics, new TopicsValue { Topics = [.. own], IsCurrent = true }, node.Id);
@@ -226,42 +295,54 @@ internal sealed class TrialRunner(Func<Trial, string, ITestBedMaker> makerOf, Wo
         }
     }
 
-    private RunDescription Describe(Trial trial, WorkloadPlan work, int count) => new()
-    {
-        Id = trial.Name,
-        Seed = trial.Seed,
-        ProductVersion = typeof(TrialRunner).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown",
-        Commit = Environment.GetEnvironmentVariable("GOQUEUE_COMMIT"),
-        Started = DateTimeOffset.UtcNow,
-        Configuration = new RunConfiguration
+    private RunDescription Describe(Trial trial, WorkloadPlan work, int count) =>
+        new()
         {
-            Nodes = count,
-            Topics =
-            [
-                .. work.Topics.Select(one => new History.Format.TopicConfiguration
-                {
-                    Name = one.Topic,
-                    Partitions = one.Partitions,
-                    ReplicationFactor = one.Replicas,
-                    MinInSyncReplicas = one.MinInSync,
-                    Queues = one.Chosen.Contains("queue") ? [one.SharedGroup] : [],
-                    HasPriorities = one.HasPriorities,
-                }),
-            ],
-            Pipelines = work.Chosen.Contains("pipeline") ? [new PipelineConfiguration { Input = work.Inputs.Topic, Output = work.Topic, Group = work.Inputs.ExclusiveGroup }] : [],
-            DoLeasesSurviveFaults = false,
-            AreFaultsDrawn = trial.Mixing == Mixing.Drawn,
-            RecoveryBoundMillis = (long)Healing.Bound.TotalMilliseconds,
-            LeastReadPercent = MinReadPercent,
-            SessionMillis = (long)GroupClients.Session.TotalMilliseconds,
-            Other = new Dictionary<string, string>
+            Id = trial.Name,
+            Seed = trial.Seed,
+            ProductVersion = typeof(TrialRunner).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
+                ?? "unknown",
+            Commit = Environment.GetEnvironmentVariable("GOQUEUE_COMMIT"),
+            Started = DateTimeOffset.UtcNow,
+            Configuration = new RunConfiguration
             {
-                ["faults"] = trial.Faults,
-                ["settings"] = settings.Count > 0 ? string.Join(", ", settings) : "default",
-                ["workloads"] = string.Join(", ", work.Chosen),
-                ["rate"] = $"{work.Rate} messages a second of {work.Bytes} bytes",
-                ["flush"] = "flush before acknowledgement (default)",
+                Nodes = count,
+                Topics =
+                [
+                    .. work.Topics.Select(one => new History.Format.TopicConfiguration
+                    {
+                        Name = one.Topic,
+                        Partitions = one.Partitions,
+                        ReplicationFactor = one.Replicas,
+                        MinInSyncReplicas = one.MinInSync,
+                        Queues = one.Chosen.Contains("queue") ? [one.SharedGroup] : [],
+                        HasPriorities = one.HasPriorities,
+                    }),
+                ],
+                Pipelines = work.Chosen.Contains("pipeline")
+                    ?
+                    [
+                        new PipelineConfiguration
+                        {
+                            Input = work.Inputs.Topic,
+                            Output = work.Topic,
+                            Group = work.Inputs.ExclusiveGroup,
+                        },
+                    ]
+                    : [],
+                DoLeasesSurviveFaults = false,
+                AreFaultsDrawn = trial.Mixing == Mixing.Drawn,
+                RecoveryBoundMillis = (long)Healing.Bound.TotalMilliseconds,
+                LeastReadPercent = MinReadPercent,
+                SessionMillis = (long)GroupClients.Session.TotalMilliseconds,
+                Other = new Dictionary<string, string>
+                {
+                    ["faults"] = trial.Faults,
+                    ["settings"] = settings.Count > 0 ? string.Join(", ", settings) : "default",
+                    ["workloads"] = string.Join(", ", work.Chosen),
+                    ["rate"] = $"{work.Rate} messages a second of {work.Bytes} bytes",
+                    ["flush"] = "flush before acknowledgement (default)",
+                },
             },
-        },
-    };
+        };
 }

@@ -19,23 +19,27 @@ internal sealed record TrialVerdict(TrialOutcome Outcome, Verdict Verdict)
         : Validity.Unknown;
 
     /// <summary>Notes that do not affect the verdict.</summary>
-    public IEnumerable<string> Notes => Sent * 100 >= Outcome.DueSends * UsualSendPercent
-        ? Outcome.Notes
-        : Outcome.Notes.Append($"the producers sent {Sent:N0} of the {Outcome.DueSends:N0} messages expected at their rate: each producer waits for responses, which faults and slow disks delay");
+    public IEnumerable<string> Notes =>
+        Sent * 100 >= Outcome.DueSends * UsualSendPercent
+            ? Outcome.Notes
+            : Outcome.Notes.Append(
+                $"the producers sent {Sent:N0} of the {Outcome.DueSends:N0} messages expected at their rate: each producer waits for responses, which faults and slow disks delay"
+            );
 
     private long Sent => Verdict.Operations.Where(static count => count.Operation == Operation.Send).Sum(static count => count.Invoked);
 
     /// <summary>Why it is not valid, a sentence each.</summary>
     public IEnumerable<string> Reasons =>
-    [
-        .. Verdict.Errors.Select(anomaly => anomaly.Evidence.Count > 0 ? $"{anomaly}: {anomaly.Evidence[0]}" : anomaly.ToString()),
-        .. Outcome.Crashes,
-        .. Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(),
-        .. Verdict.Reasons,
-    ];
+        [
+            .. Verdict.Errors.Select(anomaly => anomaly.Evidence.Count > 0 ? $"{anomaly}: {anomaly.Evidence[0]}" : anomaly.ToString()),
+            .. Outcome.Crashes,
+            .. Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(),
+            .. Verdict.Reasons,
+        ];
 
     public static TrialVerdict Of(TrialOutcome outcome) => new(outcome, Check(outcome.HistoryFile));
 
     /// <summary>Checks a history with this harness's options.</summary>
-    public static Verdict Check(string historyFile) => HistoryChecker.CheckFile(historyFile, options => options with { MinimumOk = MinimumOk });
+    public static Verdict Check(string historyFile) =>
+        HistoryChecker.CheckFile(historyFile, options => options with { MinimumOk = MinimumOk });
 }

@@ -90,8 +90,11 @@ internal static class Schedule
     {
         FaultKind first = kinds[random.Next(kinds.Count)];
         FaultKind[] others = [.. kinds.Where(kind => kind != first && kind.GoesWith(first))];
-        return random.Next(OneOfSoManyWindowsHasOneFault) == 0 || others.Length == 0 ? [first] : [first, others[random.Next(others.Length)]];
+        return random.Next(OneOfSoManyWindowsHasOneFault) == 0 || others.Length == 0
+            ? [first]
+            : [first, others[random.Next(others.Length)]];
     }
 
-    private static double Between(Random random, (double Least, double Most) bounds) => bounds.Least + (random.NextDouble() * (bounds.Most - bounds.Least));
+    private static double Between(Random random, (double Least, double Most) bounds) =>
+        bounds.Least + (random.NextDouble() * (bounds.Most - bounds.Least));
 }

@@ -23,7 +23,10 @@ internal sealed record Trial(string Name, IReadOnlyList<FaultKind> Kinds, Mixing
     public IReadOnlyList<Trial> Turns { get; init; } = [];
 
     /// <summary>As on the command line: <c>kill-one, cut-one+power-all</c>.</summary>
-    public string Faults => Mixing == Mixing.InTurn ? string.Join(", ", Turns.Select(turn => turn.Faults)) : string.Join(Mixing == Mixing.Together ? "+" : ", ", Kinds.Select(kind => kind.Name));
+    public string Faults =>
+        Mixing == Mixing.InTurn
+            ? string.Join(", ", Turns.Select(turn => turn.Faults))
+            : string.Join(Mixing == Mixing.Together ? "+" : ", ", Kinds.Select(kind => kind.Name));
 
     /// <summary>The cluster size that the faults need.</summary>
     public int Nodes => Kinds.Select(kind => kind.Nodes).DefaultIfEmpty(3).Max();

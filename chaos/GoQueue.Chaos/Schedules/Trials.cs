@@ -12,7 +12,14 @@ internal static class Trials
     /// <param name="mixtures">Trials in which faults of all kinds are drawn for each window.</param>
     /// <param name="length">The length of each trial.</param>
     /// <param name="seed">The run's seed.</param>
-    public static IEnumerable<Trial> Of(IReadOnlyList<FaultKind> alone, IReadOnlyList<FaultKind> possible, int pairs, int mixtures, TimeSpan length, int seed)
+    public static IEnumerable<Trial> Of(
+        IReadOnlyList<FaultKind> alone,
+        IReadOnlyList<FaultKind> possible,
+        int pairs,
+        int mixtures,
+        TimeSpan length,
+        int seed
+    )
     {
         foreach (FaultKind kind in alone)
         {
@@ -20,7 +27,10 @@ internal static class Trials
         }
 
         Random random = new(seed);
-        List<(FaultKind, FaultKind)> all = [.. possible.SelectMany((first, i) => possible.Skip(i + 1).Where(first.GoesWith).Select(second => (first, second)))];
+        List<(FaultKind, FaultKind)> all =
+        [
+            .. possible.SelectMany((first, i) => possible.Skip(i + 1).Where(first.GoesWith).Select(second => (first, second))),
+        ];
         for (int i = 0; i < pairs && all.Count > 0; i++)
         {
             int at = random.Next(all.Count);
@@ -45,10 +55,24 @@ internal static class Trials
     {
         int number = 0;
         IEnumerable<Trial> single = trials.Where(static trial => trial.Mixing == Mixing.Together && trial.Kinds.Count > 0);
-        foreach (Trial[] turns in single.GroupBy(static trial => trial.Nodes).OrderBy(static group => group.Key).SelectMany(group => group.Chunk(count)))
+        foreach (
+            Trial[] turns in single
+                .GroupBy(static trial => trial.Nodes)
+                .OrderBy(static group => group.Key)
+                .SelectMany(group => group.Chunk(count))
+        )
         {
             string name = "turns-" + (++number).ToString(CultureInfo.InvariantCulture);
-            yield return new Trial(name, [.. turns.SelectMany(static turn => turn.Kinds).Distinct()], Mixing.InTurn, TimeSpan.MaxValue, SeedOf(seed, name)) { Turns = turns };
+            yield return new Trial(
+                name,
+                [.. turns.SelectMany(static turn => turn.Kinds).Distinct()],
+                Mixing.InTurn,
+                TimeSpan.MaxValue,
+                SeedOf(seed, name)
+            )
+            {
+                Turns = turns,
+            };
         }
 
         foreach (Trial other in trials.Where(static trial => trial.Mixing != Mixing.Together || trial.Kinds.Count == 0))

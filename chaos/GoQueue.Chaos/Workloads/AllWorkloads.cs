@@ -79,7 +79,9 @@ internal sealed class AllWorkloads : IAsyncDisposable
         {
             Dictionary<int, long> every = Enumerable.Range(0, plan.Partitions).ToDictionary(static partition => partition, static _ => 0L);
             all.RunToTheEnd(new ConsumerPoller(() => cluster.Endpoints, plan, recorder, every, rack: null).RunAsync);
-            all.RunToTheEnd(new ConsumerPoller(() => cluster.Endpoints, plan, recorder, new Dictionary<int, long> { [0] = 0 }, rack: null).RunAsync);
+            all.RunToTheEnd(
+                new ConsumerPoller(() => cluster.Endpoints, plan, recorder, new Dictionary<int, long> { [0] = 0 }, rack: null).RunAsync
+            );
             all.RunToTheEnd(new ConsumerPoller(() => cluster.Endpoints, plan, recorder, every, cluster.Nodes[^1].Id).RunAsync);
             for (int number = 1; number <= plan.ClientProcesses; number++)
             {
@@ -98,7 +100,17 @@ internal sealed class AllWorkloads : IAsyncDisposable
         {
             for (int i = 0; i < RegisterProcesses; i++)
             {
-                all.Run(new Registers(cluster, plan, recorder, i, RegisterTopics, ChangesPerSecond / RegisterProcesses, new Random(seeds.Next())).RunAsync);
+                all.Run(
+                    new Registers(
+                        cluster,
+                        plan,
+                        recorder,
+                        i,
+                        RegisterTopics,
+                        ChangesPerSecond / RegisterProcesses,
+                        new Random(seeds.Next())
+                    ).RunAsync
+                );
             }
         }
 
@@ -134,7 +146,16 @@ internal sealed class AllWorkloads : IAsyncDisposable
         for (int i = 1; i <= Transferrers && plan.Chosen.Contains("transaction"); i++)
         {
             string name = $"transfers-{i.ToString(CultureInfo.InvariantCulture)}";
-            all.Run(new Transfers(() => cluster.Endpoints, plan, recorder, name, TransfersPerSecond / Transferrers, new Random(seeds.Next())).RunAsync);
+            all.Run(
+                new Transfers(
+                    () => cluster.Endpoints,
+                    plan,
+                    recorder,
+                    name,
+                    TransfersPerSecond / Transferrers,
+                    new Random(seeds.Next())
+                ).RunAsync
+            );
         }
 
         if (plan.Chosen.Contains("transaction"))
@@ -150,7 +171,16 @@ internal sealed class AllWorkloads : IAsyncDisposable
 
         for (int i = 1; i <= Pipelines && plan.Chosen.Contains("pipeline"); i++)
         {
-            all.RunToTheEnd(new Pipeline(() => cluster.Endpoints, plan, recorder, $"pipeline-{i.ToString(CultureInfo.InvariantCulture)}", new Random(seeds.Next()), all.stop.Token).RunAsync);
+            all.RunToTheEnd(
+                new Pipeline(
+                    () => cluster.Endpoints,
+                    plan,
+                    recorder,
+                    $"pipeline-{i.ToString(CultureInfo.InvariantCulture)}",
+                    new Random(seeds.Next()),
+                    all.stop.Token
+                ).RunAsync
+            );
         }
 
         for (int i = 0; i < Members && plan.Chosen.Contains("group"); i++)
@@ -196,24 +226,27 @@ internal sealed class AllWorkloads : IAsyncDisposable
 
     private void Start(string name, Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
     {
-        ClientHost host = new(name, ClientHost.OwnProgram(), RunName.Own.ToString(), recorder, (process, positions) => new ClientProcessConfig
-        {
-            Name = process,
-            Endpoints = cluster.Endpoints,
-            Addresses = [.. cluster.Nodes.Select(static node => node.Ports.HttpAddress)],
-            Groups = [.. plan.Chosen.Where(static chosen => chosen is "queue" or "group" or "pipeline")],
-            Topic = plan.Topic,
-            Partitions = plan.Partitions,
-            Bytes = plan.Bytes,
-            PerSecond = ProcessPerSecond,
-            Positions = positions,
-        });
+        ClientHost host = new(name, ClientHost.OwnProgram(), RunName.Own.ToString(), recorder, (process, positions) =>
+            new ClientProcessConfig
+            {
+                Name = process,
+                Endpoints = cluster.Endpoints,
+                Addresses = [.. cluster.Nodes.Select(static node => node.Ports.HttpAddress)],
+                Groups = [.. plan.Chosen.Where(static chosen => chosen is "queue" or "group" or "pipeline")],
+                Topic = plan.Topic,
+                Partitions = plan.Partitions,
+                Bytes = plan.Bytes,
+                PerSecond = ProcessPerSecond,
+                Positions = positions,
+            }
+        );
         hosts.Add(host);
         host.Start();
         SendsPerSecond += ProcessPerSecond;
     }
 
-    private void RunToTheEnd(Func<CancellationToken, Task> client) => last.Add(Task.Run(() => client(stopLast.Token), CancellationToken.None));
+    private void RunToTheEnd(Func<CancellationToken, Task> client) =>
+        last.Add(Task.Run(() => client(stopLast.Token), CancellationToken.None));
 
     private void Run(Func<CancellationToken, Task> client) => running.Add(Task.Run(() => client(stop.Token), CancellationToken.None));
 }

@@ -25,10 +25,12 @@ internal sealed class ClientProcess(IHistoryRecorder recorder)
     public void Ok(Operation operation, OperationValue value, string? node = null) => recorder.Ok(number, operation, value, node);
 
     /// <summary>Records an error as a definite failure or an unknown outcome, according to <c>Outcomes</c>.</summary>
-    public void Refused(RequestChannel api, Operation operation, OperationValue value, ErrorCode code) => Settle(Outcomes.Of(api, code), operation, value, ErrorCodes.Name(code));
+    public void Refused(RequestChannel api, Operation operation, OperationValue value, ErrorCode code) =>
+        Settle(Outcomes.Of(api, code), operation, value, ErrorCodes.Name(code));
 
     /// <summary>Records an error from its REST code name.</summary>
-    public void Refused(RequestChannel api, Operation operation, OperationValue value, string code) => Settle(Outcomes.Of(api, code), operation, value, code);
+    public void Refused(RequestChannel api, Operation operation, OperationValue value, string code) =>
+        Settle(Outcomes.Of(api, code), operation, value, code);
 
     /// <summary>Records an observation that has no request.</summary>
     public void Observe(Operation operation, OperationValue value) => recorder.Record(number, EventType.Ok, operation, value);
@@ -38,7 +40,8 @@ internal sealed class ClientProcess(IHistoryRecorder recorder)
         Settle(Outcomes.Of(api, response), operation, value, response.IsUnsent ? "NOT_CONNECTED" : response.Code);
 
     /// <summary>A transaction that certainly is not committed, and never will be.</summary>
-    public void Aborted(TransactionValue value, ErrorCode code) => recorder.Fail(number, Operation.Transaction, value, code == ErrorCode.None ? "aborted" : ErrorCodes.Name(code));
+    public void Aborted(TransactionValue value, ErrorCode code) =>
+        recorder.Fail(number, Operation.Transaction, value, code == ErrorCode.None ? "aborted" : ErrorCodes.Name(code));
 
     /// <summary>Records an unknown outcome.</summary>
     public void Unknown(Operation operation, OperationValue value, string error) => Settle(EventType.Info, operation, value, error);

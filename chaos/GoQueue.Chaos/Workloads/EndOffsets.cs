@@ -16,15 +16,28 @@ internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRec
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', cluster.Endpoints), ClientId = "chaos-ends", RequestTimeout = WaitTimeout, ConnectTimeout = TimeSpan.FromSeconds(2) });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = string.Join(',', cluster.Endpoints),
+                ClientId = "chaos-ends",
+                RequestTimeout = WaitTimeout,
+                ConnectTimeout = TimeSpan.FromSeconds(2),
+            }
+        );
         ClientProcess process = new(recorder);
         await new Pace(perSecond).RunAsync(
             async () =>
             {
                 EndOffsetValue asked = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions) };
-                await (random.Next(2) == 0 ? AskAsync(process, client, asked) : AskAsync(process, cluster.Nodes[random.Next(cluster.Nodes.Count)], asked));
+                await (
+                    random.Next(2) == 0
+                        ? AskAsync(process, client, asked)
+                        : AskAsync(process, cluster.Nodes[random.Next(cluster.Nodes.Count)], asked)
+                );
             },
-            stop);
+            stop
+        );
     }
 
     private static async Task AskAsync(ClientProcess process, GoQueueClient client, EndOffsetValue asked)
@@ -33,7 +46,15 @@ internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRec
         try
         {
             PartitionOffsets offsets = await client.Admin.GetOffsetsAsync(asked.Topic, asked.Partition);
-            process.Ok(Operation.EndOffset, asked with { Start = offsets.LogStart, End = offsets.HighWatermark, LastStable = offsets.LastStable });
+            process.Ok(
+                Operation.EndOffset,
+                asked with
+                {
+                    Start = offsets.LogStart,
+                    End = offsets.HighWatermark,
+                    LastStable = offsets.LastStable,
+                }
+            );
         }
         catch (GoQueueException rejection)
         {
@@ -44,11 +65,27 @@ internal sealed class EndOffsets(Cluster cluster, WorkloadPlan plan, IHistoryRec
     private async Task AskAsync(ClientProcess process, Node node, EndOffsetValue asked)
     {
         process.Invoke(Operation.EndOffset, asked);
-        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{asked.Topic}/partitions/{asked.Partition}/offsets", null, WaitTimeout, CancellationToken.None);
+        NodeRestResponse response = await cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Get,
+            $"/v1/topics/{asked.Topic}/partitions/{asked.Partition}/offsets",
+            null,
+            WaitTimeout,
+            CancellationToken.None
+        );
         if (response.IsOk)
         {
             long Offset(string name) => response.Body.GetProperty(name).GetInt64();
-            process.Ok(Operation.EndOffset, asked with { Start = Offset("logStartOffset"), End = Offset("highWatermark"), LastStable = Offset("lastStableOffset") }, node.Id);
+            process.Ok(
+                Operation.EndOffset,
+                asked with
+                {
+                    Start = Offset("logStartOffset"),
+                    End = Offset("highWatermark"),
+                    LastStable = Offset("lastStableOffset"),
+                },
+                node.Id
+            );
         }
         else
         {

@@ -27,7 +27,14 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
         string boot = node.ProcessId.ToString(CultureInfo.InvariantCulture);
         foreach (string name in plan.Topics.Select(static one => one.Topic))
         {
-            NodeRestResponse topic = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, WaitTimeout, CancellationToken.None);
+            NodeRestResponse topic = await cluster.Rest.SendAsync(
+                node,
+                HttpMethod.Get,
+                $"/v1/topics/{name}",
+                null,
+                WaitTimeout,
+                CancellationToken.None
+            );
             if (topic.IsOk)
             {
                 foreach (JsonElement partition in topic.Body.GetProperty("partitions").EnumerateArray())
@@ -37,29 +44,50 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
             }
         }
 
-        NodeRestResponse state = await cluster.Rest.SendAsync(node, HttpMethod.Get, "/v1/admin/cluster", null, WaitTimeout, CancellationToken.None);
+        NodeRestResponse state = await cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Get,
+            "/v1/admin/cluster",
+            null,
+            WaitTimeout,
+            CancellationToken.None
+        );
         if (state.IsOk)
         {
-            recorder.Observe(Operation.Metadata, new MetadataValue { Version = state.Body.GetProperty("metadataVersion").GetInt64(), Boot = boot }, node.Id);
+            recorder.Observe(
+                Operation.Metadata,
+                new MetadataValue { Version = state.Body.GetProperty("metadataVersion").GetInt64(), Boot = boot },
+                node.Id
+            );
             JsonElement quorum = state.Body.GetProperty("quorum");
-            if (quorum.TryGetProperty("leader", out JsonElement leader) && leader.ValueKind == JsonValueKind.String && leader.GetString() == node.Id)
+            if (
+                quorum.TryGetProperty("leader", out JsonElement leader)
+                && leader.ValueKind == JsonValueKind.String
+                && leader.GetString() == node.Id
+            )
             {
-                recorder.Observe(Operation.Raft, new RaftValue { Fact = RaftFact.Leads, Term = quorum.GetProperty("term").GetInt64() }, node.Id);
+                recorder.Observe(
+                    Operation.Raft,
+                    new RaftValue { Fact = RaftFact.Leads, Term = quorum.GetProperty("term").GetInt64() },
+                    node.Id
+                );
             }
         }
     }
 
-    private static LeaderValue LeaderOf(string topic, JsonElement partition, string boot) => new()
-    {
-        Topic = topic,
-        Partition = partition.GetProperty("partition").GetInt32(),
-        Leader = partition.GetProperty("leader").GetString() is { Length: > 0 } leader ? leader : null,
-        LeaderEpoch = partition.GetProperty("leaderEpoch").GetInt64(),
-        PartitionEpoch = partition.GetProperty("partitionEpoch").GetInt64(),
-        InSync = Names(partition, "inSync"),
-        Eligible = Names(partition, "eligibleLeaders"),
-        Boot = boot,
-    };
+    private static LeaderValue LeaderOf(string topic, JsonElement partition, string boot) =>
+        new()
+        {
+            Topic = topic,
+            Partition = partition.GetProperty("partition").GetInt32(),
+            Leader = partition.GetProperty("leader").GetString() is { Length: > 0 } leader ? leader : null,
+            LeaderEpoch = partition.GetProperty("leaderEpoch").GetInt64(),
+            PartitionEpoch = partition.GetProperty("partitionEpoch").GetInt64(),
+            InSync = Names(partition, "inSync"),
+            Eligible = Names(partition, "eligibleLeaders"),
+            Boot = boot,
+        };
 
-    private static string[] Names(JsonElement partition, string name) => [.. partition.GetProperty(name).EnumerateArray().Select(node => node.GetString()!)];
+    private static string[] Names(JsonElement partition, string name) =>
+        [.. partition.GetProperty(name).EnumerateArray().Select(node => node.GetString()!)];
 }

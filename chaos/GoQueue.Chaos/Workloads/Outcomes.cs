@@ -34,17 +34,43 @@ internal static class Outcomes
     /// <summary>Codes that guarantee that a publish attempt wrote nothing and never will.</summary>
     private static readonly HashSet<ErrorCode> RefusedPublish =
     [
-        ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.UnknownTopic, ErrorCode.UnknownPartition, ErrorCode.MessageTooLarge, ErrorCode.CorruptBatch,
-        ErrorCode.UnsupportedBatchVersion, ErrorCode.UnsupportedCompression, ErrorCode.DecompressionTooLarge, ErrorCode.MalformedRequest,
-        ErrorCode.OutOfOrderSequence, ErrorCode.InvalidProducerEpoch, ErrorCode.UnknownProducer,
-        ErrorCode.Overloaded, ErrorCode.NotLeader, ErrorCode.DiskFull, ErrorCode.NotEnoughReplicas, ErrorCode.FencedLeaderEpoch, ErrorCode.UnknownLeaderEpoch, ErrorCode.AlreadyDelivered,
+        ErrorCode.InvalidArgument,
+        ErrorCode.InvalidTopicName,
+        ErrorCode.UnknownTopic,
+        ErrorCode.UnknownPartition,
+        ErrorCode.MessageTooLarge,
+        ErrorCode.CorruptBatch,
+        ErrorCode.UnsupportedBatchVersion,
+        ErrorCode.UnsupportedCompression,
+        ErrorCode.DecompressionTooLarge,
+        ErrorCode.MalformedRequest,
+        ErrorCode.OutOfOrderSequence,
+        ErrorCode.InvalidProducerEpoch,
+        ErrorCode.UnknownProducer,
+        ErrorCode.Overloaded,
+        ErrorCode.NotLeader,
+        ErrorCode.DiskFull,
+        ErrorCode.NotEnoughReplicas,
+        ErrorCode.FencedLeaderEpoch,
+        ErrorCode.UnknownLeaderEpoch,
+        ErrorCode.AlreadyDelivered,
     ];
 
     /// <summary>Codes that guarantee that a metadata change was rejected against the latest state.</summary>
     private static readonly HashSet<ErrorCode> RefusedChange =
     [
-        ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.UnknownTopic, ErrorCode.TopicAlreadyExists, ErrorCode.UnknownPartition, ErrorCode.InvalidPartitionCount,
-        ErrorCode.InvalidConfiguration, ErrorCode.InvalidReplicationFactor, ErrorCode.MalformedRequest, ErrorCode.PreconditionFailed, ErrorCode.UnknownNode, ErrorCode.Overloaded,
+        ErrorCode.InvalidArgument,
+        ErrorCode.InvalidTopicName,
+        ErrorCode.UnknownTopic,
+        ErrorCode.TopicAlreadyExists,
+        ErrorCode.UnknownPartition,
+        ErrorCode.InvalidPartitionCount,
+        ErrorCode.InvalidConfiguration,
+        ErrorCode.InvalidReplicationFactor,
+        ErrorCode.MalformedRequest,
+        ErrorCode.PreconditionFailed,
+        ErrorCode.UnknownNode,
+        ErrorCode.Overloaded,
     ];
 
     /// <summary>
@@ -53,31 +79,47 @@ internal static class Outcomes
     /// </summary>
     private static readonly HashSet<ErrorCode> RefusedConsumer =
     [
-        ErrorCode.InvalidArgument, ErrorCode.InvalidGroupName, ErrorCode.MalformedRequest, ErrorCode.UnknownGroup, ErrorCode.GroupTypeMismatch, ErrorCode.DuplicateInstance,
-        ErrorCode.UnknownMember, ErrorCode.FencedMember, ErrorCode.UnknownReceipt, ErrorCode.LeaseExpired, ErrorCode.OffsetOutOfRange, ErrorCode.UnknownTopic,
+        ErrorCode.InvalidArgument,
+        ErrorCode.InvalidGroupName,
+        ErrorCode.MalformedRequest,
+        ErrorCode.UnknownGroup,
+        ErrorCode.GroupTypeMismatch,
+        ErrorCode.DuplicateInstance,
+        ErrorCode.UnknownMember,
+        ErrorCode.FencedMember,
+        ErrorCode.UnknownReceipt,
+        ErrorCode.LeaseExpired,
+        ErrorCode.OffsetOutOfRange,
+        ErrorCode.UnknownTopic,
     ];
 
     /// <summary>Codes that a producer of the client library gives without having sent anything.</summary>
     private static readonly HashSet<ErrorCode> NeverSent =
     [
-        ErrorCode.InvalidArgument, ErrorCode.InvalidTopicName, ErrorCode.MessageTooLarge,
+        ErrorCode.InvalidArgument,
+        ErrorCode.InvalidTopicName,
+        ErrorCode.MessageTooLarge,
     ];
 
-    public static EventType Of(RequestChannel api, ErrorCode code) => api switch
-    {
-        RequestChannel.Read => EventType.Fail,
-        RequestChannel.RestPublish => RefusedPublish.Contains(code) ? EventType.Fail : EventType.Info,
-        RequestChannel.Group => RefusedConsumer.Contains(code) ? EventType.Fail : EventType.Info,
-        RequestChannel.RestAdmin => RefusedChange.Contains(code) ? EventType.Fail : EventType.Info,
-        _ => NeverSent.Contains(code) ? EventType.Fail : EventType.Info,
-    };
+    public static EventType Of(RequestChannel api, ErrorCode code) =>
+        api switch
+        {
+            RequestChannel.Read => EventType.Fail,
+            RequestChannel.RestPublish => RefusedPublish.Contains(code) ? EventType.Fail : EventType.Info,
+            RequestChannel.Group => RefusedConsumer.Contains(code) ? EventType.Fail : EventType.Info,
+            RequestChannel.RestAdmin => RefusedChange.Contains(code) ? EventType.Fail : EventType.Info,
+            _ => NeverSent.Contains(code) ? EventType.Fail : EventType.Info,
+        };
 
     /// <summary>Classifies a REST response. A request that never connected had no effect.</summary>
-    public static EventType Of(RequestChannel api, NodeRestResponse response) => response.IsUnsent ? EventType.Fail : Of(api, response.Code);
+    public static EventType Of(RequestChannel api, NodeRestResponse response) =>
+        response.IsUnsent ? EventType.Fail : Of(api, response.Code);
 
     /// <summary>Classifies a REST error code name. For a write, an unrecognized name means an unknown outcome.</summary>
     public static EventType Of(RequestChannel api, string code) =>
-        CodeOf(code) is { } known ? Of(api, known) : api == RequestChannel.Read ? EventType.Fail : EventType.Info;
+        CodeOf(code) is { } known ? Of(api, known)
+        : api == RequestChannel.Read ? EventType.Fail
+        : EventType.Info;
 
     private static ErrorCode? CodeOf(string name)
     {

@@ -13,7 +13,13 @@ namespace GoQueue.Chaos.Workloads;
 /// A consumer of the client library that reads some partitions from given offsets on, from leaders or from the replica in a rack. Each poll
 /// takes all that is there, so that it keeps up at any rate.
 /// </summary>
-internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, IReadOnlyDictionary<int, long> from, string? rack)
+internal sealed class ConsumerPoller(
+    Func<IReadOnlyList<string>> endpoints,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    IReadOnlyDictionary<int, long> from,
+    string? rack
+)
 {
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
@@ -29,9 +35,35 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
         ClientProcess process = new(recorder);
         while (!stop.IsCancellationRequested)
         {
-            await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', endpoints()), ClientId = "chaos-poller", ConnectTimeout = TimeSpan.FromSeconds(2) });
-            await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = plan.Topic, Partitions = [.. from.Keys], StartOffsets = new Dictionary<int, long>(positions), Rack = rack });
-            AssignValue assigned = new() { Partitions = [.. positions.Select(at => new PartitionPosition { Topic = plan.Topic, Partition = at.Key, Offset = at.Value })] };
+            await using GoQueueClient client = GoQueueClient.Connect(
+                new GoQueueClientOptions
+                {
+                    Address = string.Join(',', endpoints()),
+                    ClientId = "chaos-poller",
+                    ConnectTimeout = TimeSpan.FromSeconds(2),
+                }
+            );
+            await using GoQueueConsumer consumer = client.CreateConsumer(
+                new ConsumerOptions
+                {
+                    Topic = plan.Topic,
+                    Partitions = [.. from.Keys],
+                    StartOffsets = new Dictionary<int, long>(positions),
+                    Rack = rack,
+                }
+            );
+            AssignValue assigned = new()
+            {
+                Partitions =
+                [
+                    .. positions.Select(at => new PartitionPosition
+                    {
+                        Topic = plan.Topic,
+                        Partition = at.Key,
+                        Offset = at.Value,
+                    }),
+                ],
+            };
             process.Invoke(Operation.Assign, assigned);
             process.Ok(Operation.Assign, assigned);
             await PollAsync(process, consumer, stop);
@@ -96,16 +128,17 @@ internal sealed class ConsumerPoller(Func<IReadOnlyList<string>> endpoints, Work
         return polled;
     }
 
-    private PolledPartition Polled(int partition, IReadOnlyList<HistoryRecord> records, MessageBatch? batch) => new()
-    {
-        Topic = plan.Topic,
-        Partition = partition,
-        From = positions[partition],
-        Records = records,
-        Next = batch?.NextOffset,
-        Start = batch is { LogStartOffset: >= 0 } ? batch.LogStartOffset : null,
-        HighWatermark = batch?.HighWatermark,
-    };
+    private PolledPartition Polled(int partition, IReadOnlyList<HistoryRecord> records, MessageBatch? batch) =>
+        new()
+        {
+            Topic = plan.Topic,
+            Partition = partition,
+            From = positions[partition],
+            Records = records,
+            Next = batch?.NextOffset,
+            Start = batch is { LogStartOffset: >= 0 } ? batch.LogStartOffset : null,
+            HighWatermark = batch?.HighWatermark,
+        };
 }
 
 /// <summary>Reads the partitions in turn over REST, fetching each page from a random node.</summary>
@@ -119,13 +152,32 @@ internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRec
     {
         ClientProcess process = new(recorder);
         long[] positions = new long[plan.Partitions];
-        AssignValue assigned = new() { Partitions = [.. positions.Select((offset, partition) => new PartitionPosition { Topic = plan.Topic, Partition = partition, Offset = offset })] };
+        AssignValue assigned = new()
+        {
+            Partitions =
+            [
+                .. positions.Select(
+                    (offset, partition) =>
+                        new PartitionPosition
+                        {
+                            Topic = plan.Topic,
+                            Partition = partition,
+                            Offset = offset,
+                        }
+                ),
+            ],
+        };
         process.Invoke(Operation.Assign, assigned);
         process.Ok(Operation.Assign, assigned);
         for (int turn = 0; !stop.IsCancellationRequested; turn++)
         {
             int partition = turn % plan.Partitions;
-            (positions[partition], bool isFull) = await PollAsync(process, cluster.Nodes[random.Next(cluster.Nodes.Count)], partition, positions[partition]);
+            (positions[partition], bool isFull) = await PollAsync(
+                process,
+                cluster.Nodes[random.Next(cluster.Nodes.Count)],
+                partition,
+                positions[partition]
+            );
             if (!isFull)
             {
                 await Task.Delay(Between, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -136,9 +188,22 @@ internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRec
     /// <summary>Reads one page. Returns the next offset and whether the page was full.</summary>
     private async Task<(long Next, bool IsFull)> PollAsync(ClientProcess process, Node node, int partition, long offset)
     {
-        PolledPartition polled = new() { Topic = plan.Topic, Partition = partition, From = offset, Records = [] };
+        PolledPartition polled = new()
+        {
+            Topic = plan.Topic,
+            Partition = partition,
+            From = offset,
+            Records = [],
+        };
         process.Invoke(Operation.Poll, new PollValue { Partitions = [polled] });
-        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{plan.Topic}/partitions/{partition}/messages?offset={offset}&limit={PageMessages}", null, WaitTimeout, CancellationToken.None);
+        NodeRestResponse response = await cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Get,
+            $"/v1/topics/{plan.Topic}/partitions/{partition}/messages?offset={offset}&limit={PageMessages}",
+            null,
+            WaitTimeout,
+            CancellationToken.None
+        );
         if (!response.IsOk)
         {
             process.Refused(RequestChannel.Read, Operation.Poll, new PollValue { Partitions = [polled] }, response);
@@ -154,18 +219,22 @@ internal sealed class RestPoller(Cluster cluster, WorkloadPlan plan, IHistoryRec
 /// <summary>A page of messages as REST gives it.</summary>
 internal static class RestPage
 {
-    public static PolledPartition Read(JsonElement page, PolledPartition asked) => asked with
-    {
-        Records = [.. page.GetProperty("messages").EnumerateArray().Select(ReadMessage)],
-        Next = page.GetProperty("nextOffset").GetInt64(),
-        HighWatermark = page.GetProperty("highWatermark").GetInt64(),
-        Start = page.TryGetProperty("logStartOffset", out JsonElement start) && start.GetInt64() >= 0 ? start.GetInt64() : null,
-    };
+    public static PolledPartition Read(JsonElement page, PolledPartition asked) =>
+        asked with
+        {
+            Records = [.. page.GetProperty("messages").EnumerateArray().Select(ReadMessage)],
+            Next = page.GetProperty("nextOffset").GetInt64(),
+            HighWatermark = page.GetProperty("highWatermark").GetInt64(),
+            Start = page.TryGetProperty("logStartOffset", out JsonElement start) && start.GetInt64() >= 0 ? start.GetInt64() : null,
+        };
 
     public static HistoryRecord ReadMessage(JsonElement message)
     {
-        byte[] body = message.TryGetProperty("value", out JsonElement value) && value.ValueKind == JsonValueKind.String ? Encoding.UTF8.GetBytes(value.GetString()!)
-            : message.TryGetProperty("valueBase64", out JsonElement bytes) && bytes.ValueKind == JsonValueKind.String ? bytes.GetBytesFromBase64()
+        byte[] body =
+            message.TryGetProperty("value", out JsonElement value) && value.ValueKind == JsonValueKind.String
+                ? Encoding.UTF8.GetBytes(value.GetString()!)
+            : message.TryGetProperty("valueBase64", out JsonElement bytes) && bytes.ValueKind == JsonValueKind.String
+                ? bytes.GetBytesFromBase64()
             : [];
         return MessageBody.Read(message.GetProperty("offset").GetInt64(), body);
     }

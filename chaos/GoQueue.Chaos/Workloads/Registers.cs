@@ -11,7 +11,15 @@ namespace GoQueue.Chaos.Workloads;
 /// Uses topics as registers: creates and deletes them and compare-and-sets one setting, over REST at random nodes. Each change carries the
 /// version that was read. Versions are never reused, so a successful change replaced exactly the value read.
 /// </summary>
-internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder, int client, int topics, double perSecond, Random random)
+internal sealed class Registers(
+    Cluster cluster,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    int client,
+    int topics,
+    double perSecond,
+    Random random
+)
 {
     public const string Key = "retentionMs";
     private const int MinValue = 1_000_000;
@@ -28,22 +36,39 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
             {
                 string topic = NameOf(random.Next(topics));
                 Node node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
-                await (random.Next(6) switch
-                {
-                    0 or 1 => CreateAsync(process, node, topic),
-                    2 => DeleteAsync(process, node, topic),
-                    _ => ChangeAsync(process, node, topic),
-                });
+                await (
+                    random.Next(6) switch
+                    {
+                        0 or 1 => CreateAsync(process, node, topic),
+                        2 => DeleteAsync(process, node, topic),
+                        _ => ChangeAsync(process, node, topic),
+                    }
+                );
             },
-            stop);
+            stop
+        );
     }
 
     private async Task CreateAsync(ClientProcess process, Node node, string topic)
     {
         long first = NextValue();
-        TopicValue value = new() { Topic = topic, Settings = new Dictionary<string, string> { [Key] = first.ToString(CultureInfo.InvariantCulture) } };
+        TopicValue value = new()
+        {
+            Topic = topic,
+            Settings = new Dictionary<string, string> { [Key] = first.ToString(CultureInfo.InvariantCulture) },
+        };
         process.Invoke(Operation.Create, value);
-        NodeRestResponse response = await SendAsync(node, HttpMethod.Post, "/v1/topics", new { name = topic, partitions = 1, settings = new { retentionMs = first } });
+        NodeRestResponse response = await SendAsync(
+            node,
+            HttpMethod.Post,
+            "/v1/topics",
+            new
+            {
+                name = topic,
+                partitions = 1,
+                settings = new { retentionMs = first },
+            }
+        );
         if (response.IsOk)
         {
             process.Ok(Operation.Create, value with { Id = response.Text("id") }, node.Id);
@@ -80,9 +105,20 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
 
         string expected = now.Body.GetProperty("settings").GetProperty(Key).GetInt64().ToString(CultureInfo.InvariantCulture);
         long next = NextValue();
-        ConfigValue value = new() { Topic = topic, Key = Key, Expected = expected, Value = next.ToString(CultureInfo.InvariantCulture) };
+        ConfigValue value = new()
+        {
+            Topic = topic,
+            Key = Key,
+            Expected = expected,
+            Value = next.ToString(CultureInfo.InvariantCulture),
+        };
         process.Invoke(Operation.CasConfig, value);
-        NodeRestResponse response = await SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { settings = new { retentionMs = next }, expectedVersion = version.GetInt64() });
+        NodeRestResponse response = await SendAsync(
+            node,
+            HttpMethod.Patch,
+            $"/v1/topics/{topic}",
+            new { settings = new { retentionMs = next }, expectedVersion = version.GetInt64() }
+        );
         if (response.IsOk)
         {
             process.Ok(Operation.CasConfig, value, node.Id);
@@ -98,5 +134,6 @@ internal sealed class Registers(Cluster cluster, WorkloadPlan plan, IHistoryReco
 
     private string NameOf(int number) => $"{plan.Topic}-register-{number.ToString(CultureInfo.InvariantCulture)}";
 
-    private Task<NodeRestResponse> SendAsync(Node node, HttpMethod method, string path, object? body) => cluster.Rest.SendAsync(node, method, path, body, WaitTimeout, CancellationToken.None);
+    private Task<NodeRestResponse> SendAsync(Node node, HttpMethod method, string path, object? body) =>
+        cluster.Rest.SendAsync(node, method, path, body, WaitTimeout, CancellationToken.None);
 }

@@ -27,7 +27,14 @@ internal sealed class RepeatingSender(AnyNode nodes, WorkloadPlan plan, IHistory
     private async Task SendOneAsync()
     {
         MessageId message = process.NextMessage();
-        SendValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Records = [new HistoryRecord(null, message)], IsIdempotent = true, Priority = Priorities[random.Next(Priorities.Length)] };
+        SendValue value = new()
+        {
+            Topic = plan.Topic,
+            Partition = random.Next(plan.Partitions),
+            Records = [new HistoryRecord(null, message)],
+            IsIdempotent = true,
+            Priority = Priorities[random.Next(Priorities.Length)],
+        };
         object body = new
         {
             value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)),

@@ -13,7 +13,14 @@ namespace GoQueue.Chaos.Workloads;
 /// An idempotent acks=all producer that sends to the partitions in turn. With several concurrent logical processes it is the pipelined
 /// producer, whose batched messages must stay in order.
 /// </summary>
-internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, string name, int lanes, double perSecond)
+internal sealed class ProducerSender(
+    Func<IReadOnlyList<string>> endpoints,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    string name,
+    int lanes,
+    double perSecond
+)
 {
     // Shorter than a long fault, so that unknown outcomes do occur.
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(12);
@@ -24,14 +31,23 @@ internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, Work
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions
-        {
-            Address = string.Join(',', endpoints()),
-            ClientId = $"chaos-{name}",
-            RequestTimeout = RequestTimeout,
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-        });
-        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { DeliveryTimeout = DeliveryTimeout, MaxBlock = DeliveryTimeout, CloseTimeout = DeliveryTimeout });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = string.Join(',', endpoints()),
+                ClientId = $"chaos-{name}",
+                RequestTimeout = RequestTimeout,
+                ConnectTimeout = TimeSpan.FromSeconds(2),
+            }
+        );
+        await using GoQueueProducer producer = client.CreateProducer(
+            new ProducerOptions
+            {
+                DeliveryTimeout = DeliveryTimeout,
+                MaxBlock = DeliveryTimeout,
+                CloseTimeout = DeliveryTimeout,
+            }
+        );
         await Task.WhenAll(Enumerable.Range(0, lanes).Select(_ => SendAsync(producer, stop)));
     }
 
@@ -49,15 +65,32 @@ internal sealed class ProducerSender(Func<IReadOnlyList<string>> endpoints, Work
         lock (order)
         {
             // Under the lock, so that the order in the history is the order in which the producer took them.
-            value = new SendValue { Topic = plan.Topic, Partition = turn++ % plan.Partitions, Records = [new HistoryRecord(null, message)], Producer = name, IsIdempotent = true };
+            value = new SendValue
+            {
+                Topic = plan.Topic,
+                Partition = turn++ % plan.Partitions,
+                Records = [new HistoryRecord(null, message)],
+                Producer = name,
+                IsIdempotent = true,
+            };
             process.Invoke(Operation.Send, value);
-            sending = producer.SendAsync(plan.Topic, new ProducerMessage(null, MessageBody.Create(message, plan.Bytes)) { Partition = value.Partition });
+            sending = producer.SendAsync(
+                plan.Topic,
+                new ProducerMessage(null, MessageBody.Create(message, plan.Bytes)) { Partition = value.Partition }
+            );
         }
 
         try
         {
             DeliveryReport report = await sending;
-            process.Ok(Operation.Send, value with { Partition = report.Partition, Records = [new HistoryRecord(report.Offset < 0 ? null : report.Offset, message)] });
+            process.Ok(
+                Operation.Send,
+                value with
+                {
+                    Partition = report.Partition,
+                    Records = [new HistoryRecord(report.Offset < 0 ? null : report.Offset, message)],
+                }
+            );
         }
         catch (Exception failure) when (failure is GoQueueException or ObjectDisposedException or OperationCanceledException)
         {
@@ -81,13 +114,33 @@ internal sealed class RestSender(Cluster cluster, WorkloadPlan plan, IHistoryRec
     {
         Node node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
         MessageId message = process.NextMessage();
-        SendValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Records = [new HistoryRecord(null, message)] };
+        SendValue value = new()
+        {
+            Topic = plan.Topic,
+            Partition = random.Next(plan.Partitions),
+            Records = [new HistoryRecord(null, message)],
+        };
         object body = new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = value.Partition };
         process.Invoke(Operation.Send, value);
-        NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish", body, WaitTimeout, CancellationToken.None);
+        NodeRestResponse response = await cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Post,
+            $"/v1/topics/{plan.Topic}/publish",
+            body,
+            WaitTimeout,
+            CancellationToken.None
+        );
         if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
         {
-            process.Ok(Operation.Send, value with { Partition = response.Body.GetProperty("partition").GetInt32(), Records = [new HistoryRecord(offset.GetInt64(), message)] }, node.Id);
+            process.Ok(
+                Operation.Send,
+                value with
+                {
+                    Partition = response.Body.GetProperty("partition").GetInt32(),
+                    Records = [new HistoryRecord(offset.GetInt64(), message)],
+                },
+                node.Id
+            );
         }
         else
         {

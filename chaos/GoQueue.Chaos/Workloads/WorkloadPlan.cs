@@ -4,10 +4,28 @@ namespace GoQueue.Chaos.Workloads;
 internal sealed record WorkloadPlan
 {
     /// <summary>The names of all workloads, as on the command line.</summary>
-    public static readonly IReadOnlyList<string> Names = ["log", "idempotent", "offsets", "register", "queue", "group", "delay", "transaction", "pipeline", "repeat", "priority"];
+    public static readonly IReadOnlyList<string> Names =
+    [
+        "log",
+        "idempotent",
+        "offsets",
+        "register",
+        "queue",
+        "group",
+        "delay",
+        "transaction",
+        "pipeline",
+        "repeat",
+        "priority",
+    ];
 
     private static readonly Dictionary<string, object> StrictPriorities = new() { ["priorityWeights"] = "strict" };
-    private static readonly Dictionary<string, object> Patient = new() { ["maxAttempts"] = 1000, ["retryBackoffMs"] = 100, ["retryBackoffType"] = "linear" };
+    private static readonly Dictionary<string, object> Patient = new()
+    {
+        ["maxAttempts"] = 1000,
+        ["retryBackoffMs"] = 100,
+        ["retryBackoffType"] = "linear",
+    };
 
     public required string Topic { get; init; }
 
@@ -18,10 +36,23 @@ internal sealed record WorkloadPlan
     public string ExclusiveGroup => $"{Topic}-owners";
 
     /// <summary>The plan of the priority topic, which has one partition and its own group.</summary>
-    public WorkloadPlan Priorities => this with { Topic = $"{Topic}-priorities", Partitions = 1, Chosen = Chosen.Contains("priority") ? ["queue"] : [], Settings = StrictPriorities };
+    public WorkloadPlan Priorities =>
+        this with
+        {
+            Topic = $"{Topic}-priorities",
+            Partitions = 1,
+            Chosen = Chosen.Contains("priority") ? ["queue"] : [],
+            Settings = StrictPriorities,
+        };
 
     /// <summary>The plan of the pipelines' input topic, whose settings keep inputs from being dead-lettered.</summary>
-    public WorkloadPlan Inputs => this with { Topic = $"{Topic}-inputs", Chosen = Chosen.Contains("pipeline") ? ["group"] : [], Settings = Patient };
+    public WorkloadPlan Inputs =>
+        this with
+        {
+            Topic = $"{Topic}-inputs",
+            Chosen = Chosen.Contains("pipeline") ? ["group"] : [],
+            Settings = Patient,
+        };
 
     /// <summary>The plans of all topics that are there for the whole run.</summary>
     public IReadOnlyList<WorkloadPlan> Topics => [this, .. new[] { Priorities, Inputs }.Where(static one => one.Chosen.Count > 0)];

@@ -12,6 +12,7 @@ internal static class ConsumerGroupBenchmarks
 {
     private const int Partitions = 300;
     private const int Members = 100;
+
     // Half the load that saturates two cores, so that any pause is due to the rebalance.
     private const int MessagesPerSecond = 10 * Partitions;
     private const int InFlight = 100_000;
@@ -35,19 +36,25 @@ internal static class ConsumerGroupBenchmarks
         await stage.PauseAsync(5);
         Gaps usual = (await gaps.MeasureAsync(_ => true, () => stage.PauseAsync(2))).Counted;
 
-        Dictionary<PartitionName, GoQueueGroupConsumer> owners = members.SelectMany(member => member.Assignment.Select(partition => (partition, member))).ToDictionary();
+        Dictionary<PartitionName, GoQueueGroupConsumer> owners = members
+            .SelectMany(member => member.Assignment.Select(partition => (partition, member)))
+            .ToDictionary();
         long began = Stopwatch.GetTimestamp();
         TimeSpan took = default;
         HashSet<int> stayed = [];
         Gaps machine = new(0, 0);
-        (Gaps staying, Gaps moving) = await gaps.MeasureAsync(stayed.Contains, async () => machine = (await follower.MeasureAsync(stayed.Contains, async () =>
-        {
-            Join(Members / 2);
-            await EveryoneHasAsync(Partitions / Members);
-            took = Stopwatch.GetElapsedTime(began);
-            await stage.PauseAsync(0.5); // a pause that had begun would show
-            stayed.UnionWith(owners.Where(owner => owner.Value.Assignment.Contains(owner.Key)).Select(owner => owner.Key.Partition));
-        })).Counted);
+        (Gaps staying, Gaps moving) = await gaps.MeasureAsync(stayed.Contains, async () =>
+            machine = (await follower.MeasureAsync(stayed.Contains, async () =>
+                {
+                    Join(Members / 2);
+                    await EveryoneHasAsync(Partitions / Members);
+                    took = Stopwatch.GetElapsedTime(began);
+                    await stage.PauseAsync(0.5); // a pause that had begun would show
+                    stayed.UnionWith(
+                        owners.Where(owner => owner.Value.Assignment.Contains(owner.Key)).Select(owner => owner.Key.Partition)
+                    );
+                })).Counted
+        );
 
         await end.CancelAsync();
         await Task.WhenAll(working);
@@ -56,22 +63,40 @@ internal static class ConsumerGroupBenchmarks
             $"rebalance of {Members} members over {Partitions} partitions",
             $"{took.TotalMilliseconds:0} ms",
             "< 1,000 ms; aim 300 ms",
-            $"{Members / 2} members join {Members / 2} others at once, until each has its {Partitions / Members} partitions; {Partitions - stayed.Count} move");
+            $"{Members / 2} members join {Members / 2} others at once, until each has its {Partitions / Members} partitions; {Partitions - stayed.Count} move"
+        );
         string load = $"longest time without a message in each, median and largest, at {MessagesPerSecond / Partitions} msg/s";
-        ClusterBenchmarks.Row($"the same: the {stayed.Count} partitions that stay", staying.ToString(), "as without a group", $"{load}; a reader without a group has {machine} in the same partitions at the same time; {usual} in 2 s before the others join");
+        ClusterBenchmarks.Row(
+            $"the same: the {stayed.Count} partitions that stay",
+            staying.ToString(),
+            "as without a group",
+            $"{load}; a reader without a group has {machine} in the same partitions at the same time; {usual} in 2 s before the others join"
+        );
         ClusterBenchmarks.Row($"the same: the {Partitions - stayed.Count} partitions that move", moving.ToString(), "< 1,000 ms", load);
 
         void Join(int count)
         {
             for (int i = 0; i < count; i++)
             {
-                GoQueueGroupConsumer member = client.CreateGroupConsumer(new GroupConsumerOptions { Group = "spread", Topics = ["spread"], Type = ConsumerGroupType.Exclusive });
+                GoQueueGroupConsumer member = client.CreateGroupConsumer(
+                    new GroupConsumerOptions
+                    {
+                        Group = "spread",
+                        Topics = ["spread"],
+                        Type = ConsumerGroupType.Exclusive,
+                    }
+                );
                 members.Add(member);
                 working.Add(ReadAsync(member, gaps, end.Token));
             }
         }
 
-        Task EveryoneHasAsync(int partitions) => UntilAsync($"every member has {partitions} partitions", () => members.TrueForAll(member => member.Assignment.Count == partitions), stage.Cancelled);
+        Task EveryoneHasAsync(int partitions) =>
+            UntilAsync(
+                $"every member has {partitions} partitions",
+                () => members.TrueForAll(member => member.Assignment.Count == partitions),
+                stage.Cancelled
+            );
     }
 
     /// <summary>
@@ -117,18 +142,39 @@ internal static class ConsumerGroupBenchmarks
             $"SIGKILL of a leader with {InFlight:N0} messages in flight",
             $"delivers again after {resumed.TotalMilliseconds:0} ms; {broken} acknowledgements lost, {InFlight - done.Count - again.Count + broken} messages missing",
             "< 1,000 ms, none lost",
-            $"cluster of 3, one partition, {InFlight / MaxPerConsumer} consumers; {done.Count} acknowledged before, all others came again");
+            $"cluster of 3, one partition, {InFlight / MaxPerConsumer} consumers; {done.Count} acknowledged before, all others came again"
+        );
 
         async Task<JsonElement[]> PollAsync(string consumer, int visibilityMs)
         {
-            NodeRestResponse response = await cluster.Rest.PostAsync(other, "/v1/groups/work/poll", new { topic = "work", max = MaxPerConsumer, waitMs = 1000, visibilityMs, consumer }, stage.Cancelled);
+            NodeRestResponse response = await cluster.Rest.PostAsync(
+                other,
+                "/v1/groups/work/poll",
+                new
+                {
+                    topic = "work",
+                    max = MaxPerConsumer,
+                    waitMs = 1000,
+                    visibilityMs,
+                    consumer,
+                },
+                stage.Cancelled
+            );
             return response.IsOk ? [.. response.Body.GetProperty("messages").EnumerateArray()] : [];
         }
 
         async Task<IEnumerable<long>> AckAsync(IEnumerable<JsonElement> messages)
         {
             JsonElement[] some = [.. messages];
-            NodeRestResponse nodeRestResponse = some.Length == 0 ? new NodeRestResponse(0, default) : await cluster.Rest.PostAsync(other, "/v1/groups/work/ack", new { receipts = some.Select(message => message.GetProperty("receipt").GetString()) }, stage.Cancelled);
+            NodeRestResponse nodeRestResponse =
+                some.Length == 0
+                    ? new NodeRestResponse(0, default)
+                    : await cluster.Rest.PostAsync(
+                        other,
+                        "/v1/groups/work/ack",
+                        new { receipts = some.Select(message => message.GetProperty("receipt").GetString()) },
+                        stage.Cancelled
+                    );
             return nodeRestResponse.Status == 200 ? some.Select(message => message.GetProperty("offset").GetInt64()) : [];
         }
     }
@@ -146,7 +192,11 @@ internal static class ConsumerGroupBenchmarks
             {
                 for (int due = await pace.DueAsync(stop); due > 0; due--)
                 {
-                    await producer.EnqueueAsync("spread", new ProducerMessage(null, "x"u8.ToArray()) { Partition = (int)(sent++ % Partitions) }, cancellationToken: stop);
+                    await producer.EnqueueAsync(
+                        "spread",
+                        new ProducerMessage(null, "x"u8.ToArray()) { Partition = (int)(sent++ % Partitions) },
+                        cancellationToken: stop
+                    );
                 }
             }
         }
@@ -159,7 +209,9 @@ internal static class ConsumerGroupBenchmarks
     /// <summary>Reads by offset as a baseline. Rebalances cannot pause this consumer, so its gaps are machine noise.</summary>
     private static async Task FollowAsync(GoQueueClient client, GapMeter gaps, CancellationToken stop)
     {
-        await using GoQueueConsumer follower = client.CreateConsumer(new ConsumerOptions { Topic = "spread", Start = StartPosition.Latest });
+        await using GoQueueConsumer follower = client.CreateConsumer(
+            new ConsumerOptions { Topic = "spread", Start = StartPosition.Latest }
+        );
         try
         {
             await foreach (ConsumedMessage message in follower.ReadAsync(stop))
@@ -191,7 +243,7 @@ internal static class ConsumerGroupBenchmarks
 
     private static async Task UntilAsync(string what, Func<bool> condition, CancellationToken cancellationToken)
     {
-        for (long since = Stopwatch.GetTimestamp(); !condition();)
+        for (long since = Stopwatch.GetTimestamp(); !condition(); )
         {
             if (Stopwatch.GetElapsedTime(since).TotalMinutes > 1)
             {
@@ -220,7 +272,9 @@ internal static class ConsumerGroupBenchmarks
         {
             Array.Clear(longest);
             await work();
-            ILookup<bool, double> millis = Enumerable.Range(0, longest.Length).ToLookup(counts, partition => longest[partition] * 1000.0 / Stopwatch.Frequency);
+            ILookup<bool, double> millis = Enumerable
+                .Range(0, longest.Length)
+                .ToLookup(counts, partition => longest[partition] * 1000.0 / Stopwatch.Frequency);
             return (Gaps.Of(millis[true]), Gaps.Of(millis[false]));
         }
     }

@@ -16,7 +16,13 @@ internal static class Failover
     {
         FailoverStats killed = await MeasureAsync(options, Path.Combine(folder, "killed"), options.Runs, isKilled: true, cancellationToken);
         Console.WriteLine($"SIGKILL of the leader, {options.Runs} runs: {killed}");
-        FailoverStats stopped = await MeasureAsync(options, Path.Combine(folder, "stopped"), Math.Max(3, options.Runs / 4), isKilled: false, cancellationToken);
+        FailoverStats stopped = await MeasureAsync(
+            options,
+            Path.Combine(folder, "stopped"),
+            Math.Max(3, options.Runs / 4),
+            isKilled: false,
+            cancellationToken
+        );
         Console.WriteLine($"SIGTERM of the leader, {Math.Max(3, options.Runs / 4)} runs: {stopped}");
         return killed.FailedOperations + stopped.FailedOperations == 0 ? 0 : 1;
     }
@@ -24,7 +30,13 @@ internal static class Failover
     /// <summary>
     /// Repeatedly stops and restarts a partition's leader under steady load, and records the longest acknowledgement gap each time.
     /// </summary>
-    public static async Task<FailoverStats> MeasureAsync(TestOptions options, string folder, int runs, bool isKilled, CancellationToken cancellationToken)
+    public static async Task<FailoverStats> MeasureAsync(
+        TestOptions options,
+        string folder,
+        int runs,
+        bool isKilled,
+        CancellationToken cancellationToken
+    )
     {
         await using Stage stage = new(options, folder, cancellationToken);
         // One message every 2 ms, so that gaps reflect the partition and not the load.
@@ -68,5 +80,6 @@ internal sealed record FailoverStats(IReadOnlyList<FailoverRun> Runs, int Failed
 
     private double[] Sorted => [.. Runs.Select(run => run.Unavailable.TotalMilliseconds).Order()];
 
-    public override string ToString() => $"median {Median:0} ms, max {Max:0} ms, {Runs.Count(run => run.WasController)} of {Runs.Count} were the controller, {FailedOperations} operations failed";
+    public override string ToString() =>
+        $"median {Median:0} ms, max {Max:0} ms, {Runs.Count(run => run.WasController)} of {Runs.Count} were the controller, {FailedOperations} operations failed";
 }

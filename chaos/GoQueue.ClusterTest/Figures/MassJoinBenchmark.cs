@@ -22,7 +22,23 @@ internal static class MassJoinBenchmark
             Cluster cluster = await stage.ClusterAsync(nodes);
             await JoinAsync(stage, cluster, "warm", Few / 10);
             TimeSpan few = await JoinAsync(stage, cluster, "few", Few);
-            Task<JsonElement> publishing = Goqueue.RunAsync(stage.Options.Bin, cluster, stage.Cancelled, "bench", "produce", "--rate", "100", "--duration", "15s", "--warm-up", "3s", "--linger", "0", "--size", "100");
+            Task<JsonElement> publishing = Goqueue.RunAsync(
+                stage.Options.Bin,
+                cluster,
+                stage.Cancelled,
+                "bench",
+                "produce",
+                "--rate",
+                "100",
+                "--duration",
+                "15s",
+                "--warm-up",
+                "3s",
+                "--linger",
+                "0",
+                "--size",
+                "100"
+            );
             await stage.PauseAsync(5);
             TimeSpan many = await JoinAsync(stage, cluster, "many", Many);
             JsonElement latency = (await publishing).GetProperty("latencyMs");
@@ -31,7 +47,8 @@ internal static class MassJoinBenchmark
                 $"{many.TotalSeconds:0.0} s",
                 "it ends, and others are served",
                 $"consumers of one process beside the broker, until all are members and {Partitions} partitions have their readers; {Few:N0} take {few.TotalSeconds:0.0} s; "
-                + $"another process publishes to another topic meanwhile, acknowledged after p50 {latency.GetProperty("p50").GetDouble():0.0}, p99 {latency.GetProperty("p99").GetDouble():0}, at most {latency.GetProperty("max").GetDouble():0} ms");
+                    + $"another process publishes to another topic meanwhile, acknowledged after p50 {latency.GetProperty("p50").GetDouble():0.0}, p99 {latency.GetProperty("p99").GetDouble():0}, at most {latency.GetProperty("max").GetDouble():0} ms"
+            );
         }
     }
 
@@ -40,7 +57,21 @@ internal static class MassJoinBenchmark
         await cluster.CreateTopicAsync(group, Partitions, 1, 1, stage.Cancelled);
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(stage.Cancelled);
         await using GoQueueClient client = GoQueueClient.Connect(string.Join(',', cluster.Endpoints));
-        GoQueueGroupConsumer[] members = [.. Enumerable.Range(0, count).Select(_ => client.CreateGroupConsumer(new GroupConsumerOptions { Group = group, Topics = [group], Type = ConsumerGroupType.Exclusive }))];
+        GoQueueGroupConsumer[] members =
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(_ =>
+                    client.CreateGroupConsumer(
+                        new GroupConsumerOptions
+                        {
+                            Group = group,
+                            Topics = [group],
+                            Type = ConsumerGroupType.Exclusive,
+                        }
+                    )
+                ),
+        ];
         long began = Stopwatch.GetTimestamp();
         Task[] reading = [.. members.Select(member => ReadAsync(member, end.Token))];
         int joined = 0;
@@ -48,12 +79,21 @@ internal static class MassJoinBenchmark
         {
             if (Stopwatch.GetElapsedTime(began) > WaitTimeout)
             {
-                throw new HarnessException($"{joined} of {count} members joined in {WaitTimeout.TotalSeconds:0} s, and have {members.Sum(member => member.Assignment.Count)} of {Partitions} partitions");
+                throw new HarnessException(
+                    $"{joined} of {count} members joined in {WaitTimeout.TotalSeconds:0} s, and have {members.Sum(member => member.Assignment.Count)} of {Partitions} partitions"
+                );
             }
 
             await Task.Delay(100, stage.Cancelled);
             NodeRestResponse known = await cluster.Rest.GetAsync(cluster.Nodes[0], $"/v1/groups/{group}", stage.Cancelled);
-            joined = known.IsOk ? known.Body.GetProperty("members").EnumerateArray().Select(static member => member.GetProperty("member").GetString()).Distinct().Count() : 0;
+            joined = known.IsOk
+                ? known
+                    .Body.GetProperty("members")
+                    .EnumerateArray()
+                    .Select(static member => member.GetProperty("member").GetString())
+                    .Distinct()
+                    .Count()
+                : 0;
         }
 
         TimeSpan took = Stopwatch.GetElapsedTime(began);

@@ -50,7 +50,8 @@ internal static class TransactionStallBenchmark
             "somebody dies while a transaction is open: the last stable offset stands still for",
             $"at most {longest:0} ms",
             $"the time-out and 2 s: {TimeoutMillis + 2_000:#,0} ms",
-            $"from the begin until a message behind the transaction is read; cluster of 3, {Rounds} times SIGKILL of each, time-out {TimeoutMillis} ms; {string.Join(", ", each)}");
+            $"from the begin until a message behind the transaction is read; cluster of 3, {Rounds} times SIGKILL of each, time-out {TimeoutMillis} ms; {string.Join(", ", each)}"
+        );
     }
 
     /// <param name="stage">The benchmark's environment.</param>
@@ -60,19 +61,48 @@ internal static class TransactionStallBenchmark
     {
         Node asked = cluster.Nodes.First(node => node != victim);
         long began = Stopwatch.GetTimestamp();
-        JsonElement begun = await OkAsync("/v1/transactions/begin", new { transactionalId = $"transfer-{began}", timeoutMs = TimeoutMillis });
-        (string? transactionalId, long producerId, int epoch) = (begun.GetProperty("transactionalId").GetString(), begun.GetProperty("producerId").GetInt64(), begun.GetProperty("epoch").GetInt32());
-        await OkAsync("/v1/transactions/publish", new { transactionalId, producerId, epoch, topic = Topic, value = "in it" });
+        JsonElement begun = await OkAsync(
+            "/v1/transactions/begin",
+            new { transactionalId = $"transfer-{began}", timeoutMs = TimeoutMillis }
+        );
+        (string? transactionalId, long producerId, int epoch) = (
+            begun.GetProperty("transactionalId").GetString(),
+            begun.GetProperty("producerId").GetInt64(),
+            begun.GetProperty("epoch").GetInt32()
+        );
+        await OkAsync(
+            "/v1/transactions/publish",
+            new
+            {
+                transactionalId,
+                producerId,
+                epoch,
+                topic = Topic,
+                value = "in it",
+            }
+        );
         long behind = (await OkAsync($"/v1/topics/{Topic}/publish", new { value = "behind it" })).GetProperty("offset").GetInt64();
         if (victim is not null)
         {
             await victim.KillAsync();
-            await OkAsync("/v1/transactions/commit", new { transactionalId, producerId, epoch });
+            await OkAsync(
+                "/v1/transactions/commit",
+                new
+                {
+                    transactionalId,
+                    producerId,
+                    epoch,
+                }
+            );
         }
 
         while (true)
         {
-            NodeRestResponse read = await cluster.Rest.GetAsync(asked, $"/v1/topics/{Topic}/partitions/0/messages?offset={behind}&waitMs=500", stage.Cancelled);
+            NodeRestResponse read = await cluster.Rest.GetAsync(
+                asked,
+                $"/v1/topics/{Topic}/partitions/0/messages?offset={behind}&waitMs=500",
+                stage.Cancelled
+            );
             if (read.IsOk && read.Body.GetProperty("messages").GetArrayLength() > 0)
             {
                 break;

@@ -12,8 +12,15 @@ internal sealed class ClientSender(Cluster cluster, LoadPlan plan, Journal journ
 
     public async Task RunAsync(CancellationToken stop, CancellationToken abandon)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = string.Join(',', cluster.Endpoints), ClientId = $"load-{producer}" });
-        ProducerOptions options = new() { OnDelivery = Settle, DeliveryTimeout = plan.DeliveryTimeout, CloseTimeout = CloseTimeout };
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = string.Join(',', cluster.Endpoints), ClientId = $"load-{producer}" }
+        );
+        ProducerOptions options = new()
+        {
+            OnDelivery = Settle,
+            DeliveryTimeout = plan.DeliveryTimeout,
+            CloseTimeout = CloseTimeout,
+        };
         await using GoQueueProducer sender = client.CreateProducer(options);
         Pace pace = new((double)plan.Rate / plan.Producers);
         try

@@ -111,12 +111,16 @@ internal sealed class Journal(int producers)
             Entry entry = entries[producer][sequence];
             if (entry.Partition != partition || entry.Outcome != Outcome.Pending)
             {
-                Weak($"message {producer}.{sequence} for partition {entry.Partition} ({entry.Outcome}) was acknowledged in partition {partition}");
+                Weak(
+                    $"message {producer}.{sequence} for partition {entry.Partition} ({entry.Outcome}) was acknowledged in partition {partition}"
+                );
             }
 
             if (replicas < wantedReplicas || !flushed)
             {
-                Weak($"message {producer}.{sequence} was acknowledged with {replicas} replicas{(flushed ? "" : ", not flushed")}; {wantedReplicas} flushed ones were asked for");
+                Weak(
+                    $"message {producer}.{sequence} was acknowledged with {replicas} replicas{(flushed ? "" : ", not flushed")}; {wantedReplicas} flushed ones were asked for"
+                );
             }
 
             entries[producer][sequence] = new Entry(partition, Outcome.Acknowledged, offset, now);
@@ -159,8 +163,11 @@ internal sealed class Journal(int producers)
         foreach (IGrouping<int, Entry> partition in byPartition)
         {
             long before = from;
-            IEnumerable<long> acks = partition.Where(entry => entry.Outcome == Outcome.Acknowledged && entry.SettledAt >= from && entry.SettledAt <= to)
-                .Select(entry => entry.SettledAt).Order().Append(to);
+            IEnumerable<long> acks = partition
+                .Where(entry => entry.Outcome == Outcome.Acknowledged && entry.SettledAt >= from && entry.SettledAt <= to)
+                .Select(entry => entry.SettledAt)
+                .Order()
+                .Append(to);
             foreach (long at in acks)
             {
                 TimeSpan gap = Stopwatch.GetElapsedTime(before, at);

@@ -36,11 +36,20 @@ internal sealed class Load : IAsyncDisposable
         Journal journal = new(plan.Producers);
         CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         CancellationTokenSource abandon = new();
-        Task[] producers = [.. Enumerable.Range(0, plan.Producers).Select(producer => Task.Run(
-            () => plan.Api == PublishApi.Client
-                ? new ClientSender(cluster, plan, journal, producer).RunAsync(stop.Token, abandon.Token)
-                : new RestSender(cluster, plan, journal, producer).RunAsync(stop.Token),
-            CancellationToken.None))];
+        Task[] producers =
+        [
+            .. Enumerable
+                .Range(0, plan.Producers)
+                .Select(producer =>
+                    Task.Run(
+                        () =>
+                            plan.Api == PublishApi.Client
+                                ? new ClientSender(cluster, plan, journal, producer).RunAsync(stop.Token, abandon.Token)
+                                : new RestSender(cluster, plan, journal, producer).RunAsync(stop.Token),
+                        CancellationToken.None
+                    )
+                ),
+        ];
         return new Load(plan, journal, stop, abandon, producers);
     }
 
@@ -48,7 +57,12 @@ internal sealed class Load : IAsyncDisposable
     public Task<TimeSpan> WaitForAcksAsync(int more, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long from = Journal.Acknowledged;
-        return Wait.UntilAsync($"{more} more messages are acknowledged (after {from}; {Sum(Journal)})", timeout, () => Task.FromResult(Failed() || Journal.Acknowledged >= from + more), cancellationToken);
+        return Wait.UntilAsync(
+            $"{more} more messages are acknowledged (after {from}; {Sum(Journal)})",
+            timeout,
+            () => Task.FromResult(Failed() || Journal.Acknowledged >= from + more),
+            cancellationToken
+        );
     }
 
     /// <summary>Stops sending and waits until every message is settled.</summary>
@@ -68,11 +82,13 @@ internal sealed class Load : IAsyncDisposable
         abandon.Dispose();
     }
 
-    public static string Sum(Journal journal) => journal.Failures.Count == 0
-        ? "none failed"
-        : "failed: " + string.Join(", ", journal.Failures.Select(kind => $"{kind.Value} {kind.Key}"));
+    public static string Sum(Journal journal) =>
+        journal.Failures.Count == 0
+            ? "none failed"
+            : "failed: " + string.Join(", ", journal.Failures.Select(kind => $"{kind.Value} {kind.Key}"));
 
-    private bool Failed() => producers.FirstOrDefault(producer => producer.IsFaulted) is { } faulted
-        ? throw new HarnessException($"a producer ended: {faulted.Exception!.InnerException}")
-        : false;
+    private bool Failed() =>
+        producers.FirstOrDefault(producer => producer.IsFaulted) is { } faulted
+            ? throw new HarnessException($"a producer ended: {faulted.Exception!.InnerException}")
+            : false;
 }

@@ -42,7 +42,14 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
         while (true)
         {
             Node node = cluster.Nodes[(producer + turn++) % cluster.Nodes.Count];
-            NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/topics/{plan.Topic}/publish?acks=all", body, TimeSpan.FromSeconds(5), CancellationToken.None);
+            NodeRestResponse response = await cluster.Rest.SendAsync(
+                node,
+                HttpMethod.Post,
+                $"/v1/topics/{plan.Topic}/publish?acks=all",
+                body,
+                TimeSpan.FromSeconds(5),
+                CancellationToken.None
+            );
             if (response.IsOk)
             {
                 JsonElement durability = response.Body.GetProperty("durability");
@@ -53,7 +60,8 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
                     response.Body.GetProperty("offset").GetInt64(),
                     durability.GetProperty("replicas").GetInt32(),
                     durability.GetProperty("flushed").GetBoolean(),
-                    plan.MinInSync);
+                    plan.MinInSync
+                );
                 return;
             }
 

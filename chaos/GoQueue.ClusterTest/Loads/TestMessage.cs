@@ -16,15 +16,26 @@ internal readonly record struct TestMessage(int Producer, int Sequence)
     public static byte[] Encode(int producer, int sequence, int bytes)
     {
         string padding = new((char)('a' + (sequence % 26)), Math.Max(0, bytes - HeadBytes));
-        return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{producer:d4}.{sequence:d9}.{Checksum(producer, sequence, Encoding.ASCII.GetBytes(padding)):x8}.{padding}"));
+        return Encoding.ASCII.GetBytes(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{producer:d4}.{sequence:d9}.{Checksum(producer, sequence, Encoding.ASCII.GetBytes(padding)):x8}.{padding}"
+            )
+        );
     }
 
     /// <summary>Returns null if the body is corrupt or not a test message.</summary>
     public static TestMessage? Decode(ReadOnlySpan<byte> body) =>
-        body.Length >= HeadBytes && body[4] == '.' && body[14] == '.' && body[23] == '.'
-        && Utf8Parser.TryParse(body[..4], out int producer, out int used) && used == 4
-        && Utf8Parser.TryParse(body[5..14], out int sequence, out used) && used == 9
-        && Utf8Parser.TryParse(body[15..23], out uint checksum, out used, 'x') && used == 8
+        body.Length >= HeadBytes
+        && body[4] == '.'
+        && body[14] == '.'
+        && body[23] == '.'
+        && Utf8Parser.TryParse(body[..4], out int producer, out int used)
+        && used == 4
+        && Utf8Parser.TryParse(body[5..14], out int sequence, out used)
+        && used == 9
+        && Utf8Parser.TryParse(body[15..23], out uint checksum, out used, 'x')
+        && used == 8
         && checksum == Checksum(producer, sequence, body[HeadBytes..])
             ? new TestMessage(producer, sequence)
             : null;

@@ -34,7 +34,7 @@ internal static class AllScenarios
     {
         foreach (Scenario scenario in Table)
         {
-            Console.WriteLine($"{scenario.Name,-18}{(scenario.IsShort ? "short  " : "       ")}{scenario.Title}");
+            Console.WriteLine($"{scenario.Name, -18}{(scenario.IsShort ? "short  " : "       ")}{scenario.Title}");
         }
     }
 
@@ -48,7 +48,11 @@ internal static class AllScenarios
         }
 
         bool hasFailed = false;
-        foreach (Scenario scenario in Table.Where(scenario => options.Only.Count > 0 ? options.Only.Contains(scenario.Name) : scenario.IsShort || !options.IsShort))
+        foreach (
+            Scenario scenario in Table.Where(scenario =>
+                options.Only.Count > 0 ? options.Only.Contains(scenario.Name) : scenario.IsShort || !options.IsShort
+            )
+        )
         {
             hasFailed |= !await HoldsAsync(scenario, options, Path.Combine(folder, scenario.Name), cancellationToken);
         }
@@ -80,9 +84,12 @@ internal static class AllScenarios
             stage.Show();
         }
 
-        string verdict = !holds ? "FAIL" : stage.SkipReason is null ? "ok  " : "out ";
+        string verdict =
+            !holds ? "FAIL"
+            : stage.SkipReason is null ? "ok  "
+            : "out ";
         string stats = stage.SkipReason is { } reason ? $"LEFT OUT: {reason}" : string.Join("; ", stage.Measurements);
-        Console.WriteLine($"{verdict}  {"cluster " + scenario.Title,-44} {Stopwatch.GetElapsedTime(began).TotalSeconds,4:0}s  {stats}");
+        Console.WriteLine($"{verdict}  {"cluster " + scenario.Title, -44} {Stopwatch.GetElapsedTime(began).TotalSeconds, 4:0}s  {stats}");
         await stage.DisposeAsync();
         if (!options.Keep && holds && Directory.Exists(folder))
         {

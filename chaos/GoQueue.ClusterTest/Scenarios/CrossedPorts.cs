@@ -21,7 +21,11 @@ internal static class CrossedPorts
         stage.FailIf(!isClosed, $"REST at the peer port: the connection stays open, {response.Length} bytes came");
         stage.FailIf(!node.Logged("http"), "REST at the peer port: the log does not say what came");
 
-        await using (GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Address = $"127.0.0.1:{node.Ports.Peer}", RequestTimeout = WaitTimeout }))
+        await using (
+            GoQueueClient client = GoQueueClient.Connect(
+                new GoQueueClientOptions { Address = $"127.0.0.1:{node.Ports.Peer}", RequestTimeout = WaitTimeout }
+            )
+        )
         {
             try
             {

@@ -19,15 +19,25 @@ internal static class Decisions
     {
         Cluster cluster = await stage.ClusterAsync();
         Caller[] callers = [.. Enumerable.Range(1, Callers).Select(static number => new Caller($"decided-{number}"))];
-        await Task.WhenAll(callers.Append(new Caller("fence")).Select(caller => cluster.CreateTopicAsync(caller.Topic, 1, 1, 1, stage.Cancelled)));
+        await Task.WhenAll(
+            callers.Append(new Caller("fence")).Select(caller => cluster.CreateTopicAsync(caller.Topic, 1, 1, 1, stage.Cancelled))
+        );
         Caller fence = new("fence");
         Random random = new(stage.Options.Runs);
         for (int run = 0; run < stage.Options.Runs; run++)
         {
             int target = callers.Sum(static caller => caller.Responses) + MinInRun;
             using CancellationTokenSource isOver = CancellationTokenSource.CreateLinkedTokenSource(stage.Cancelled);
-            Task[] working = [.. callers.Select((caller, i) => caller.WorkAsync(cluster, cluster.Nodes[(i + run) % cluster.Nodes.Count], isOver.Token))];
-            await Wait.UntilAsync("topics are altered", WaitTimeout, () => Task.FromResult(callers.Sum(static caller => caller.Responses) >= target), stage.Cancelled);
+            Task[] working =
+            [
+                .. callers.Select((caller, i) => caller.WorkAsync(cluster, cluster.Nodes[(i + run) % cluster.Nodes.Count], isOver.Token)),
+            ];
+            await Wait.UntilAsync(
+                "topics are altered",
+                WaitTimeout,
+                () => Task.FromResult(callers.Sum(static caller => caller.Responses) >= target),
+                stage.Cancelled
+            );
             await Task.Delay(random.Next(100), stage.Cancelled); // at any point of a round
             foreach (Node node in cluster.Nodes)
             {
@@ -49,16 +59,26 @@ internal static class Decisions
 
             // After acknowledging a change, a node reflects all earlier changes.
             Node asked = cluster.Nodes[run % cluster.Nodes.Count];
-            await Wait.UntilAsync("the metadata can be changed again", WaitTimeout, () => fence.AlterAsync(cluster, asked, stage.Cancelled), stage.Cancelled);
+            await Wait.UntilAsync(
+                "the metadata can be changed again",
+                WaitTimeout,
+                () => fence.AlterAsync(cluster, asked, stage.Cancelled),
+                stage.Cancelled
+            );
             foreach (Caller caller in callers)
             {
                 NodeRestResponse topic = await cluster.Rest.GetAsync(asked, $"/v1/topics/{caller.Topic}", stage.Cancelled);
                 long seen = topic.IsOk ? topic.Body.GetProperty("settings").GetProperty("segmentMs").GetInt64() : -1;
-                stage.FailIf(seen < caller.Responded || (seen > caller.Asked && caller.Responded > 0), $"after run {run + 1} {caller.Topic} says {seen}; {caller.Responded} was answered and {caller.Asked} asked for ({topic.Status})");
+                stage.FailIf(
+                    seen < caller.Responded || (seen > caller.Asked && caller.Responded > 0),
+                    $"after run {run + 1} {caller.Topic} says {seen}; {caller.Responded} was answered and {caller.Asked} asked for ({topic.Status})"
+                );
             }
         }
 
-        stage.Note($"{stage.Options.Runs} kills of all nodes, {callers.Sum(static caller => caller.Responses):N0} answered decisions, {stage.Failures.Count} lost");
+        stage.Note(
+            $"{stage.Options.Runs} kills of all nodes, {callers.Sum(static caller => caller.Responses):N0} answered decisions, {stage.Failures.Count} lost"
+        );
     }
 
     /// <summary>Measures the time from killing the controller until another node acknowledges a new metadata change.</summary>
@@ -72,7 +92,12 @@ internal static class Decisions
         {
             Node controller = await cluster.ControllerAsync(stage.Cancelled);
             Node other = cluster.Nodes.First(node => node != controller);
-            await Wait.UntilAsync("the metadata can be changed", WaitTimeout, () => caller.AlterAsync(cluster, other, stage.Cancelled), stage.Cancelled);
+            await Wait.UntilAsync(
+                "the metadata can be changed",
+                WaitTimeout,
+                () => caller.AlterAsync(cluster, other, stage.Cancelled),
+                stage.Cancelled
+            );
             long began = Stopwatch.GetTimestamp();
             controller.KillNow();
             while (!await caller.AlterAsync(cluster, other, stage.Cancelled))
@@ -87,7 +112,9 @@ internal static class Decisions
         }
 
         double[] sorted = [.. millis.Order()];
-        stage.Note($"next decision after a median of {sorted[sorted.Length / 2]:0} ms, {sorted[0]:0} to {sorted[^1]:0}, of {sorted.Length} kills");
+        stage.Note(
+            $"next decision after a median of {sorted[sorted.Length / 2]:0} ms, {sorted[0]:0} to {sorted[^1]:0}, of {sorted.Length} kills"
+        );
     }
 
     /// <summary>Writes increasing values to one topic setting.</summary>
@@ -122,7 +149,14 @@ internal static class Decisions
         public async Task<bool> AlterAsync(Cluster cluster, Node node, CancellationToken cancellationToken)
         {
             Asked++;
-            NodeRestResponse response = await cluster.Rest.SendAsync(node, HttpMethod.Patch, $"/v1/topics/{topic}", new { segmentMs = Asked }, ResponseTimeout, cancellationToken);
+            NodeRestResponse response = await cluster.Rest.SendAsync(
+                node,
+                HttpMethod.Patch,
+                $"/v1/topics/{topic}",
+                new { segmentMs = Asked },
+                ResponseTimeout,
+                cancellationToken
+            );
             if (response.IsOk)
             {
                 Responded = Asked;

@@ -23,13 +23,30 @@ internal static class FarBehind
         Node controller = await cluster.ControllerAsync(stage.Cancelled);
         Node follower = cluster.Nodes.First(node => node != leader && node != controller);
         await follower.KillAsync();
-        await Goqueue.RunAsync(stage.Options.Bin, cluster, stage.Cancelled, "bench", "produce", "--topic", topic, "--messages", $"{mebibytes * 1024L}", "--warm-up", "0s");
+        await Goqueue.RunAsync(
+            stage.Options.Bin,
+            cluster,
+            stage.Cancelled,
+            "bench",
+            "produce",
+            "--topic",
+            topic,
+            "--messages",
+            $"{mebibytes * 1024L}",
+            "--warm-up",
+            "0s"
+        );
         long began = Stopwatch.GetTimestamp();
         TimeSpan started = await follower.StartAsync(stage.Cancelled);
         await cluster.WaitForFullIsrAsync(topic, TimeSpan.FromSeconds(30 + (mebibytes / 10)), stage.Cancelled);
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         TopicView view = await cluster.TopicAsync(topic, stage.Cancelled);
-        return new CatchUp(mebibytes, took, started, new DirectoryInfo(Path.Combine(follower.Data, "partitions", $"{view.Id}-0")).EnumerateFiles("*.log").Sum(file => file.Length));
+        return new CatchUp(
+            mebibytes,
+            took,
+            started,
+            new DirectoryInfo(Path.Combine(follower.Data, "partitions", $"{view.Id}-0")).EnumerateFiles("*.log").Sum(file => file.Length)
+        );
     }
 }
 
@@ -40,5 +57,6 @@ internal sealed record CatchUp(int Mebibytes, TimeSpan Took, TimeSpan Started, l
 {
     public double MegabytesPerSecond => Mebibytes * 1.048576 / Math.Max(0.001, (Took - Started).TotalSeconds);
 
-    public override string ToString() => $"{Mebibytes} MiB behind: in sync {Took.TotalSeconds:0.0} s after the start ({Started.TotalSeconds:0.0} s until ready), {MegabytesPerSecond:0} MB/s";
+    public override string ToString() =>
+        $"{Mebibytes} MiB behind: in sync {Took.TotalSeconds:0.0} s after the start ({Started.TotalSeconds:0.0} s until ready), {MegabytesPerSecond:0} MB/s";
 }

@@ -13,7 +13,13 @@ internal static class ForeignCluster
         await place.StopAsync();
 
         // Same id, same ports, same list of peers; a disk and a cluster id of its own.
-        await using Node stranger = new(place.Id, place.Ports, stage.Options.Bin, Path.Combine(stage.Folder, "stranger"), Path.Combine(stage.Folder, "stranger.log"));
+        await using Node stranger = new(
+            place.Id,
+            place.Ports,
+            stage.Options.Bin,
+            Path.Combine(stage.Folder, "stranger"),
+            Path.Combine(stage.Folder, "stranger.log")
+        );
         stranger.Arguments = ["--peers", cluster.Peers(cluster.Nodes), "--cluster-id", "another-cluster"];
         stranger.Launch();
         bool isReady = await stranger.BecomesReadyAsync(TimeSpan.FromSeconds(6), stage.Cancelled);

@@ -48,18 +48,29 @@ internal static class FullDisk
     private static async Task FillAsync(Stage stage, Cluster cluster, Dictionary<string, SmallDisk> disks, bool isLeader)
     {
         // Large messages make the full disk take effect quickly.
-        await using Trial trial = await stage.TrialAsync(partitions: 1, cluster: cluster, plan: plan => plan with { Rate = 300, Bytes = 8 << 10 });
+        await using Trial trial = await stage.TrialAsync(partitions: 1, cluster: cluster, plan: plan =>
+            plan with
+            {
+                Rate = 300,
+                Bytes = 8 << 10,
+            }
+        );
         Node leader = await trial.LeaderAsync();
         Node controller = await trial.ControllerAsync();
         Node victim = isLeader ? leader : cluster.Nodes.First(node => node != leader && node != controller);
         disks[victim.Id].Fill();
         if (!isLeader)
         {
-            TimeSpan left = await Wait.UntilAsync($"{victim.Id} falls out of the ISR", Trial.RecoveryTimeout, async () =>
-            {
-                TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
-                return !topic.Partitions[0].InSync.Contains(victim.Id);
-            }, stage.Cancelled);
+            TimeSpan left = await Wait.UntilAsync(
+                $"{victim.Id} falls out of the ISR",
+                Trial.RecoveryTimeout,
+                async () =>
+                {
+                    TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
+                    return !topic.Partitions[0].InSync.Contains(victim.Id);
+                },
+                stage.Cancelled
+            );
             stage.Note($"{victim.Id} out of the ISR after {left.TotalSeconds:0.0} s");
             await trial.WaitForAcksAsync(100);
         }

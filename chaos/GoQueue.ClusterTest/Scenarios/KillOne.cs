@@ -21,7 +21,8 @@ internal static class KillOne
         stage.Note($"formed in {trial.Cluster.FormedIn.TotalSeconds:0.0} s");
         Node controller = await trial.ControllerAsync();
         TopicView topic = await trial.Cluster.TopicAsync(trial.Topic, stage.Cancelled);
-        string leader = topic.Partitions.Select(partition => partition.Leader!).FirstOrDefault(node => node != controller.Id) ?? controller.Id;
+        string leader = topic.Partitions.Select(partition => partition.Leader!).FirstOrDefault(node => node != controller.Id)
+            ?? controller.Id;
         await KillAsync(stage, trial, trial.Cluster[leader]);
     }
 
@@ -39,6 +40,8 @@ internal static class KillOne
         TimeSpan started = await victim.StartAsync(stage.Cancelled);
         TimeSpan whole = await trial.WaitForFullIsrAsync();
         await trial.FinishAsync();
-        stage.Note($"flowed again after {flowed.TotalSeconds:0.0} s, {victim.Id} back after {started.TotalSeconds:0.0} s, in sync after {whole.TotalSeconds:0.0} s");
+        stage.Note(
+            $"flowed again after {flowed.TotalSeconds:0.0} s, {victim.Id} back after {started.TotalSeconds:0.0} s, in sync after {whole.TotalSeconds:0.0} s"
+        );
     }
 }

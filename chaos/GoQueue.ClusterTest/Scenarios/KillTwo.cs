@@ -23,7 +23,12 @@ internal static class KillTwo
 
         await victims[0].KillAsync();
         await trial.WaitForAcksAsync();
-        await Wait.UntilAsync("the ISR of strict shrinks", Trial.RecoveryTimeout, async () => (await cluster.TopicAsync("strict", stage.Cancelled)).Partitions[0].InSync.Count == 2, stage.Cancelled);
+        await Wait.UntilAsync(
+            "the ISR of strict shrinks",
+            Trial.RecoveryTimeout,
+            async () => (await cluster.TopicAsync("strict", stage.Cancelled)).Partitions[0].InSync.Count == 2,
+            stage.Cancelled
+        );
         SortedDictionary<string, int> strict = await Probe.CodesAsync(stage, cluster, survivor, "strict", 1);
         stage.FailIf(strict.Keys.Any(code => code != "NOT_ENOUGH_REPLICAS"), $"two in sync, three wanted: {Probe.Sum(strict)}");
 
@@ -33,7 +38,10 @@ internal static class KillTwo
         SortedDictionary<string, int> alone = await Probe.CodesAsync(stage, cluster, survivor, "probe", RefusedSeconds);
         stage.FailIf(alone.ContainsKey("OK"), $"alone and yet acknowledged: {Probe.Sum(alone)}");
         stage.FailIf(alone.ContainsKey("NO_ANSWER"), $"no explicit refusal: {Probe.Sum(alone)}");
-        stage.FailIf(trial.Journal.Acknowledged != before, $"{trial.Journal.Acknowledged - before} messages were acknowledged with one node of three");
+        stage.FailIf(
+            trial.Journal.Acknowledged != before,
+            $"{trial.Journal.Acknowledged - before} messages were acknowledged with one node of three"
+        );
 
         await Task.WhenAll(victims.Select(node => node.StartAsync(stage.Cancelled)));
         TimeSpan whole = await trial.WaitForFullIsrAsync();

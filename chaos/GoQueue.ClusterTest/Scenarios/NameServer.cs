@@ -68,7 +68,11 @@ internal sealed class NameServer : IDisposable
                 Interlocked.Increment(ref queries);
                 await socket.SendToAsync(BuildResponse(query.AsSpan(0, asked.ReceivedBytes)), asked.RemoteEndPoint);
             }
-            catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
+            catch (Exception closed)
+                when (closed
+                        is ObjectDisposedException
+                            or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted }
+                )
             {
                 return;
             }
@@ -97,10 +101,27 @@ internal sealed class NameServer : IDisposable
             found = records.TryGetValue(Key(string.Join('.', labels), type), out List<byte[]>? known) ? [.. known] : [];
         }
 
-        return [query[0], query[1], 0x85, 0x80, 0, 1, 0, (byte)found.Length, 0, 0, 0, 0, .. query[12..(at + 5)], .. found.SelectMany(record => record)];
+        return
+        [
+            query[0],
+            query[1],
+            0x85,
+            0x80,
+            0,
+            1,
+            0,
+            (byte)found.Length,
+            0,
+            0,
+            0,
+            0,
+            .. query[12..(at + 5)],
+            .. found.SelectMany(record => record),
+        ];
     }
 
     private static string Key(string name, ushort type) => $"{type} {name}";
 
-    private static byte[] NameBytes(string name) => [.. name.Split('.').SelectMany(label => (byte[])[(byte)label.Length, .. Encoding.ASCII.GetBytes(label)]), 0];
+    private static byte[] NameBytes(string name) =>
+        [.. name.Split('.').SelectMany(label => (byte[])[(byte)label.Length, .. Encoding.ASCII.GetBytes(label)]), 0];
 }

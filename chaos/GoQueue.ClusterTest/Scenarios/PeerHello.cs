@@ -44,7 +44,9 @@ internal static class PeerHello
 
     /// <summary>Returns the rejection code, or null if the response is not a rejection.</summary>
     public static int? RejectionCode(byte[] response) =>
-        response.Length >= 16 && response.AsSpan(0, 4).SequenceEqual("GQPR"u8) && BinaryPrimitives.ReadUInt16BigEndian(response.AsSpan(4)) == 0
+        response.Length >= 16
+        && response.AsSpan(0, 4).SequenceEqual("GQPR"u8)
+        && BinaryPrimitives.ReadUInt16BigEndian(response.AsSpan(4)) == 0
             ? BinaryPrimitives.ReadUInt16BigEndian(response.AsSpan(6))
             : null;
 }

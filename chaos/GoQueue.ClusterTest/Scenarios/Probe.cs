@@ -11,11 +11,24 @@ internal static class Probe
         cluster.CreateTopicAsync(name, 1, 3, minInSync, stage.Cancelled);
 
     /// <summary>Publishes with acks=all and returns the response, waiting up to the timeout.</summary>
-    public static Task<NodeRestResponse> PublishAsync(Stage stage, Cluster cluster, Node node, string topic, double patienceSeconds) => cluster.Rest.SendAsync(
-        node, HttpMethod.Post, $"/v1/topics/{topic}/publish?acks=all", new { value = "probe", partition = 0 }, TimeSpan.FromSeconds(patienceSeconds), stage.Cancelled);
+    public static Task<NodeRestResponse> PublishAsync(Stage stage, Cluster cluster, Node node, string topic, double patienceSeconds) =>
+        cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Post,
+            $"/v1/topics/{topic}/publish?acks=all",
+            new { value = "probe", partition = 0 },
+            TimeSpan.FromSeconds(patienceSeconds),
+            stage.Cancelled
+        );
 
     /// <summary>Publishes repeatedly for a while and returns the count of each response code. <c>OK</c> means acknowledged.</summary>
-    public static async Task<SortedDictionary<string, int>> CodesAsync(Stage stage, Cluster cluster, Node node, string topic, double seconds)
+    public static async Task<SortedDictionary<string, int>> CodesAsync(
+        Stage stage,
+        Cluster cluster,
+        Node node,
+        string topic,
+        double seconds
+    )
     {
         SortedDictionary<string, int> codes = new(StringComparer.Ordinal);
         long until = Environment.TickCount64 + (long)(seconds * 1000);
@@ -30,5 +43,6 @@ internal static class Probe
         return codes;
     }
 
-    public static string Sum(SortedDictionary<string, int> codes) => string.Join(", ", codes.Select(code => string.Create(CultureInfo.InvariantCulture, $"{code.Value} {code.Key}")));
+    public static string Sum(SortedDictionary<string, int> codes) =>
+        string.Join(", ", codes.Select(code => string.Create(CultureInfo.InvariantCulture, $"{code.Value} {code.Key}")));
 }

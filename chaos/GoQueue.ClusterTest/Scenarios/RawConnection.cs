@@ -10,7 +10,12 @@ internal static class RawConnection
     /// Sends bytes and reads until the peer closes or <paramref name="timeout"/> expires. Returns the response and whether the peer
     /// closed.
     /// </summary>
-    public static async Task<(byte[] Answer, bool IsClosed)> SendAsync(int port, byte[] bytes, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async Task<(byte[] Answer, bool IsClosed)> SendAsync(
+        int port,
+        byte[] bytes,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);

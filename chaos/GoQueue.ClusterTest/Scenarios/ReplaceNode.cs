@@ -14,11 +14,17 @@ internal static class ReplaceNode
         Node joining = await cluster.AddAsync("n4", stage.Cancelled);
         await trial.WaitForAcksAsync();
         await AdministerAsync(stage, cluster, joining, HttpMethod.Post, $"/v1/admin/brokers/{leaving.Id}/drain");
-        TimeSpan drained = await Wait.UntilAsync($"{leaving.Id} has no replicas", Trial.RecoveryTimeout, async () =>
-        {
-            TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
-            return topic.IsFullyInSync && topic.Partitions.All(partition => partition.Replicas.Count == 3 && !partition.Replicas.Contains(leaving.Id));
-        }, stage.Cancelled);
+        TimeSpan drained = await Wait.UntilAsync(
+            $"{leaving.Id} has no replicas",
+            Trial.RecoveryTimeout,
+            async () =>
+            {
+                TopicView topic = await cluster.TopicAsync(trial.Topic, stage.Cancelled);
+                return topic.IsFullyInSync
+                    && topic.Partitions.All(partition => partition.Replicas.Count == 3 && !partition.Replicas.Contains(leaving.Id));
+            },
+            stage.Cancelled
+        );
         int code = await leaving.StopAsync();
         stage.FailIf(code != 0, $"{leaving.Id} stopped with exit code {code}");
         await AdministerAsync(stage, cluster, joining, HttpMethod.Delete, $"/v1/admin/brokers/{leaving.Id}");
@@ -40,11 +46,23 @@ internal static class ReplaceNode
         NodeRestResponse response = new(0, default);
         try
         {
-            await Wait.UntilAsync(path, Trial.RecoveryTimeout, async () =>
-            {
-                response = await cluster.Rest.SendAsync(node, method, path, method == HttpMethod.Post ? new { } : null, TimeSpan.FromSeconds(20), stage.Cancelled);
-                return response.IsOk;
-            }, stage.Cancelled);
+            await Wait.UntilAsync(
+                path,
+                Trial.RecoveryTimeout,
+                async () =>
+                {
+                    response = await cluster.Rest.SendAsync(
+                        node,
+                        method,
+                        path,
+                        method == HttpMethod.Post ? new { } : null,
+                        TimeSpan.FromSeconds(20),
+                        stage.Cancelled
+                    );
+                    return response.IsOk;
+                },
+                stage.Cancelled
+            );
         }
         catch (HarnessException)
         {

@@ -25,21 +25,40 @@ internal static class SeedDns
             stage,
             "addresses",
             (names, node) => names.AddAddress(Name, node.Ports.Host),
-            (ports, number) => ports with { Host = $"127.0.0.{number + 1}", Peer = port });
+            (ports, number) => ports with { Host = $"127.0.0.{number + 1}", Peer = port }
+        );
     }
 
-    private static async Task FormAsync(Stage stage, string kind, Action<NameServer, Node> publish, Func<NodePorts, int, NodePorts>? place = null)
+    private static async Task FormAsync(
+        Stage stage,
+        string kind,
+        Action<NameServer, Node> publish,
+        Func<NodePorts, int, NodePorts>? place = null
+    )
     {
         Cluster cluster = stage.EmptyCluster();
         using NameServer names = new();
         using NameServer late = new(); // knows nothing at first; the third node asks it
-        Node[] nodes = [.. Enumerable.Range(1, 4).Select(number =>
-        {
-            NodePorts ports = NodePorts.Take();
-            Node node = cluster.NewNode($"n{number}", ports: place?.Invoke(ports, number) ?? ports);
-            node.Arguments = ["--seed-dns", $"{Name}:{node.Ports.Peer}", "--seed-dns-server", (number == 3 ? late : names).Address, "--expected-nodes", "3"];
-            return node;
-        })];
+        Node[] nodes =
+        [
+            .. Enumerable
+                .Range(1, 4)
+                .Select(number =>
+                {
+                    NodePorts ports = NodePorts.Take();
+                    Node node = cluster.NewNode($"n{number}", ports: place?.Invoke(ports, number) ?? ports);
+                    node.Arguments =
+                    [
+                        "--seed-dns",
+                        $"{Name}:{node.Ports.Peer}",
+                        "--seed-dns-server",
+                        (number == 3 ? late : names).Address,
+                        "--expected-nodes",
+                        "3",
+                    ];
+                    return node;
+                }),
+        ];
 
         // With only two of three nodes in DNS, no cluster may form.
         Node[] first = nodes[..3];
@@ -52,7 +71,12 @@ internal static class SeedDns
         }
 
         int asked = names.Queries;
-        await Wait.UntilAsync("nodes ask for the name again and again", TimeSpan.FromSeconds(30), () => Task.FromResult(names.Queries >= asked + 20 && late.Queries >= 10), stage.Cancelled);
+        await Wait.UntilAsync(
+            "nodes ask for the name again and again",
+            TimeSpan.FromSeconds(30),
+            () => Task.FromResult(names.Queries >= asked + 20 && late.Queries >= 10),
+            stage.Cancelled
+        );
         stage.FailIf(first.Any(node => node.Serves), $"{kind}: a node became ready although only two of three are known");
 
         // Now the name has all three; the third node still cannot resolve it, and is found by the others.
@@ -71,11 +95,20 @@ internal static class SeedDns
         publish(names, nodes[3]);
         cluster.Add(nodes[3]);
         TimeSpan joined = await nodes[3].StartAsync(stage.Cancelled);
-        await Wait.UntilAsync("the fourth is a member; three or five vote, so it listens", TimeSpan.FromSeconds(30), async () =>
-        {
-            NodeRestResponse quorum = await cluster.Rest.GetAsync(await cluster.ControllerAsync(stage.Cancelled), "/v1/admin/quorum", stage.Cancelled);
-            return quorum.IsOk && quorum.Body.GetProperty("members").GetArrayLength() == 4;
-        }, stage.Cancelled);
+        await Wait.UntilAsync(
+            "the fourth is a member; three or five vote, so it listens",
+            TimeSpan.FromSeconds(30),
+            async () =>
+            {
+                NodeRestResponse quorum = await cluster.Rest.GetAsync(
+                    await cluster.ControllerAsync(stage.Cancelled),
+                    "/v1/admin/quorum",
+                    stage.Cancelled
+                );
+                return quorum.IsOk && quorum.Body.GetProperty("members").GetArrayLength() == 4;
+            },
+            stage.Cancelled
+        );
 
         HashSet<string?> ids = [];
         foreach (Node node in nodes)

@@ -15,7 +15,9 @@ internal sealed class SmallDisk : IAsyncDisposable
     public static async Task<SmallDisk?> TryMountAsync(string folder, int mebibytes)
     {
         Directory.CreateDirectory(folder);
-        return await RunAsync("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m,mode=700", "goqueue-cluster-test", folder) == 0 ? new SmallDisk(folder) : null;
+        return await RunAsync("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m,mode=700", "goqueue-cluster-test", folder) == 0
+            ? new SmallDisk(folder)
+            : null;
     }
 
     /// <summary>Fills all free disk space.</summary>
@@ -51,7 +53,9 @@ internal sealed class SmallDisk : IAsyncDisposable
     {
         try
         {
-            using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true, UseShellExecute = false })!;
+            using Process process = Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardError = true, UseShellExecute = false }
+            )!;
             await process.WaitForExitAsync();
             return process.ExitCode;
         }

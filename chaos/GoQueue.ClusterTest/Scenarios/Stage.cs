@@ -26,7 +26,14 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
 
     public async Task<Cluster> ClusterAsync(int nodes = 3, IReadOnlyList<string>? arguments = null, Func<string, string>? dataOf = null)
     {
-        Cluster cluster = await Cluster.StartAsync(options.Bin, Path.Combine(folder, $"cluster-{clusters.Count + 1}"), nodes, arguments ?? [], dataOf, cancellationToken);
+        Cluster cluster = await Cluster.StartAsync(
+            options.Bin,
+            Path.Combine(folder, $"cluster-{clusters.Count + 1}"),
+            nodes,
+            arguments ?? [],
+            dataOf,
+            cancellationToken
+        );
         clusters.Add(cluster);
         return cluster;
     }
@@ -42,7 +49,12 @@ internal sealed class Stage(TestOptions options, string folder, CancellationToke
     public async Task<Trial> TrialAsync(int partitions = 3, Cluster? cluster = null, Func<LoadPlan, LoadPlan>? plan = null)
     {
         cluster ??= await ClusterAsync();
-        LoadPlan usual = new() { Topic = "load", Partitions = partitions, Api = options.Api };
+        LoadPlan usual = new()
+        {
+            Topic = "load",
+            Partitions = partitions,
+            Api = options.Api,
+        };
         return await Trial.StartAsync(this, cluster, plan?.Invoke(usual) ?? usual);
     }
 

@@ -17,20 +17,25 @@ internal static class Strangers
         int port = node.Ports.Peer;
         byte[] garbage = new byte[64 << 10];
         new Random(4711).NextBytes(garbage);
-        foreach ((string what, byte[] bytes) in new[]
-        {
-            ("garbage", garbage),
-            ("a hello with a huge length", PeerHello.Damaged(at: 8)),
-            ("a hello with a wrong checksum", PeerHello.Damaged(at: 12)),
-            ("a hello of this version with nonsense in it", PeerHello.Speaking(1, 1, 40)),
-        })
+        foreach (
+            (string what, byte[] bytes) in new[]
+            {
+                ("garbage", garbage),
+                ("a hello with a huge length", PeerHello.Damaged(at: 8)),
+                ("a hello with a wrong checksum", PeerHello.Damaged(at: 12)),
+                ("a hello of this version with nonsense in it", PeerHello.Speaking(1, 1, 40)),
+            }
+        )
         {
             (byte[] response, bool isClosed) = await RawConnection.SendAsync(port, bytes, WaitTimeout, stage.Cancelled);
             stage.FailIf(!isClosed, $"{what}: the connection stays open, {response.Length} bytes came");
         }
 
         (byte[] rejection, _) = await RawConnection.SendAsync(port, PeerHello.Speaking(40, 42, 100), WaitTimeout, stage.Cancelled);
-        stage.FailIf(PeerHello.RejectionCode(rejection) != PeerHello.NoCommonVersion, $"a future version is refused with {PeerHello.RejectionCode(rejection)?.ToString() ?? "nothing"}, not with 'version not supported'");
+        stage.FailIf(
+            PeerHello.RejectionCode(rejection) != PeerHello.NoCommonVersion,
+            $"a future version is refused with {PeerHello.RejectionCode(rejection)?.ToString() ?? "nothing"}, not with 'version not supported'"
+        );
 
         List<Socket> idle = [];
         try

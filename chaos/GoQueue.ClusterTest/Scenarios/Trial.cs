@@ -77,9 +77,10 @@ internal sealed class Trial : IAsyncDisposable
         stage.FailIf(Journal.Failures.Count > 0, $"operations failed: {string.Join("; ", Journal.FailureExamples)}");
 
         bool areRepeatsAllowed = load.Plan.Api == PublishApi.Rest;
-        List<Stored> stored = load.Plan.Api == PublishApi.Rest
-            ? await Readers.ByRestAsync(Cluster, Cluster.Serving(), Topic, load.Plan.Partitions, stage.Cancelled)
-            : await Readers.ByClientAsync(Cluster, Topic, stage.Cancelled);
+        List<Stored> stored =
+            load.Plan.Api == PublishApi.Rest
+                ? await Readers.ByRestAsync(Cluster, Cluster.Serving(), Topic, load.Plan.Partitions, stage.Cancelled)
+                : await Readers.ByClientAsync(Cluster, Topic, stage.Cancelled);
         Verify(load.Plan.Api == PublishApi.Rest ? "anybody" : "the client", stored, areRepeatsAllowed);
         if (Verdict.CountDuplicates(stored) is > 0 and int repeats)
         {
@@ -91,7 +92,12 @@ internal sealed class Trial : IAsyncDisposable
             Verify(node.Id, await Readers.ByRestAsync(Cluster, node, Topic, load.Plan.Partitions, stage.Cancelled), areRepeatsAllowed);
         }
 
-        long[] highWatermarks = [.. Enumerable.Range(0, load.Plan.Partitions).Select(partition => stored.Where(one => one.Partition == partition).Select(one => one.Offset + 1).DefaultIfEmpty(0).Max())];
+        long[] highWatermarks =
+        [
+            .. Enumerable
+                .Range(0, load.Plan.Partitions)
+                .Select(partition => stored.Where(one => one.Partition == partition).Select(one => one.Offset + 1).DefaultIfEmpty(0).Max()),
+        ];
         TopicView topic = await Cluster.TopicAsync(Topic, stage.Cancelled);
         await Cluster.StopAsync();
         foreach (string difference in ReplicaComparison.Differences(Cluster, topic, highWatermarks))

@@ -25,6 +25,8 @@ internal static class WipedDisk
         TimeSpan flowed = await trial.WaitForAcksAsync();
         await other.StartAsync(stage.Cancelled);
         await trial.FinishAsync();
-        stage.Note($"{victim.Id} ready after {started.TotalSeconds:0.0} s, in sync after {whole.TotalSeconds:0.0} s, votes {votes.TotalSeconds:0.0} s later; then {other.Id} was killed and it flowed after {flowed.TotalSeconds:0.0} s");
+        stage.Note(
+            $"{victim.Id} ready after {started.TotalSeconds:0.0} s, in sync after {whole.TotalSeconds:0.0} s, votes {votes.TotalSeconds:0.0} s later; then {other.Id} was killed and it flowed after {flowed.TotalSeconds:0.0} s"
+        );
     }
 }

@@ -30,7 +30,13 @@ internal static class Readers
     }
 
     /// <summary>Reads every partition from one node over REST, page by page.</summary>
-    public static async Task<List<Stored>> ByRestAsync(Cluster cluster, Node node, string topic, int partitions, CancellationToken cancellationToken)
+    public static async Task<List<Stored>> ByRestAsync(
+        Cluster cluster,
+        Node node,
+        string topic,
+        int partitions,
+        CancellationToken cancellationToken
+    )
     {
         List<Stored> stored = [];
         for (int partition = 0; partition < partitions; partition++)
@@ -38,23 +44,38 @@ internal static class Readers
             long offset = 0;
             while (true)
             {
-                NodeRestResponse page = await PageAsync(cluster, node, $"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=5000&maxBytes=4194304", cancellationToken);
+                NodeRestResponse page = await PageAsync(
+                    cluster,
+                    node,
+                    $"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=5000&maxBytes=4194304",
+                    cancellationToken
+                );
                 if (!page.IsOk)
                 {
                     throw new HarnessException($"reading {topic}/{partition} at {offset} from {node.Id}: {page}");
                 }
 
-                stored.AddRange(page.Body.GetProperty("messages").EnumerateArray().Select(message => new Stored(
-                    message.GetProperty("partition").GetInt32(),
-                    message.GetProperty("offset").GetInt64(),
-                    message.TryGetProperty("value", out JsonElement value) && value.ValueKind == JsonValueKind.String ? TestMessage.Decode(Encoding.UTF8.GetBytes(value.GetString()!)) : null)));
+                stored.AddRange(
+                    page.Body.GetProperty("messages")
+                        .EnumerateArray()
+                        .Select(message => new Stored(
+                            message.GetProperty("partition").GetInt32(),
+                            message.GetProperty("offset").GetInt64(),
+                            message.TryGetProperty("value", out JsonElement value) && value.ValueKind == JsonValueKind.String
+                                ? TestMessage.Decode(Encoding.UTF8.GetBytes(value.GetString()!))
+                                : null
+                        ))
+                );
                 long next = page.Body.GetProperty("nextOffset").GetInt64();
                 if (next >= page.Body.GetProperty("highWatermark").GetInt64())
                 {
                     break;
                 }
 
-                offset = next > offset ? next : throw new HarnessException($"reading {topic}/{partition} from {node.Id} does not get on at {offset}");
+                offset =
+                    next > offset
+                        ? next
+                        : throw new HarnessException($"reading {topic}/{partition} from {node.Id} does not get on at {offset}");
             }
         }
 
@@ -71,9 +92,18 @@ internal static class Readers
             async () =>
             {
                 page = await cluster.Rest.GetAsync(node, path, cancellationToken);
-                return page.Code is not ("NOT_LEADER" or "UNREACHABLE" or "METADATA_UNAVAILABLE" or "OVERLOADED" or "OFFSET_NOT_AVAILABLE" or "NO_ANSWER");
+                return page.Code
+                    is not (
+                        "NOT_LEADER"
+                        or "UNREACHABLE"
+                        or "METADATA_UNAVAILABLE"
+                        or "OVERLOADED"
+                        or "OFFSET_NOT_AVAILABLE"
+                        or "NO_ANSWER"
+                    );
             },
-            cancellationToken);
+            cancellationToken
+        );
         return page!;
     }
 }

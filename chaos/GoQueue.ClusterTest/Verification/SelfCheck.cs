@@ -39,12 +39,27 @@ internal static class SelfCheck
             ["a message that was given up twice"] = [.. sound, sound[^4] with { Offset = 100 }],
             ["a damaged message"] = Replace(victim, victim with { Message = null }),
             ["a message nobody sent"] = [.. sound, victim with { Offset = 100, Message = new TestMessage(0, Messages) }],
-            ["two messages changed places"] = [.. Replace(victim, sound[8] with { Offset = victim.Offset }).Select((one, index) => index == 8 ? victim with { Offset = sound[8].Offset } : one)],
+            ["two messages changed places"] =
+            [
+                .. Replace(victim, sound[8] with { Offset = victim.Offset })
+                    .Select((one, index) => index == 8 ? victim with { Offset = sound[8].Offset } : one),
+            ],
             ["a message in another partition"] = Replace(victim, victim with { Partition = 1 }),
         };
-        List<string> errors = [.. damaged.Where(kind => Verdict.Differences(journal, kind.Value, areRepeatsAllowed: false).Count == 0).Select(kind => $"not seen: {kind.Key}")];
-        errors.AddRange(Verdict.Differences(journal, sound, areRepeatsAllowed: false).Select(difference => $"found in a sound history: {difference}"));
-        errors.AddRange(Verdict.Differences(journal, [.. sound.Where(one => one != sound[^4])], areRepeatsAllowed: false).Select(difference => $"a given up message may be missing: {difference}"));
+        List<string> errors =
+        [
+            .. damaged
+                .Where(kind => Verdict.Differences(journal, kind.Value, areRepeatsAllowed: false).Count == 0)
+                .Select(kind => $"not seen: {kind.Key}"),
+        ];
+        errors.AddRange(
+            Verdict.Differences(journal, sound, areRepeatsAllowed: false).Select(difference => $"found in a sound history: {difference}")
+        );
+        errors.AddRange(
+            Verdict
+                .Differences(journal, [.. sound.Where(one => one != sound[^4])], areRepeatsAllowed: false)
+                .Select(difference => $"a given up message may be missing: {difference}")
+        );
         byte[] body = TestMessage.Encode(1, 23, 100);
         if (TestMessage.Decode(body) != new TestMessage(1, 23))
         {

@@ -52,7 +52,9 @@ internal static class Verdict
         }
 
         differences.AddRange(sightings.Differences(areRepeatsAllowed));
-        return differences.Count <= MaxExamples ? differences : [.. differences.Take(MaxExamples), $"... and {differences.Count - MaxExamples:N0} more"];
+        return differences.Count <= MaxExamples
+            ? differences
+            : [.. differences.Take(MaxExamples), $"... and {differences.Count - MaxExamples:N0} more"];
     }
 
     /// <summary>Messages that are stored more than once.</summary>

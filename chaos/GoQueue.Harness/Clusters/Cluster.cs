@@ -37,9 +37,20 @@ internal sealed class Cluster : IAsyncDisposable
     /// <param name="arguments">Further arguments for every node.</param>
     /// <param name="dataOf">The data folder of a node; null for folders beside its log.</param>
     public static async Task<Cluster> StartAsync(
-        string bin, string folder, int count, IReadOnlyList<string> arguments, Func<string, string>? dataOf, CancellationToken cancellationToken)
+        string bin,
+        string folder,
+        int count,
+        IReadOnlyList<string> arguments,
+        Func<string, string>? dataOf,
+        CancellationToken cancellationToken
+    )
     {
-        Cluster cluster = new(bin, folder, $"test-{Random.Shared.Next(1_000_000).ToString(CultureInfo.InvariantCulture)}", reusesConnections: true);
+        Cluster cluster = new(
+            bin,
+            folder,
+            $"test-{Random.Shared.Next(1_000_000).ToString(CultureInfo.InvariantCulture)}",
+            reusesConnections: true
+        );
         Directory.CreateDirectory(folder);
         for (int i = 1; i <= count; i++)
         {
@@ -104,26 +115,50 @@ internal sealed class Cluster : IAsyncDisposable
     public string Peers(IEnumerable<Node> of) => string.Join(',', of.Select(node => node.Peer));
 
     /// <summary>Creates a topic on any node and waits until every partition has its leader and all its replicas in sync.</summary>
-    public Task<TopicView> CreateTopicAsync(string name, int partitions, int replicas, int minInSync, CancellationToken cancellationToken) =>
-        CreateTopicAsync(name, partitions, replicas, minInSync, new Dictionary<string, object>(), cancellationToken);
+    public Task<TopicView> CreateTopicAsync(
+        string name,
+        int partitions,
+        int replicas,
+        int minInSync,
+        CancellationToken cancellationToken
+    ) => CreateTopicAsync(name, partitions, replicas, minInSync, new Dictionary<string, object>(), cancellationToken);
 
     /// <param name="more">Other settings of the topic, as REST names them.</param>
-    public async Task<TopicView> CreateTopicAsync(string name, int partitions, int replicas, int minInSync, IReadOnlyDictionary<string, object> more, CancellationToken cancellationToken)
+    public async Task<TopicView> CreateTopicAsync(
+        string name,
+        int partitions,
+        int replicas,
+        int minInSync,
+        IReadOnlyDictionary<string, object> more,
+        CancellationToken cancellationToken
+    )
     {
-        object body = new { name, partitions, settings = new Dictionary<string, object>(more) { ["replicationFactor"] = replicas, ["minInSyncReplicas"] = minInSync } };
-        bool mayBeThere = false;
-        await Wait.UntilAsync($"topic {name} is created", WaitTimeout, async () =>
+        object body = new
         {
-            NodeRestResponse response = await Rest.PostAsync(Serving(), "/v1/topics", body, cancellationToken);
-            if (response.IsOk || (mayBeThere && response.Code == "TOPIC_ALREADY_EXISTS"))
+            name,
+            partitions,
+            settings = new Dictionary<string, object>(more) { ["replicationFactor"] = replicas, ["minInSyncReplicas"] = minInSync },
+        };
+        bool mayBeThere = false;
+        await Wait.UntilAsync(
+            $"topic {name} is created",
+            WaitTimeout,
+            async () =>
             {
-                return true;
-            }
+                NodeRestResponse response = await Rest.PostAsync(Serving(), "/v1/topics", body, cancellationToken);
+                if (response.IsOk || (mayBeThere && response.Code == "TOPIC_ALREADY_EXISTS"))
+                {
+                    return true;
+                }
 
-            bool isUnknown = response.Code is "NO_ANSWER" or "OUTCOME_UNKNOWN" or "TIMEOUT";
-            mayBeThere |= isUnknown;
-            return isUnknown || response.Code is "METADATA_UNAVAILABLE" or "OVERLOADED" ? false : throw new HarnessException($"creating topic {name}: {response}");
-        }, cancellationToken);
+                bool isUnknown = response.Code is "NO_ANSWER" or "OUTCOME_UNKNOWN" or "TIMEOUT";
+                mayBeThere |= isUnknown;
+                return isUnknown || response.Code is "METADATA_UNAVAILABLE" or "OVERLOADED"
+                    ? false
+                    : throw new HarnessException($"creating topic {name}: {response}");
+            },
+            cancellationToken
+        );
         await WaitForFullIsrAsync(name, WaitTimeout, cancellationToken);
         return await TopicAsync(name, cancellationToken);
     }
@@ -132,26 +167,38 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<TopicView> TopicAsync(string name, CancellationToken cancellationToken)
     {
         TopicView? topic = null;
-        await Wait.UntilAsync($"a node describes topic {name}", WaitTimeout, async () =>
-        {
-            foreach (Node node in nodes.Where(node => node.Serves))
+        await Wait.UntilAsync(
+            $"a node describes topic {name}",
+            WaitTimeout,
+            async () =>
             {
-                topic = await TryTopicAsync(node, name, cancellationToken);
-                if (topic is not null)
+                foreach (Node node in nodes.Where(node => node.Serves))
                 {
-                    return true;
+                    topic = await TryTopicAsync(node, name, cancellationToken);
+                    if (topic is not null)
+                    {
+                        return true;
+                    }
                 }
-            }
 
-            return false;
-        }, cancellationToken);
+                return false;
+            },
+            cancellationToken
+        );
         return topic!;
     }
 
     /// <summary>Describes a topic through one node. Returns null if the request fails.</summary>
     public async Task<TopicView?> TryTopicAsync(Node node, string name, CancellationToken cancellationToken)
     {
-        NodeRestResponse response = await Rest.SendAsync(node, HttpMethod.Get, $"/v1/topics/{name}", null, TimeSpan.FromSeconds(2), cancellationToken);
+        NodeRestResponse response = await Rest.SendAsync(
+            node,
+            HttpMethod.Get,
+            $"/v1/topics/{name}",
+            null,
+            TimeSpan.FromSeconds(2),
+            cancellationToken
+        );
         return response.IsOk ? TopicView.Parse(response.Body) : null;
     }
 
@@ -161,24 +208,31 @@ internal sealed class Cluster : IAsyncDisposable
         TopicView? last = null;
         try
         {
-            return await Wait.UntilAsync("whole", timeout, async () =>
-            {
-                foreach (Node node in nodes.Where(node => node.Serves))
+            return await Wait.UntilAsync(
+                "whole",
+                timeout,
+                async () =>
                 {
-                    TopicView? seen = await TryTopicAsync(node, topic, cancellationToken);
-                    last = seen ?? last;
-                    if (seen?.IsFullyInSync != true)
+                    foreach (Node node in nodes.Where(node => node.Serves))
                     {
-                        return false;
+                        TopicView? seen = await TryTopicAsync(node, topic, cancellationToken);
+                        last = seen ?? last;
+                        if (seen?.IsFullyInSync != true)
+                        {
+                            return false;
+                        }
                     }
-                }
 
-                return last is not null;
-            }, cancellationToken);
+                    return last is not null;
+                },
+                cancellationToken
+            );
         }
         catch (HarnessException)
         {
-            throw new HarnessException($"not all replicas came in sync within {timeout.TotalSeconds:0} s: {last?.ToString() ?? $"no node describes {topic}"}");
+            throw new HarnessException(
+                $"not all replicas came in sync within {timeout.TotalSeconds:0} s: {last?.ToString() ?? $"no node describes {topic}"}"
+            );
         }
     }
 
@@ -186,11 +240,16 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<Node> LeaderAsync(string topic, int partition, CancellationToken cancellationToken)
     {
         string? leader = null;
-        await Wait.UntilAsync($"partition {topic}/{partition} has a leader", WaitTimeout, async () =>
-        {
-            leader = (await TopicAsync(topic, cancellationToken)).Partitions[partition].Leader;
-            return leader is not null;
-        }, cancellationToken);
+        await Wait.UntilAsync(
+            $"partition {topic}/{partition} has a leader",
+            WaitTimeout,
+            async () =>
+            {
+                leader = (await TopicAsync(topic, cancellationToken)).Partitions[partition].Leader;
+                return leader is not null;
+            },
+            cancellationToken
+        );
         return this[leader!];
     }
 
@@ -198,17 +257,22 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<Node> ControllerAsync(CancellationToken cancellationToken)
     {
         string? controller = null;
-        await Wait.UntilAsync("there is a controller", WaitTimeout, async () =>
-        {
-            HashSet<string?> seen = [];
-            foreach (Node node in nodes.Where(node => node.Serves))
+        await Wait.UntilAsync(
+            "there is a controller",
+            WaitTimeout,
+            async () =>
             {
-                seen.Add((await Rest.GetAsync(node, "/v1/admin/cluster", cancellationToken)).Text("controller"));
-            }
+                HashSet<string?> seen = [];
+                foreach (Node node in nodes.Where(node => node.Serves))
+                {
+                    seen.Add((await Rest.GetAsync(node, "/v1/admin/cluster", cancellationToken)).Text("controller"));
+                }
 
-            controller = seen.Count == 1 ? seen.Single() : null;
-            return controller is not null;
-        }, cancellationToken);
+                controller = seen.Count == 1 ? seen.Single() : null;
+                return controller is not null;
+            },
+            cancellationToken
+        );
         return this[controller!];
     }
 
@@ -218,11 +282,19 @@ internal sealed class Cluster : IAsyncDisposable
         NodeRestResponse last = new(0, default);
         try
         {
-            return await Wait.UntilAsync("votes", WaitTimeout, async () =>
-            {
-                last = await Rest.GetAsync(await ControllerAsync(cancellationToken), "/v1/admin/quorum", cancellationToken);
-                return last.IsOk && last.Body.GetProperty("members").EnumerateArray().Count(member => member.GetProperty("role").GetString() is "VOTER" or "voter" or "QUORUM_ROLE_VOTER") == voters;
-            }, cancellationToken);
+            return await Wait.UntilAsync(
+                "votes",
+                WaitTimeout,
+                async () =>
+                {
+                    last = await Rest.GetAsync(await ControllerAsync(cancellationToken), "/v1/admin/quorum", cancellationToken);
+                    return last.IsOk
+                        && last.Body.GetProperty("members")
+                            .EnumerateArray()
+                            .Count(member => member.GetProperty("role").GetString() is "VOTER" or "voter" or "QUORUM_ROLE_VOTER") == voters;
+                },
+                cancellationToken
+            );
         }
         catch (HarnessException)
         {

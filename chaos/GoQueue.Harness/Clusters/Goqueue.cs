@@ -7,9 +7,17 @@ namespace GoQueue.Harness.Clusters;
 internal static class Goqueue
 {
     /// <exception cref="HarnessException">The exit code was not 0.</exception>
-    public static async Task<JsonElement> RunAsync(string bin, Cluster cluster, CancellationToken cancellationToken, params string[] arguments)
+    public static async Task<JsonElement> RunAsync(
+        string bin,
+        Cluster cluster,
+        CancellationToken cancellationToken,
+        params string[] arguments
+    )
     {
-        ProcessStartInfo start = new(Path.Combine(bin, "goqueue"), ["--server", cluster.Serving().Ports.GrpcEndpoint, "-o", "json", .. arguments])
+        ProcessStartInfo start = new(
+            Path.Combine(bin, "goqueue"),
+            ["--server", cluster.Serving().Ports.GrpcEndpoint, "-o", "json", .. arguments]
+        )
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -29,7 +37,9 @@ internal static class Goqueue
             await process.WaitForExitAsync(cancellationToken);
             if (process.ExitCode != 0)
             {
-                throw new HarnessException($"goqueue {string.Join(' ', arguments)} ended with {process.ExitCode}: {await errors}{await output}");
+                throw new HarnessException(
+                    $"goqueue {string.Join(' ', arguments)} ended with {process.ExitCode}: {await errors}{await output}"
+                );
             }
 
             string text = await output;

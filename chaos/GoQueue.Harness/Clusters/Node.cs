@@ -10,6 +10,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     private const string EngineVariable = "GOQUEUE_METADATA_ENGINE";
 
     private const string ProcessLine = "---- process ";
+
     // Three nodes, a preloaded clock library and other trials may share two cores.
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(90);
@@ -73,12 +74,35 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
         string[] place =
         [
-            "--node-id", id, "--data", data, "--bind", ports.Host, "--http-port", $"{ports.Http}", "--grpc-port", $"{ports.Grpc}",
-            "--metrics-port", $"{ports.Metrics}", "--peer-port", $"{ports.Peer}",
+            "--node-id",
+            id,
+            "--data",
+            data,
+            "--bind",
+            ports.Host,
+            "--http-port",
+            $"{ports.Http}",
+            "--grpc-port",
+            $"{ports.Grpc}",
+            "--metrics-port",
+            $"{ports.Metrics}",
+            "--peer-port",
+            $"{ports.Peer}",
         ];
         string[] kafka = ports.Kafka > 0 ? ["--kafka-port", $"{ports.Kafka}"] : [];
-        string[] isPublic = System.Net.IPAddress.TryParse(ports.Host, out System.Net.IPAddress? address) && System.Net.IPAddress.IsLoopback(address) ? [] : ["--insecure-public"];
-        string[] command = [.. Through, File.Exists(bin) ? bin : Path.Combine(bin, "goqueue-server"), .. place, .. kafka, .. isPublic, .. Arguments];
+        string[] isPublic =
+            System.Net.IPAddress.TryParse(ports.Host, out System.Net.IPAddress? address) && System.Net.IPAddress.IsLoopback(address)
+                ? []
+                : ["--insecure-public"];
+        string[] command =
+        [
+            .. Through,
+            File.Exists(bin) ? bin : Path.Combine(bin, "goqueue-server"),
+            .. place,
+            .. kafka,
+            .. isPublic,
+            .. Arguments,
+        ];
         ProcessStartInfo start = new(command[0], command[1..])
         {
             RedirectStandardOutput = true,
@@ -86,7 +110,11 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
             UseShellExecute = false,
         };
         // Variables of this name configure a broker; ours are configured by their arguments alone.
-        foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("GOQUEUE_", StringComparison.Ordinal) && name != EngineVariable).ToList())
+        foreach (
+            string name in start
+                .Environment.Keys.Where(name => name.StartsWith("GOQUEUE_", StringComparison.Ordinal) && name != EngineVariable)
+                .ToList()
+        )
         {
             start.Environment.Remove(name);
         }
@@ -214,7 +242,9 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     {
         lock (gate)
         {
-            return File.Exists(logFile) ? File.ReadLines(logFile).Count(line => line.Contains(text, StringComparison.OrdinalIgnoreCase)) : 0;
+            return File.Exists(logFile)
+                ? File.ReadLines(logFile).Count(line => line.Contains(text, StringComparison.OrdinalIgnoreCase))
+                : 0;
         }
     }
 
@@ -226,7 +256,9 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
         {
             foreach (string line in File.Exists(logFile) ? File.ReadLines(logFile) : [])
             {
-                isLogged = !line.StartsWith(ProcessLine, StringComparison.Ordinal) && (isLogged || line.Contains(text, StringComparison.OrdinalIgnoreCase));
+                isLogged =
+                    !line.StartsWith(ProcessLine, StringComparison.Ordinal)
+                    && (isLogged || line.Contains(text, StringComparison.OrdinalIgnoreCase));
             }
         }
 

@@ -16,9 +16,12 @@ internal sealed record NodeRestResponse(int Status, JsonElement Body)
     /// <summary>The error code, or <c>NO_ANSWER</c> if there was no response.</summary>
     public string Code => Status == 0 ? "NO_ANSWER" : Text("code") ?? $"HTTP_{Status}";
 
-    public string? Text(string name) => Body.ValueKind == JsonValueKind.Object && Body.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String
-        ? value.GetString()
-        : null;
+    public string? Text(string name) =>
+        Body.ValueKind == JsonValueKind.Object
+        && Body.TryGetProperty(name, out JsonElement value)
+        && value.ValueKind == JsonValueKind.String
+            ? value.GetString()
+            : null;
 
     public override string ToString() => Status == 0 ? "no answer" : $"{Status} {Body}";
 }
@@ -35,21 +38,36 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly HttpClient http = new(new SocketsHttpHandler
+    private readonly HttpClient http = new(
+        new SocketsHttpHandler { ConnectTimeout = ConnectTimeout, PooledConnectionIdleTimeout = TimeSpan.FromSeconds(5) }
+    )
     {
-        ConnectTimeout = ConnectTimeout,
-        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(5),
-    })
-    { Timeout = Timeout.InfiniteTimeSpan };
+        Timeout = Timeout.InfiniteTimeSpan,
+    };
 
-    public Task<NodeRestResponse> GetAsync(Node node, string path, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Get, path, null, WaitTimeout, cancellationToken);
+    public Task<NodeRestResponse> GetAsync(Node node, string path, CancellationToken cancellationToken) =>
+        SendAsync(node, HttpMethod.Get, path, null, WaitTimeout, cancellationToken);
 
-    public Task<NodeRestResponse> PostAsync(Node node, string path, object body, CancellationToken cancellationToken) => SendAsync(node, HttpMethod.Post, path, body, WaitTimeout, cancellationToken);
+    public Task<NodeRestResponse> PostAsync(Node node, string path, object body, CancellationToken cancellationToken) =>
+        SendAsync(node, HttpMethod.Post, path, body, WaitTimeout, cancellationToken);
 
-    public Task<NodeRestResponse> SendAsync(Node node, HttpMethod method, string path, object? body, TimeSpan timeout, CancellationToken cancellationToken) =>
-        SendAsync(node.Ports.HttpAddress, method, path, body, timeout, cancellationToken);
+    public Task<NodeRestResponse> SendAsync(
+        Node node,
+        HttpMethod method,
+        string path,
+        object? body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => SendAsync(node.Ports.HttpAddress, method, path, body, timeout, cancellationToken);
 
-    public async Task<NodeRestResponse> SendAsync(Uri address, HttpMethod method, string path, object? body, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<NodeRestResponse> SendAsync(
+        Uri address,
+        HttpMethod method,
+        string path,
+        object? body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
@@ -58,11 +76,16 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
         {
             using HttpRequestMessage request = new(method, new Uri(address, path));
             request.Content = body is null ? null : JsonContent.Create(body, options: JsonSerializerOptions.Web);
-            using HttpResponseMessage response = await (attempt is null ? http.SendAsync(request, limit.Token) : attempt.SendAsync(request, limit.Token));
+            using HttpResponseMessage response = await (
+                attempt is null ? http.SendAsync(request, limit.Token) : attempt.SendAsync(request, limit.Token)
+            );
             byte[] bytes = await response.Content.ReadAsByteArrayAsync(limit.Token);
             return new NodeRestResponse((int)response.StatusCode, Parse(bytes));
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is HttpRequestException or IOException
+                || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            )
         {
             return new NodeRestResponse(0, default) { IsUnsent = attempt?.HasConnected == false };
         }
@@ -76,10 +99,18 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
         try
         {
             string text = await http.GetStringAsync(new Uri(node.Ports.MetricsAddress, "/metrics"), limit.Token);
-            string? line = text.Split('\n').FirstOrDefault(line => line.StartsWith(name + ' ', StringComparison.Ordinal) || line.StartsWith(name + '{', StringComparison.Ordinal));
-            return line is null ? null : double.Parse(line[(line.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture);
+            string? line = text.Split('\n')
+                .FirstOrDefault(line =>
+                    line.StartsWith(name + ' ', StringComparison.Ordinal) || line.StartsWith(name + '{', StringComparison.Ordinal)
+                );
+            return line is null
+                ? null
+                : double.Parse(line[(line.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is HttpRequestException or IOException
+                || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            )
         {
             return null;
         }

@@ -18,7 +18,8 @@ internal sealed class SingleAttempt : IDisposable
     /// <summary>Whether a connection was established, so that the request may have been sent.</summary>
     public bool HasConnected { get; private set; }
 
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => invoker.SendAsync(request, cancellationToken);
+    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        invoker.SendAsync(request, cancellationToken);
 
     public void Dispose() => invoker.Dispose();
 

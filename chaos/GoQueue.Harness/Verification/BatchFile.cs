@@ -37,7 +37,10 @@ internal static class BatchFile
                     break; // zeros: the end
                 }
 
-                if (size > bytes.Length - at || BinaryPrimitives.ReadUInt32BigEndian(header[17..]) != Checksum(bytes.AsSpan(at + 21, size - 21)))
+                if (
+                    size > bytes.Length - at
+                    || BinaryPrimitives.ReadUInt32BigEndian(header[17..]) != Checksum(bytes.AsSpan(at + 21, size - 21))
+                )
                 {
                     throw new HarnessException($"{file} has a damaged batch at byte {at}");
                 }
@@ -48,7 +51,12 @@ internal static class BatchFile
                 }
 
                 expected = first + BinaryPrimitives.ReadInt32BigEndian(header[23..]) + 1;
-                yield return new StoredBatch(first, expected, Hash(bytes.AsSpan(at, size)), BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at + 17)));
+                yield return new StoredBatch(
+                    first,
+                    expected,
+                    Hash(bytes.AsSpan(at, size)),
+                    BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at + 17))
+                );
                 at += size;
             }
         }
@@ -58,7 +66,9 @@ internal static class BatchFile
     private static void CheckOwner(ReadOnlySpan<byte> bytes, string file)
     {
         bool isHeader = bytes.Length >= SegmentHeaderBytes && bytes[..4].SequenceEqual("GQ\u0002\u000c"u8);
-        string owner = isHeader ? $"{new Guid(bytes[16..32], bigEndian: true):n}-{BinaryPrimitives.ReadInt32BigEndian(bytes[32..])}" : "no segment";
+        string owner = isHeader
+            ? $"{new Guid(bytes[16..32], bigEndian: true):n}-{BinaryPrimitives.ReadInt32BigEndian(bytes[32..])}"
+            : "no segment";
         string first = isHeader ? $"{BinaryPrimitives.ReadInt64BigEndian(bytes[8..]):D20}" : string.Empty;
         if (owner != Path.GetFileName(Path.GetDirectoryName(file)) || first != Path.GetFileNameWithoutExtension(file))
         {

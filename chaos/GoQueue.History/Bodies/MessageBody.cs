@@ -46,7 +46,8 @@ public static class MessageBody
         sum.TryFormat(expected, out _, "x8", CultureInfo.InvariantCulture);
         if (!body[(end + 1)..].SequenceEqual(expected))
         {
-            damage = $"damaged: the checksum of its {body.Length} bytes is {Encoding.ASCII.GetString(expected)}, which differs from the stored checksum";
+            damage =
+                $"damaged: the checksum of its {body.Length} bytes is {Encoding.ASCII.GetString(expected)}, which differs from the stored checksum";
             return null;
         }
 

@@ -29,7 +29,9 @@ internal sealed class EventOrder
     public bool Accept(HistoryEvent next, out HistoryEvent? invocation)
     {
         invocation = null;
-        return CheckIndex(next) && CheckTime(next) && (next.Operation.IsObservation() ? CheckObservation(next) : CheckProcess(next, out invocation));
+        return CheckIndex(next)
+            && CheckTime(next)
+            && (next.Operation.IsObservation() ? CheckObservation(next) : CheckProcess(next, out invocation));
     }
 
     private bool CheckIndex(HistoryEvent next)
@@ -38,7 +40,11 @@ internal sealed class EventOrder
         {
             return next.Index == lastIndex
                 ? Refuse(ProblemKind.DuplicateIndex, next, $"index {next.Index} is duplicated; the second event is ignored")
-                : Refuse(ProblemKind.OutOfOrder, next, $"index {next.Index} follows {lastIndex}: out of order, or two histories in one; the event is ignored");
+                : Refuse(
+                    ProblemKind.OutOfOrder,
+                    next,
+                    $"index {next.Index} follows {lastIndex}: out of order, or two histories in one; the event is ignored"
+                );
         }
 
         if (next.Index != lastIndex + 1)
@@ -54,7 +60,11 @@ internal sealed class EventOrder
     {
         if (next.Time < lastTime)
         {
-            return Refuse(ProblemKind.TimeGoesBack, next, $"time {next.Time} is before {lastTime} of the previous event; the event is ignored");
+            return Refuse(
+                ProblemKind.TimeGoesBack,
+                next,
+                $"time {next.Time} is before {lastTime} of the previous event; the event is ignored"
+            );
         }
 
         lastTime = next.Time;
@@ -62,7 +72,8 @@ internal sealed class EventOrder
     }
 
     private bool CheckObservation(HistoryEvent next) =>
-        next.Type != EventType.Invoke || Refuse(ProblemKind.TwoOpen, next, $"{next.Operation.Name()} is an observation and cannot be invoked; the event is ignored");
+        next.Type != EventType.Invoke
+        || Refuse(ProblemKind.TwoOpen, next, $"{next.Operation.Name()} is an observation and cannot be invoked; the event is ignored");
 
     private bool CheckProcess(HistoryEvent next, out HistoryEvent? invocation)
     {
@@ -71,16 +82,28 @@ internal sealed class EventOrder
         {
             if (retired.Contains(next.Process))
             {
-                return Refuse(ProblemKind.ProcessNotRetired, next, $"process {next.Process} invokes an operation after one whose outcome is unknown; the event is ignored");
+                return Refuse(
+                    ProblemKind.ProcessNotRetired,
+                    next,
+                    $"process {next.Process} invokes an operation after one whose outcome is unknown; the event is ignored"
+                );
             }
 
             return open.TryAdd(next.Process, next)
-                || Refuse(ProblemKind.TwoOpen, next, $"process {next.Process} invokes an operation while its operation {open[next.Process].Index} is open; the event is ignored");
+                || Refuse(
+                    ProblemKind.TwoOpen,
+                    next,
+                    $"process {next.Process} invokes an operation while its operation {open[next.Process].Index} is open; the event is ignored"
+                );
         }
 
         if (!open.TryGetValue(next.Process, out HistoryEvent? asked) || asked.Operation != next.Operation)
         {
-            return Refuse(ProblemKind.OutcomeWithoutInvocation, next, $"an outcome of {next.Operation.Name()} of process {next.Process} has no invocation; the event is ignored");
+            return Refuse(
+                ProblemKind.OutcomeWithoutInvocation,
+                next,
+                $"an outcome of {next.Operation.Name()} of process {next.Process} has no invocation; the event is ignored"
+            );
         }
 
         open.Remove(next.Process);

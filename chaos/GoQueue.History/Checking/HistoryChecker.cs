@@ -94,12 +94,24 @@ public sealed class HistoryChecker
         }
 
         // Missing events can cause false findings: a message whose send was lost looks like a phantom.
-        bool hasHoles = (problems ?? []).Concat(order.Problems).Any(static problem => problem.IsHole) || problemCount + order.ProblemCount > 2 * HistoryReader.MaxProblems;
-        List<string> reasons = [.. hasHoles ? ["events are missing or were ignored, which may explain the findings"] : Array.Empty<string>(), .. Document(problems ?? [], problemCount), .. counter.Doubts(context.Options), .. context.Faults.Doubts(context.Configuration.AreFaultsDrawn), .. context.Doubts];
+        bool hasHoles =
+            (problems ?? []).Concat(order.Problems).Any(static problem => problem.IsHole)
+            || problemCount + order.ProblemCount > 2 * HistoryReader.MaxProblems;
+        List<string> reasons =
+        [
+            .. hasHoles ? ["events are missing or were ignored, which may explain the findings"] : Array.Empty<string>(),
+            .. Document(problems ?? [], problemCount),
+            .. counter.Doubts(context.Options),
+            .. context.Faults.Doubts(context.Configuration.AreFaultsDrawn),
+            .. context.Doubts,
+        ];
         IReadOnlyList<Anomaly> anomalies = context.Findings.ToAnomalies();
         return new Verdict
         {
-            Valid = anomalies.Any(static anomaly => anomaly.Level == AnomalyLevel.Error) && !hasHoles ? Validity.False : reasons.Count > 0 ? Validity.Unknown : Validity.True,
+            Valid =
+                anomalies.Any(static anomaly => anomaly.Level == AnomalyLevel.Error) && !hasHoles ? Validity.False
+                : reasons.Count > 0 ? Validity.Unknown
+                : Validity.True,
             Reasons = reasons,
             Anomalies = anomalies,
             Operations = counter.Counts,

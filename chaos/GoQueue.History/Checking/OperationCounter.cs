@@ -10,12 +10,18 @@ internal sealed class OperationCounter
     private long recordsRead;
 
     public IReadOnlyList<OperationCount> Counts =>
-    [
-        .. from operation in Operations.All
-           let count = new OperationCount(operation, Of(operation, EventType.Invoke), Of(operation, EventType.Ok), Of(operation, EventType.Fail), Of(operation, EventType.Info))
-           where count.Invoked + count.Ok + count.Fail + count.Info > 0
-           select count,
-    ];
+        [
+            .. from operation in Operations.All
+            let count = new OperationCount(
+                operation,
+                Of(operation, EventType.Invoke),
+                Of(operation, EventType.Ok),
+                Of(operation, EventType.Fail),
+                Of(operation, EventType.Info)
+            )
+            where count.Invoked + count.Ok + count.Fail + count.Info > 0
+            select count,
+        ];
 
     public void Count(HistoryEvent next)
     {
@@ -38,7 +44,9 @@ internal sealed class OperationCounter
             yield break;
         }
 
-        foreach (OperationCount count in Counts.Where(count => count.Invoked > 0 && count.Ok < options.MinimumOk && !IsRare(count.Operation)))
+        foreach (
+            OperationCount count in Counts.Where(count => count.Invoked > 0 && count.Ok < options.MinimumOk && !IsRare(count.Operation))
+        )
         {
             yield return $"only {count.Ok} of {count.Invoked} operations {count.Operation.Name()} were ok; a verdict requires at least {options.MinimumOk}";
         }
@@ -55,7 +63,8 @@ internal sealed class OperationCounter
     }
 
     /// <summary>These operations are infrequent and sometimes deliberately late, so all may fail in a short run.</summary>
-    private static bool IsRare(Operation operation) => operation is Operation.Nack or Operation.Reject or Operation.Extend or Operation.Heartbeat or Operation.Leave;
+    private static bool IsRare(Operation operation) =>
+        operation is Operation.Nack or Operation.Reject or Operation.Extend or Operation.Heartbeat or Operation.Leave;
 
     private long Of(Operation operation, EventType type) => counts[(int)operation][(int)type];
 }

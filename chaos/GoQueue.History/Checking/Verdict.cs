@@ -61,7 +61,8 @@ public sealed record Anomaly
     /// <summary>The first ones, at most <see cref="CheckOptions.MaxEvidence"/>.</summary>
     public required IReadOnlyList<Evidence> Evidence { get; init; }
 
-    public override string ToString() => $"{Definition.Id} {Definition.Name}: {Count}{(Level == AnomalyLevel.Error ? "" : " (for information)")}";
+    public override string ToString() =>
+        $"{Definition.Id} {Definition.Name}: {Count}{(Level == AnomalyLevel.Error ? "" : " (for information)")}";
 }
 
 /// <summary>The outcome counts of one kind of operation.</summary>

@@ -39,7 +39,8 @@ public sealed record HistoryEvent
     public T As<T>()
         where T : OperationValue => (T)Value;
 
-    public override string ToString() => $"{Index} {Time / 1_000_000}ms p{Process} {Type.ToString().ToLowerInvariant()} {Operation.Name()} {Value}{(Error is null ? "" : " " + Error)}";
+    public override string ToString() =>
+        $"{Index} {Time / 1_000_000}ms p{Process} {Type.ToString().ToLowerInvariant()} {Operation.Name()} {Value}{(Error is null ? "" : " " + Error)}";
 }
 
 /// <summary>Process numbers with a meaning.</summary>

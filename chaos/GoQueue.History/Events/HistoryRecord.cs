@@ -82,13 +82,27 @@ internal sealed class HistoryRecordConverter : JsonConverter<HistoryRecord>
             reader.Read();
             switch (name)
             {
-                case "key": record = record with { Key = reader.GetString() }; break;
-                case "digest": record = record with { Digest = reader.GetUInt32() }; break;
-                case "tombstone": record = record with { IsTombstone = reader.GetBoolean() }; break;
-                case "source": record = record with { Source = ReadId(reader.GetString()) }; break;
-                case "producerEpoch": record = record with { ProducerEpoch = reader.GetInt32() }; break;
-                case "damage": record = record with { Damage = reader.GetString() }; break;
-                default: reader.Skip(); break;
+                case "key":
+                    record = record with { Key = reader.GetString() };
+                    break;
+                case "digest":
+                    record = record with { Digest = reader.GetUInt32() };
+                    break;
+                case "tombstone":
+                    record = record with { IsTombstone = reader.GetBoolean() };
+                    break;
+                case "source":
+                    record = record with { Source = ReadId(reader.GetString()) };
+                    break;
+                case "producerEpoch":
+                    record = record with { ProducerEpoch = reader.GetInt32() };
+                    break;
+                case "damage":
+                    record = record with { Damage = reader.GetString() };
+                    break;
+                default:
+                    reader.Skip();
+                    break;
             }
         }
 

@@ -108,7 +108,13 @@ public sealed record PollValue : OperationValue
 
     public string? Member { get; init; }
 
-    public override string ToString() => string.Join(' ', Partitions.Select(static partition => $"{partition.Topic}-{partition.Partition}@{partition.From} [{Text.Few(partition.Records)}]"));
+    public override string ToString() =>
+        string.Join(
+            ' ',
+            Partitions.Select(static partition =>
+                $"{partition.Topic}-{partition.Partition}@{partition.From} [{Text.Few(partition.Records)}]"
+            )
+        );
 }
 
 /// <summary>A partition and, where it is known, a position.</summary>
@@ -194,5 +200,6 @@ internal static class Text
     public static string Few<T>(IReadOnlyList<T> items) =>
         items.Count <= 4 ? string.Join(' ', items) : $"{items[0]} {items[1]} ... {items[^1]}, {items.Count} in all";
 
-    public static string Positions(IReadOnlyList<PartitionPosition> positions) => Few([.. positions.Select(static at => $"{at.Topic}-{at.Partition}@{at.Offset}")]);
+    public static string Positions(IReadOnlyList<PartitionPosition> positions) =>
+        Few([.. positions.Select(static at => $"{at.Topic}-{at.Partition}@{at.Offset}")]);
 }

@@ -17,9 +17,11 @@ public readonly record struct MessageId(int Process, long Counter) : IComparable
     {
         id = default;
         int dash = text.IndexOf('-');
-        if (dash <= 0
+        if (
+            dash <= 0
             || !int.TryParse(text[..dash], NumberStyles.None, CultureInfo.InvariantCulture, out int process)
-            || !long.TryParse(text[(dash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out long counter))
+            || !long.TryParse(text[(dash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out long counter)
+        )
         {
             return false;
         }
@@ -34,7 +36,11 @@ internal sealed class MessageIdConverter : JsonConverter<MessageId>
     public override MessageId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         Span<char> text = stackalloc char[32];
-        if (reader.TokenType != JsonTokenType.String || reader.ValueSpan.Length > text.Length || !MessageId.TryParse(text[..reader.CopyString(text)], out MessageId id))
+        if (
+            reader.TokenType != JsonTokenType.String
+            || reader.ValueSpan.Length > text.Length
+            || !MessageId.TryParse(text[..reader.CopyString(text)], out MessageId id)
+        )
         {
             throw new JsonException("expected the name of a message, like \"3-17\"");
         }
@@ -42,5 +48,6 @@ internal sealed class MessageIdConverter : JsonConverter<MessageId>
         return id;
     }
 
-    public override void Write(Utf8JsonWriter writer, MessageId value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
+    public override void Write(Utf8JsonWriter writer, MessageId value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(value.ToString());
 }

@@ -75,7 +75,8 @@ public sealed record LeaderValue : OperationValue
     /// <summary>Identifies the node's process. A node's metadata may be older after a restart.</summary>
     public string? Boot { get; init; }
 
-    public override string ToString() => $"{Topic}-{Partition} {Leader} e{LeaderEpoch} p{PartitionEpoch} isr [{string.Join(' ', InSync)}] elr [{string.Join(' ', Eligible)}]";
+    public override string ToString() =>
+        $"{Topic}-{Partition} {Leader} e{LeaderEpoch} p{PartitionEpoch} isr [{string.Join(' ', InSync)}] elr [{string.Join(' ', Eligible)}]";
 }
 
 /// <summary><c>metadata</c>: a node's applied metadata version and resulting state (M2, M4).</summary>

@@ -14,7 +14,6 @@ public static class Operations
         Asked<EndOffsetValue>(Operation.EndOffset, "end-offset"),
         Asked<TransactionValue>(Operation.Transaction, "txn"),
         Asked<ProducerValue>(Operation.InitProducer, "init-producer"),
-
         Asked<SubscribeValue>(Operation.Subscribe, "subscribe"),
         Seen<AssignmentValue>(Operation.Assignment, "assignment"),
         Asked<GroupOffsetsValue>(Operation.Commit, "commit"),
@@ -22,26 +21,21 @@ public static class Operations
         Asked<GroupOffsetsValue>(Operation.ResetOffsets, "reset-offsets"),
         Asked<MembershipValue>(Operation.Heartbeat, "heartbeat"),
         Asked<MembershipValue>(Operation.Leave, "leave"),
-
         Asked<ReceiveValue>(Operation.Receive, "receive"),
         Asked<SettleValue>(Operation.Ack, "ack"),
         Asked<SettleValue>(Operation.Nack, "nack"),
         Asked<SettleValue>(Operation.Reject, "reject"),
         Asked<SettleValue>(Operation.Extend, "extend"),
-
         Asked<ScheduleValue>(Operation.Schedule, "schedule"),
         Asked<CancelValue>(Operation.Cancel, "cancel"),
-
         Asked<TopicValue>(Operation.Create, "create"),
         Asked<TopicValue>(Operation.Delete, "delete"),
         Asked<TopicValue>(Operation.Exists, "exists"),
         Asked<ConfigValue>(Operation.CasConfig, "cas-config"),
         Asked<ConfigValue>(Operation.ReadConfig, "read-config"),
-
         Seen<NemesisValue>(Operation.Nemesis, "nemesis"),
         Seen<PhaseValue>(Operation.Phase, "phase"),
         Seen<ProbeValue>(Operation.Probe, "probe"),
-
         Seen<FinalReadValue>(Operation.FinalRead, "final-read"),
         Seen<GroupOffsetsValue>(Operation.GroupOffsets, "group-offsets"),
         Seen<GroupStateValue>(Operation.GroupState, "group-state"),
@@ -55,7 +49,11 @@ public static class Operations
         Seen<AuditValue>(Operation.Audit, "audit"),
     ];
 
-    private static readonly FrozenDictionary<string, Operation> ByName = Entries.ToFrozenDictionary(static entry => entry.Name, static entry => entry.Operation, StringComparer.Ordinal);
+    private static readonly FrozenDictionary<string, Operation> ByName = Entries.ToFrozenDictionary(
+        static entry => entry.Name,
+        static entry => entry.Operation,
+        StringComparer.Ordinal
+    );
 
     /// <summary>Every operation, in the order of the format's table.</summary>
     public static IEnumerable<Operation> All => Entries.Select(static entry => entry.Operation);

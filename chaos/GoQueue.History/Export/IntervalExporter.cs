@@ -26,8 +26,20 @@ public static class IntervalExporter
         long count = 0;
         foreach (HistoryEvent next in events)
         {
-            if (next.Operation.IsObservation() || next.Operation is not (Operation.Create or Operation.Delete or Operation.Exists or Operation.CasConfig or Operation.ReadConfig
-                or Operation.Commit or Operation.Committed or Operation.ResetOffsets))
+            if (
+                next.Operation.IsObservation()
+                || next.Operation
+                    is not (
+                        Operation.Create
+                        or Operation.Delete
+                        or Operation.Exists
+                        or Operation.CasConfig
+                        or Operation.ReadConfig
+                        or Operation.Commit
+                        or Operation.Committed
+                        or Operation.ResetOffsets
+                    )
+            )
             {
                 continue;
             }
@@ -43,8 +55,10 @@ public static class IntervalExporter
         }
 
         count += open.Values.OrderBy(static invocation => invocation.Index).Sum(invocation => Take(writer, topics, invocation, null));
-        return count + topics.GroupBy(static operation => operation.Topic, StringComparer.Ordinal)
-            .Sum(topic => TopicRegisters.Of([.. topic]).Sum(operation => Write(writer, operation.Process, operation.Registers)));
+        return count
+            + topics
+                .GroupBy(static operation => operation.Topic, StringComparer.Ordinal)
+                .Sum(topic => TopicRegisters.Of([.. topic]).Sum(operation => Write(writer, operation.Process, operation.Registers)));
     }
 
     private static long Take(TextWriter writer, List<TopicOperation> topics, HistoryEvent invocation, HistoryEvent? outcome)
@@ -92,7 +106,14 @@ public static class IntervalExporter
         foreach (PartitionPosition at in offsets.Offsets)
         {
             long value = registers.Number(at.Offset?.ToString(System.Globalization.CultureInfo.InvariantCulture));
-            registers.Add($"offset {offsets.Group} {at.Topic}-{at.Partition}", isRead ? RegisterAction.Read : RegisterAction.Write, value, 0, invocation.Index, end);
+            registers.Add(
+                $"offset {offsets.Group} {at.Topic}-{at.Partition}",
+                isRead ? RegisterAction.Read : RegisterAction.Write,
+                value,
+                0,
+                invocation.Index,
+                end
+            );
         }
     }
 
@@ -115,7 +136,15 @@ public static class IntervalExporter
             }
 
             json.WriteStartObject("input");
-            json.WriteString("op", operation.Action switch { RegisterAction.Write => "write", RegisterAction.Read => "read", _ => "cas" });
+            json.WriteString(
+                "op",
+                operation.Action switch
+                {
+                    RegisterAction.Write => "write",
+                    RegisterAction.Read => "read",
+                    _ => "cas",
+                }
+            );
             if (operation.Action is RegisterAction.CompareAndSet or RegisterAction.FindOther)
             {
                 json.WriteString("expected", registers.Text(operation.Expected));

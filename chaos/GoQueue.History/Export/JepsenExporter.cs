@@ -50,7 +50,17 @@ public sealed class JepsenExporter
                 Poll(next, poll);
                 break;
             case TransactionValue transaction:
-                Write(next, "txn", Vector(transaction.Steps.SelectMany(step => step.Send is { } send ? Sends(send, next.Type) : step.Poll is { } poll ? [next.Type == EventType.Invoke ? "[:poll]" : PollStep(poll)] : [])));
+                Write(
+                    next,
+                    "txn",
+                    Vector(
+                        transaction.Steps.SelectMany(step =>
+                            step.Send is { } send ? Sends(send, next.Type)
+                            : step.Poll is { } poll ? [next.Type == EventType.Invoke ? "[:poll]" : PollStep(poll)]
+                            : []
+                        )
+                    )
+                );
                 break;
             case AssignValue assign:
                 bool isFromStart = assign.Partitions.All(static at => at.Offset == 0);
@@ -59,16 +69,36 @@ public sealed class JepsenExporter
                     positions[(next.Process, Key(at.Topic, at.Partition))] = at.Offset ?? -1;
                 }
 
-                Write(next, "assign", Vector(assign.Partitions.Select(at => Number(Key(at.Topic, at.Partition)))), isFromStart ? ", :seek-to-beginning? true" : "");
+                Write(
+                    next,
+                    "assign",
+                    Vector(assign.Partitions.Select(at => Number(Key(at.Topic, at.Partition)))),
+                    isFromStart ? ", :seek-to-beginning? true" : ""
+                );
                 break;
             case SubscribeValue subscribe:
-                Write(next, "subscribe", Vector(keys.Where(key => subscribe.Topics.Contains(key.Key.Topic)).Select(static key => Number(key.Value))));
+                Write(
+                    next,
+                    "subscribe",
+                    Vector(keys.Where(key => subscribe.Topics.Contains(key.Key.Topic)).Select(static key => Number(key.Value)))
+                );
                 break;
             case AssignmentValue assignment:
                 Assign(next, [.. assignment.Partitions.Select(at => Key(at.Topic, at.Partition))], "");
                 break;
             case NemesisValue { Edge: not FaultEdge.Making } fault:
-                Line("info", ":nemesis", $"{fault.Edge.ToString().ToLowerInvariant()}-{fault.Fault}", Vector(fault.Targets.Select(static target => $"\"{target.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"")), next.Time, "");
+                Line(
+                    "info",
+                    ":nemesis",
+                    $"{fault.Edge.ToString().ToLowerInvariant()}-{fault.Fault}",
+                    Vector(
+                        fault.Targets.Select(static target =>
+                            $"\"{target.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\""
+                        )
+                    ),
+                    next.Time,
+                    ""
+                );
                 break;
             case FinalReadValue read when next.Type == EventType.Ok:
                 Final(next, read);
@@ -141,17 +171,24 @@ public sealed class JepsenExporter
     private IEnumerable<string> Sends(SendValue send, EventType type)
     {
         string key = send.Partition is { } partition ? Number(Key(send.Topic, partition)) : "nil";
-        return send.Records.Select(record => type == EventType.Ok && record.Offset is { } offset ? $"[:send {key} [{Number(offset)} {Value(record)}]]" : $"[:send {key} {Value(record)}]");
+        return send.Records.Select(record =>
+            type == EventType.Ok && record.Offset is { } offset
+                ? $"[:send {key} [{Number(offset)} {Value(record)}]]"
+                : $"[:send {key} {Value(record)}]"
+        );
     }
 
     /// <summary>Formats a poll with one entry per partition, merging its batches.</summary>
     private string PollStep(PollValue poll)
     {
-        IEnumerable<IGrouping<int, PolledPartition>> byKey = poll.Partitions.Where(static partition => partition.Records.Count > 0).GroupBy(partition => Key(partition.Topic, partition.Partition));
+        IEnumerable<IGrouping<int, PolledPartition>> byKey = poll
+            .Partitions.Where(static partition => partition.Records.Count > 0)
+            .GroupBy(partition => Key(partition.Topic, partition.Partition));
         return $"[:poll {{{string.Join(", ", byKey.Select(partition => $"{Number(partition.Key)} {Pairs(partition.SelectMany(static batch => batch.Records))}"))}}}]";
     }
 
-    private string Pairs(IEnumerable<HistoryRecord> records) => Vector(records.Select(record => $"[{(record.Offset is { } offset ? Number(offset) : "nil")} {Value(record)}]"));
+    private string Pairs(IEnumerable<HistoryRecord> records) =>
+        Vector(records.Select(record => $"[{(record.Offset is { } offset ? Number(offset) : "nil")} {Value(record)}]"));
 
     private string Value(HistoryRecord record)
     {
@@ -186,10 +223,13 @@ public sealed class JepsenExporter
             f,
             value,
             next.Time,
-            next.Error is null ? extra : $"{extra}, :error :{Keyword(next.Error)}");
+            next.Error is null ? extra : $"{extra}, :error :{Keyword(next.Error)}"
+        );
 
     private void Line(string type, string process, string f, string value, long time, string extra) =>
-        writer.Write($"{{:type :{type}, :process {process}, :f :{f}, :value {value}, :time {Number(time)}, :index {Number(index++)}{extra}}}\n");
+        writer.Write(
+            $"{{:type :{type}, :process {process}, :f :{f}, :value {value}, :time {Number(time)}, :index {Number(index++)}{extra}}}\n"
+        );
 
     /// <summary>Letters, digits and dashes.</summary>
     private static string Keyword(string text)

@@ -35,10 +35,19 @@ internal static class TopicRegisters
     private static Dictionary<string, string> FirstValues(IReadOnlyList<TopicOperation> operations)
     {
         Dictionary<string, string> first = new(StringComparer.Ordinal);
-        foreach (IGrouping<string, TopicOperation> setting in operations.Where(static operation => operation.Key is not null).GroupBy(static operation => operation.Key!, StringComparer.Ordinal))
+        foreach (
+            IGrouping<string, TopicOperation> setting in operations
+                .Where(static operation => operation.Key is not null)
+                .GroupBy(static operation => operation.Key!, StringComparer.Ordinal)
+        )
         {
-            HashSet<string?> set = [.. setting.Where(static operation => operation.Action == TopicAction.Set).Select(static operation => operation.Value)];
-            bool areToldAll = operations.Where(static operation => operation.Action == TopicAction.Create).All(operation => operation.Settings?.ContainsKey(setting.Key) == true);
+            HashSet<string?> set =
+            [
+                .. setting.Where(static operation => operation.Action == TopicAction.Set).Select(static operation => operation.Value),
+            ];
+            bool areToldAll = operations
+                .Where(static operation => operation.Action == TopicAction.Create)
+                .All(operation => operation.Settings?.ContainsKey(setting.Key) == true);
             string[] neverSet = [.. setting.Select(Found).OfType<string>().Where(value => !set.Contains(value)).Distinct()];
             if (areToldAll || neverSet.Length <= 1)
             {
@@ -49,12 +58,13 @@ internal static class TopicRegisters
         return first;
     }
 
-    private static string? Found(TopicOperation operation) => operation.Action switch
-    {
-        TopicAction.Read => operation.Value,
-        TopicAction.Set when operation.IsCertain => operation.Expected,
-        _ => null,
-    };
+    private static string? Found(TopicOperation operation) =>
+        operation.Action switch
+        {
+            TopicAction.Read => operation.Value,
+            TopicAction.Set when operation.IsCertain => operation.Expected,
+            _ => null,
+        };
 
     private static void AddTopic(RegisterHistory registers, TopicOperation operation)
     {
@@ -76,7 +86,11 @@ internal static class TopicRegisters
             TopicAction.Create => (RegisterAction.Write, operation.Settings?.GetValueOrDefault(key) ?? first, null),
             TopicAction.Delete => (RegisterAction.Write, Absent, null),
             TopicAction.FindAbsent when hasLives => (RegisterAction.Read, Absent, null),
-            TopicAction.Set => (operation.Expected is null ? RegisterAction.Write : RegisterAction.CompareAndSet, operation.Value, operation.Expected),
+            TopicAction.Set => (
+                operation.Expected is null ? RegisterAction.Write : RegisterAction.CompareAndSet,
+                operation.Value,
+                operation.Expected
+            ),
             TopicAction.Read => (RegisterAction.Read, operation.Value, null),
             // A re-created topic has the same initial value, so this failure may have been a version mismatch only.
             TopicAction.FindOther when !hasLives || operation.Expected != first => (RegisterAction.FindOther, null, operation.Expected),
@@ -85,11 +99,23 @@ internal static class TopicRegisters
         Add(registers, $"config {operation.Topic}.{key}", operation, does);
     }
 
-    private static void Add(RegisterHistory registers, string name, TopicOperation operation, (RegisterAction Action, string? Value, string? Expected)? does)
+    private static void Add(
+        RegisterHistory registers,
+        string name,
+        TopicOperation operation,
+        (RegisterAction Action, string? Value, string? Expected)? does
+    )
     {
         if (does is { } known)
         {
-            registers.Add(name, known.Action, registers.Number(known.Value), registers.Number(known.Expected), operation.Call, operation.Return);
+            registers.Add(
+                name,
+                known.Action,
+                registers.Number(known.Value),
+                registers.Number(known.Expected),
+                operation.Call,
+                operation.Return
+            );
         }
     }
 }

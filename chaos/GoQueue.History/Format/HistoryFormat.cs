@@ -85,7 +85,10 @@ public static class HistoryFormat
     {
         if (content.Value.GetType() != content.Operation.ValueType())
         {
-            throw new ArgumentException($"{content.Operation.Name()} takes {content.Operation.ValueType().Name}, not {content.Value.GetType().Name}", nameof(content));
+            throw new ArgumentException(
+                $"{content.Operation.Name()} takes {content.Operation.ValueType().Name}, not {content.Value.GetType().Name}",
+                nameof(content)
+            );
         }
 
         return JsonSerializer.SerializeToUtf8Bytes(content.Value, TypeInfo(content.Operation));
@@ -93,13 +96,14 @@ public static class HistoryFormat
 
     private static JsonTypeInfo TypeInfo(Operation operation) => HistoryJson.Default.GetTypeInfo(operation.ValueType())!;
 
-    private static string TypeName(EventType type) => type switch
-    {
-        EventType.Invoke => "invoke",
-        EventType.Ok => "ok",
-        EventType.Fail => "fail",
-        _ => "info",
-    };
+    private static string TypeName(EventType type) =>
+        type switch
+        {
+            EventType.Invoke => "invoke",
+            EventType.Ok => "ok",
+            EventType.Fail => "fail",
+            _ => "info",
+        };
 
     private static void ReadMember(ref Utf8JsonReader reader, ref EventFields fields, ReadOnlySpan<byte> line)
     {
@@ -133,7 +137,9 @@ public static class HistoryFormat
         else if (reader.ValueTextEquals("f"u8))
         {
             reader.Read();
-            fields.Operation = Operations.TryParse(Text(ref reader, "f"), out Operation operation) ? operation : throw new UnknownOperationException(reader.GetString()!);
+            fields.Operation = Operations.TryParse(Text(ref reader, "f"), out Operation operation)
+                ? operation
+                : throw new UnknownOperationException(reader.GetString()!);
         }
         else if (reader.ValueTextEquals("error"u8))
         {
@@ -167,7 +173,8 @@ public static class HistoryFormat
         : reader.ValueTextEquals("info"u8) ? EventType.Info
         : throw Expected("type", "invoke, ok, fail or info");
 
-    private static string Text(ref Utf8JsonReader reader, string member) => reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw Expected(member, "a string");
+    private static string Text(ref Utf8JsonReader reader, string member) =>
+        reader.TokenType == JsonTokenType.String ? reader.GetString()! : throw Expected(member, "a string");
 
     private static JsonException Expected(string member, string what) => new($"expected {what} as '{member}'");
 
@@ -194,7 +201,9 @@ public static class HistoryFormat
                 Process = Process ?? throw Missing("process"),
                 Type = Type ?? throw Missing("type"),
                 Operation = operation,
-                Value = (OperationValue)(JsonSerializer.Deserialize(line[value], TypeInfo(operation)) ?? throw new JsonException("expected an object as 'value'")),
+                Value = (OperationValue)(
+                    JsonSerializer.Deserialize(line[value], TypeInfo(operation)) ?? throw new JsonException("expected an object as 'value'")
+                ),
                 Error = Error,
                 Node = Node,
                 Extra = Extra,

@@ -26,7 +26,8 @@ internal sealed record EndLine
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     UseStringEnumConverter = true,
-    MaxDepth = 16)]
+    MaxDepth = 16
+)]
 [JsonSerializable(typeof(HeaderLine))]
 [JsonSerializable(typeof(EndLine))]
 [JsonSerializable(typeof(Dictionary<string, string>))]

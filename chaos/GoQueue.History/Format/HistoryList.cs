@@ -13,13 +13,29 @@ public sealed class HistoryList(Func<long> nanos) : IHistoryRecorder
     /// <summary>The recorded events. Do not read them while recording is in progress.</summary>
     public IReadOnlyList<HistoryEvent> Events => events;
 
-    public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)
+    public HistoryEvent Record(
+        int process,
+        EventType type,
+        Operation operation,
+        OperationValue value,
+        string? error = null,
+        string? node = null,
+        IReadOnlyDictionary<string, string>? extra = null
+    )
     {
         lock (guard)
         {
             HistoryEvent recorded = new()
             {
-                Index = events.Count, Time = nanos(), Process = process, Type = type, Operation = operation, Value = value, Error = error, Node = node, Extra = extra,
+                Index = events.Count,
+                Time = nanos(),
+                Process = process,
+                Type = type,
+                Operation = operation,
+                Value = value,
+                Error = error,
+                Node = node,
+                Extra = extra,
             };
             events.Add(recorded);
             return recorded;

@@ -53,7 +53,15 @@ public sealed record HistoryProblem(ProblemKind Kind, long Line, string Message)
     /// <summary>
     /// Whether an event in the middle is missing or excluded. A truncated end is not a hole, because the prefix is complete.
     /// </summary>
-    public bool IsHole => Kind is not (ProblemKind.NoHistory or ProblemKind.CutOff or ProblemKind.TornEnd or ProblemKind.WrongEnd or ProblemKind.DuplicateIndex);
+    public bool IsHole =>
+        Kind
+            is not (
+                ProblemKind.NoHistory
+                or ProblemKind.CutOff
+                or ProblemKind.TornEnd
+                or ProblemKind.WrongEnd
+                or ProblemKind.DuplicateIndex
+            );
 
     public override string ToString() => Line > 0 ? $"line {Line}: {Message}" : Message;
 }

@@ -34,7 +34,10 @@ public sealed class HistoryReader : IDisposable
     public long ProblemCount { get; private set; }
 
     public static HistoryReader Open(string path, int maxLineBytes = HistoryFormat.MaxLineBytes) =>
-        new(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 1 << 16, FileOptions.SequentialScan), maxLineBytes);
+        new(
+            new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 1 << 16, FileOptions.SequentialScan),
+            maxLineBytes
+        );
 
     /// <param name="stream">Owned by the reader from here on.</param>
     public static HistoryReader Open(Stream stream, int maxLineBytes = HistoryFormat.MaxLineBytes) => new(stream, maxLineBytes);
@@ -91,7 +94,10 @@ public sealed class HistoryReader : IDisposable
     {
         if (end is null)
         {
-            Add(ProblemKind.CutOff, "the history ends without its last line: the harness was stopped, or the file was cut off; only the recorded events are checked");
+            Add(
+                ProblemKind.CutOff,
+                "the history ends without its last line: the harness was stopped, or the file was cut off; only the recorded events are checked"
+            );
         }
         else if (end.Events != count)
         {
@@ -125,7 +131,8 @@ public sealed class HistoryReader : IDisposable
                 lines.IsUnended ? ProblemKind.TornEnd : ProblemKind.BrokenLine,
                 lines.IsUnended
                     ? "the last line is torn; the event is ignored"
-                    : $"invalid event: {exception.Message} The line is ignored; it may be torn or written concurrently");
+                    : $"invalid event: {exception.Message} The line is ignored; it may be torn or written concurrently"
+            );
         }
 
         return null;
@@ -152,7 +159,10 @@ public sealed class HistoryReader : IDisposable
                     return header.Run;
                 }
 
-                reason = header?.Format == HistoryFormat.Name ? $"version {header.Version} is not known, only {HistoryFormat.Version}" : "the first line is of another format";
+                reason =
+                    header?.Format == HistoryFormat.Name
+                        ? $"version {header.Version} is not known, only {HistoryFormat.Version}"
+                        : "the first line is of another format";
             }
         }
         catch (JsonException exception)

@@ -28,7 +28,17 @@ public sealed class HistoryWriter : IHistoryRecorder, IDisposable
         this.stream = stream;
         Stopwatch watch = Stopwatch.StartNew();
         this.nanos = nanos ?? (() => (long)watch.Elapsed.TotalNanoseconds);
-        Put(JsonSerializer.SerializeToUtf8Bytes(new HeaderLine { Format = HistoryFormat.Name, Version = HistoryFormat.Version, Run = run }, HistoryJson.Default.HeaderLine));
+        Put(
+            JsonSerializer.SerializeToUtf8Bytes(
+                new HeaderLine
+                {
+                    Format = HistoryFormat.Name,
+                    Version = HistoryFormat.Version,
+                    Run = run,
+                },
+                HistoryJson.Default.HeaderLine
+            )
+        );
     }
 
     /// <summary>Creates the file; one that exists is an error, histories are never overwritten.</summary>
@@ -50,9 +60,28 @@ public sealed class HistoryWriter : IHistoryRecorder, IDisposable
         }
     }
 
-    public HistoryEvent Record(int process, EventType type, Operation operation, OperationValue value, string? error = null, string? node = null, IReadOnlyDictionary<string, string>? extra = null)
+    public HistoryEvent Record(
+        int process,
+        EventType type,
+        Operation operation,
+        OperationValue value,
+        string? error = null,
+        string? node = null,
+        IReadOnlyDictionary<string, string>? extra = null
+    )
     {
-        HistoryEvent content = new() { Index = 0, Time = 0, Process = process, Type = type, Operation = operation, Value = value, Error = error, Node = node, Extra = extra };
+        HistoryEvent content = new()
+        {
+            Index = 0,
+            Time = 0,
+            Process = process,
+            Type = type,
+            Operation = operation,
+            Value = value,
+            Error = error,
+            Node = node,
+            Extra = extra,
+        };
         ReadOnlyMemory<byte> body = HistoryFormat.SerializeValue(content); // the slow part, so outside the lock
         lock (guard)
         {
@@ -62,7 +91,10 @@ public sealed class HistoryWriter : IHistoryRecorder, IDisposable
             HistoryFormat.Write(line, next, time, content, body);
             if (line.WrittenCount > HistoryFormat.MaxLineBytes)
             {
-                throw new ArgumentException($"the line of this {operation.Name()} has {line.WrittenCount} bytes, at most {HistoryFormat.MaxLineBytes} are allowed: split it", nameof(value));
+                throw new ArgumentException(
+                    $"the line of this {operation.Name()} has {line.WrittenCount} bytes, at most {HistoryFormat.MaxLineBytes} are allowed: split it",
+                    nameof(value)
+                );
             }
 
             Put(line.WrittenSpan);

@@ -64,19 +64,40 @@ public sealed partial class ModelHistory
     private void AskSend(Client client, int partition)
     {
         MessageId[] ids = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => NewMessage(client))];
-        SendValue value = new() { Topic = LogTopic, Partition = partition, IsIdempotent = true, Records = [.. ids.Select(static id => Record(null, id))] };
-        Begin(client, Operation.Send, value, () => (EventType.Ok, value with { Records = [.. ids.Select(id => Record(log[partition].Append(id), id))] }, null));
+        SendValue value = new()
+        {
+            Topic = LogTopic,
+            Partition = partition,
+            IsIdempotent = true,
+            Records = [.. ids.Select(static id => Record(null, id))],
+        };
+        Begin(client, Operation.Send, value, () =>
+            (EventType.Ok, value with { Records = [.. ids.Select(id => Record(log[partition].Append(id), id))] }, null)
+        );
     }
 
     private void AskPoll(Client client, int partition)
     {
         bool isFirst = !client.Positions.TryGetValue(partition, out long position);
-        PolledPartition asked = new() { Topic = LogTopic, Partition = partition, From = isFirst ? 0 : null, Records = [] };
+        PolledPartition asked = new()
+        {
+            Topic = LogTopic,
+            Partition = partition,
+            From = isFirst ? 0 : null,
+            Records = [],
+        };
         Begin(client, Operation.Poll, new PollValue { Partitions = [asked] }, () =>
         {
             (List<HistoryRecord> records, long next) = log[partition].Read(position, PollRecords);
             client.Positions[partition] = next;
-            return (EventType.Ok, new PollValue { Partitions = [asked with { Records = records, Next = next, HighWatermark = log[partition].End, Start = 0 }] }, null);
+            return (
+                EventType.Ok,
+                new PollValue
+                {
+                    Partitions = [asked with { Records = records, Next = next, HighWatermark = log[partition].End, Start = 0 }],
+                },
+                null
+            );
         });
     }
 
@@ -84,7 +105,19 @@ public sealed partial class ModelHistory
     {
         long offset = random.NextInt64(log[partition].End + 1);
         bool isFromEnd = random.Next(3) == 0;
-        AssignValue value = new() { Partitions = [new PartitionPosition { Topic = LogTopic, Partition = partition, Offset = isFromEnd ? null : offset }], IsFromEnd = isFromEnd };
+        AssignValue value = new()
+        {
+            Partitions =
+            [
+                new PartitionPosition
+                {
+                    Topic = LogTopic,
+                    Partition = partition,
+                    Offset = isFromEnd ? null : offset,
+                },
+            ],
+            IsFromEnd = isFromEnd,
+        };
         Begin(client, Operation.Assign, value, () =>
         {
             long at = isFromEnd ? log[partition].End : offset;
@@ -97,19 +130,27 @@ public sealed partial class ModelHistory
     private void AskEnd(Client client, int partition)
     {
         EndOffsetValue value = new() { Topic = LogTopic, Partition = partition };
-        Begin(client, Operation.EndOffset, value, () => (EventType.Ok, value with { End = log[partition].End, Start = 0, LastStable = log[partition].End }, null));
+        Begin(client, Operation.EndOffset, value, () =>
+            (EventType.Ok, value with { End = log[partition].End, Start = 0, LastStable = log[partition].End }, null)
+        );
     }
 
     private void AskTransaction(Client client)
     {
         int[] partitions = [.. Enumerable.Range(0, options.Partitions).Where(_ => random.Next(2) == 0)];
-        (int Partition, MessageId Id)[] sends = [.. partitions.SelectMany(partition => Enumerable.Range(0, random.Next(1, 3)).Select(_ => (partition, NewMessage(client))))];
+        (int Partition, MessageId Id)[] sends =
+        [
+            .. partitions.SelectMany(partition => Enumerable.Range(0, random.Next(1, 3)).Select(_ => (partition, NewMessage(client)))),
+        ];
         bool isAborted = random.Next(4) == 0;
         int epoch = ++client.Epoch;
         TransactionValue value = Transaction(client, epoch, sends.Select(static send => (send.Partition, (long?)null, send.Id)));
         Begin(client, Operation.Transaction, value, () =>
         {
-            List<(int Partition, long? Offset, MessageId Id)> written = [.. sends.Select(send => (send.Partition, (long?)log[send.Partition].Append(send.Id, isAborted), send.Id))];
+            List<(int Partition, long? Offset, MessageId Id)> written =
+            [
+                .. sends.Select(send => (send.Partition, (long?)log[send.Partition].Append(send.Id, isAborted), send.Id)),
+            ];
             foreach (int partition in partitions)
             {
                 log[partition].AppendMarker();
@@ -119,16 +160,41 @@ public sealed partial class ModelHistory
         });
     }
 
-    private static TransactionValue Transaction(Client client, int epoch, IEnumerable<(int Partition, long? Offset, MessageId Id)> sends) => new()
-    {
-        Producer = $"x{client.Process}", Epoch = epoch,
-        Steps = [.. sends.Select(static send => new TransactionStep { Send = new SendValue { Topic = LogTopic, Partition = send.Partition, Records = [Record(send.Offset, send.Id)] } })],
-    };
+    private static TransactionValue Transaction(Client client, int epoch, IEnumerable<(int Partition, long? Offset, MessageId Id)> sends) =>
+        new()
+        {
+            Producer = $"x{client.Process}",
+            Epoch = epoch,
+            Steps =
+            [
+                .. sends.Select(static send => new TransactionStep
+                {
+                    Send = new SendValue
+                    {
+                        Topic = LogTopic,
+                        Partition = send.Partition,
+                        Records = [Record(send.Offset, send.Id)],
+                    },
+                }),
+            ],
+        };
 
     private void AskOffsets(Client client, int partition)
     {
         long offset = random.NextInt64(log[partition].End + 1);
-        GroupOffsetsValue value = new() { Group = Group, Offsets = [new PartitionPosition { Topic = LogTopic, Partition = partition, Offset = offset }] };
+        GroupOffsetsValue value = new()
+        {
+            Group = Group,
+            Offsets =
+            [
+                new PartitionPosition
+                {
+                    Topic = LogTopic,
+                    Partition = partition,
+                    Offset = offset,
+                },
+            ],
+        };
         if (random.Next(2) == 0)
         {
             Begin(client, Operation.Commit, value, () =>
@@ -141,13 +207,27 @@ public sealed partial class ModelHistory
 
         GroupOffsetsValue query = value with { Offsets = [value.Offsets[0] with { Offset = null }] };
         Begin(client, Operation.Committed, query, () =>
-            (EventType.Ok, value with { Offsets = [value.Offsets[0] with { Offset = committedOffsets.GetValueOrDefault(partition) }] }, null));
+            (
+                EventType.Ok,
+                value with
+                {
+                    Offsets = [value.Offsets[0] with { Offset = committedOffsets.GetValueOrDefault(partition) }],
+                },
+                null
+            )
+        );
     }
 
     private void AskSchedule(Client client, int partition)
     {
         MessageId id = NewMessage(client);
-        ScheduleValue value = new() { Topic = LogTopic, Partition = partition, Record = Record(null, id), Due = clock.Now + random.NextInt64(50_000_000) };
+        ScheduleValue value = new()
+        {
+            Topic = LogTopic,
+            Partition = partition,
+            Record = Record(null, id),
+            Due = clock.Now + random.NextInt64(50_000_000),
+        };
         Begin(client, Operation.Schedule, value, () =>
         {
             waiting.Add(id);
@@ -166,8 +246,15 @@ public sealed partial class ModelHistory
         }
 
         (MessageId id, int partition) = accepted[random.Next(accepted.Count)];
-        CancelValue value = new() { Topic = LogTopic, Partition = partition, Message = id };
-        Begin(client, Operation.Cancel, value, () => waiting.Remove(id) ? (EventType.Ok, value, null) : (EventType.Fail, value, "UNKNOWN_MESSAGE"));
+        CancelValue value = new()
+        {
+            Topic = LogTopic,
+            Partition = partition,
+            Message = id,
+        };
+        Begin(client, Operation.Cancel, value, () =>
+            waiting.Remove(id) ? (EventType.Ok, value, null) : (EventType.Fail, value, "UNKNOWN_MESSAGE")
+        );
     }
 
     private void DeliverDue()

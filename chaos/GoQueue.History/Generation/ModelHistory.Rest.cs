@@ -23,7 +23,19 @@ public sealed partial class ModelHistory
         {
             for (int partition = 0; partition < options.Partitions; partition++)
             {
-                recorder.Observe(Operation.Leader, new LeaderValue { Topic = LogTopic, Partition = partition, Leader = "1", LeaderEpoch = 1, PartitionEpoch = 1, InSync = Nodes }, node);
+                recorder.Observe(
+                    Operation.Leader,
+                    new LeaderValue
+                    {
+                        Topic = LogTopic,
+                        Partition = partition,
+                        Leader = "1",
+                        LeaderEpoch = 1,
+                        PartitionEpoch = 1,
+                        InSync = Nodes,
+                    },
+                    node
+                );
             }
 
             recorder.Observe(Operation.Metadata, new MetadataValue { Version = 1, Hash = "h1" }, node);
@@ -36,7 +48,14 @@ public sealed partial class ModelHistory
         if (choice < 3)
         {
             MessageId id = NewMessage(client);
-            SendValue value = new() { Topic = QueueTopic, Partition = 0, IsIdempotent = true, Priority = Priority, Records = [Record(null, id)] };
+            SendValue value = new()
+            {
+                Topic = QueueTopic,
+                Partition = 0,
+                IsIdempotent = true,
+                Priority = Priority,
+                Records = [Record(null, id)],
+            };
             Begin(client, Operation.Send, value, () =>
             {
                 long offset = queueLog.Append(id);
@@ -46,7 +65,12 @@ public sealed partial class ModelHistory
         }
         else if (choice < 6 || client.Leased.Count == 0)
         {
-            ReceiveValue value = new() { Topic = QueueTopic, Group = Group, LeaseMillis = LeaseMillis };
+            ReceiveValue value = new()
+            {
+                Topic = QueueTopic,
+                Group = Group,
+                LeaseMillis = LeaseMillis,
+            };
             Begin(client, Operation.Receive, value, () => (EventType.Ok, value with { Deliveries = Lease(client) }, null));
         }
         else
@@ -54,9 +78,16 @@ public sealed partial class ModelHistory
             int at = random.Next(client.Leased.Count);
             SettledMessage settled = client.Leased[at];
             client.Leased.RemoveAt(at);
-            SettleValue value = new() { Topic = QueueTopic, Group = Group, Messages = [settled] };
+            SettleValue value = new()
+            {
+                Topic = QueueTopic,
+                Group = Group,
+                Messages = [settled],
+            };
             Operation operation = choice < 9 ? Operation.Ack : Operation.Nack;
-            Begin(client, operation, value, () => Settle(settled, operation) ? (EventType.Ok, value, null) : (EventType.Fail, value, "STALE_RECEIPT"));
+            Begin(client, operation, value, () =>
+                Settle(settled, operation) ? (EventType.Ok, value, null) : (EventType.Fail, value, "STALE_RECEIPT")
+            );
         }
     }
 
@@ -69,11 +100,18 @@ public sealed partial class ModelHistory
             message.LeasedUntil = clock.Now + (LeaseMillis * 1_000_000);
             message.Receipt = $"{message.Id}#{message.Attempt}";
             client.Leased.Add(new SettledMessage(message.Id, message.Receipt));
-            deliveries.Add(new Delivery
-            {
-                Message = message.Id, Partition = 0, Offset = message.Offset, Receipt = message.Receipt, Attempt = message.Attempt, IsRedelivered = message.Attempt > 1,
-                Priority = Priority,
-            });
+            deliveries.Add(
+                new Delivery
+                {
+                    Message = message.Id,
+                    Partition = 0,
+                    Offset = message.Offset,
+                    Receipt = message.Receipt,
+                    Attempt = message.Attempt,
+                    IsRedelivered = message.Attempt > 1,
+                    Priority = Priority,
+                }
+            );
         }
 
         return deliveries;
@@ -107,14 +145,22 @@ public sealed partial class ModelHistory
                 Begin(client, Operation.Delete, value, () => Change(value, topic, from: true, "UNKNOWN_TOPIC"));
                 break;
             case 2:
-                Begin(client, Operation.Exists, value, () => (EventType.Ok, value with { IsThere = topics.GetValueOrDefault(topic) }, null));
+                Begin(client, Operation.Exists, value, () =>
+                    (EventType.Ok, value with { IsThere = topics.GetValueOrDefault(topic) }, null)
+                );
                 break;
             case 3:
                 ConfigValue query = new() { Topic = LogTopic, Key = key };
                 Begin(client, Operation.ReadConfig, query, () => (EventType.Ok, query with { Value = settings[key] }, null));
                 break;
             default:
-                ConfigValue change = new() { Topic = LogTopic, Key = key, Expected = settings[key], Value = $"{++changes}" };
+                ConfigValue change = new()
+                {
+                    Topic = LogTopic,
+                    Key = key,
+                    Expected = settings[key],
+                    Value = $"{++changes}",
+                };
                 Begin(client, Operation.CasConfig, change, () =>
                 {
                     if (settings[key] != change.Expected)
@@ -151,18 +197,41 @@ public sealed partial class ModelHistory
         {
             recorder.Observe(Operation.Probe, new ProbeValue { Topic = LogTopic, Partition = partition });
             FinalReads(LogTopic, partition, log[partition]);
-            recorder.Observe(Operation.GroupOffsets, new GroupOffsetsValue
-            {
-                Group = Group, Offsets = [new PartitionPosition { Topic = LogTopic, Partition = partition, Offset = committedOffsets.GetValueOrDefault(partition) }],
-            });
+            recorder.Observe(
+                Operation.GroupOffsets,
+                new GroupOffsetsValue
+                {
+                    Group = Group,
+                    Offsets =
+                    [
+                        new PartitionPosition
+                        {
+                            Topic = LogTopic,
+                            Partition = partition,
+                            Offset = committedOffsets.GetValueOrDefault(partition),
+                        },
+                    ],
+                }
+            );
         }
 
         FinalReads(QueueTopic, 0, queueLog);
-        recorder.Observe(Operation.QueueState, new QueueStateValue
-        {
-            Topic = QueueTopic, Group = Group,
-            Messages = [.. queue.Select(static message => new QueuedMessage(message.Id, message.IsAcked ? QueuedState.Acked : QueuedState.Available, message.Attempt))],
-        });
+        recorder.Observe(
+            Operation.QueueState,
+            new QueueStateValue
+            {
+                Topic = QueueTopic,
+                Group = Group,
+                Messages =
+                [
+                    .. queue.Select(static message => new QueuedMessage(
+                        message.Id,
+                        message.IsAcked ? QueuedState.Acked : QueuedState.Available,
+                        message.Attempt
+                    )),
+                ],
+            }
+        );
         recorder.Observe(Operation.DelayedState, new DelayedStateValue { Topic = LogTopic, Pending = [] });
         recorder.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
     }
@@ -179,12 +248,17 @@ public sealed partial class ModelHistory
                     Operation.FinalRead,
                     new FinalReadValue
                     {
-                        Topic = topic, Partition = index, Records = records, End = next, IsLast = next == partition.End, Batches = [new BatchDigest(at, next, (uint)(next * 31))],
+                        Topic = topic,
+                        Partition = index,
+                        Records = records,
+                        End = next,
+                        IsLast = next == partition.End,
+                        Batches = [new BatchDigest(at, next, (uint)(next * 31))],
                     },
-                    node);
+                    node
+                );
                 at = next;
-            }
-            while (at < partition.End);
+            } while (at < partition.End);
         }
     }
 

@@ -28,16 +28,30 @@ public sealed partial class ModelHistory
     }
 
     /// <summary>Returns the configuration with which to check a generated history.</summary>
-    public static RunConfiguration Configuration(ModelOptions options) => new()
-    {
-        Nodes = 3,
-        Topics =
-        [
-            new TopicConfiguration { Name = LogTopic, Partitions = options.Partitions, ReplicationFactor = 3, MinInSyncReplicas = 2 },
-            new TopicConfiguration { Name = QueueTopic, Partitions = 1, ReplicationFactor = 3, MinInSyncReplicas = 2, Queues = [Group] },
-        ],
-        ClockBoundMillis = 0,
-    };
+    public static RunConfiguration Configuration(ModelOptions options) =>
+        new()
+        {
+            Nodes = 3,
+            Topics =
+            [
+                new TopicConfiguration
+                {
+                    Name = LogTopic,
+                    Partitions = options.Partitions,
+                    ReplicationFactor = 3,
+                    MinInSyncReplicas = 2,
+                },
+                new TopicConfiguration
+                {
+                    Name = QueueTopic,
+                    Partitions = 1,
+                    ReplicationFactor = 3,
+                    MinInSyncReplicas = 2,
+                    Queues = [Group],
+                },
+            ],
+            ClockBoundMillis = 0,
+        };
 
     /// <summary>A history in memory.</summary>
     public static IReadOnlyList<HistoryEvent> Generate(ModelOptions options)
@@ -54,7 +68,11 @@ public sealed partial class ModelHistory
         ModelClock clock = new();
         RunDescription run = new()
         {
-            Id = $"model-{options.Seed}", Seed = options.Seed, ProductVersion = "model", Started = DateTimeOffset.UnixEpoch, Configuration = Configuration(options),
+            Id = $"model-{options.Seed}",
+            Seed = options.Seed,
+            ProductVersion = "model",
+            Started = DateTimeOffset.UnixEpoch,
+            Configuration = Configuration(options),
         };
         using HistoryWriter writer = HistoryWriter.Create(path, run, () => clock.Now);
         new ModelHistory(options, writer, clock).Run();
@@ -82,7 +100,10 @@ public sealed partial class ModelHistory
         int choice = random.Next(3);
         if (choice == 0 || pending.Count == 0)
         {
-            if (asked < options.Operations && (idle.Count > 0 || pending.Count(static operation => !operation.HasResponse) < options.Clients))
+            if (
+                asked < options.Operations
+                && (idle.Count > 0 || pending.Count(static operation => !operation.HasResponse) < options.Clients)
+            )
             {
                 Ask(TakeClient());
             }
@@ -166,7 +187,12 @@ public sealed partial class ModelHistory
         pending.Add(new Pending(client.Process, operation, value, effect));
     }
 
-    private sealed class Pending(int process, Operation operation, OperationValue asked, Func<(EventType Type, OperationValue Value, string? Error)> effect)
+    private sealed class Pending(
+        int process,
+        Operation operation,
+        OperationValue asked,
+        Func<(EventType Type, OperationValue Value, string? Error)> effect
+    )
     {
         public int Process { get; } = process;
 

@@ -129,8 +129,7 @@ internal sealed class DependencyGraph
                 member = open.Pop();
                 isOpen[member] = false;
                 component.Add(member);
-            }
-            while (member != node);
+            } while (member != node);
             if (component.Count > 1)
             {
                 component.Sort();
@@ -212,8 +211,7 @@ internal sealed class DependencyGraph
             Edge edge = reachedBy[node];
             cycle.Add(edge);
             node = edge.From;
-        }
-        while (node != start);
+        } while (node != start);
         cycle.Reverse();
         return cycle;
     }

@@ -36,12 +36,13 @@ internal sealed class RegisterHistory
         return number;
     }
 
-    public string Text(long number) => number switch
-    {
-        RegisterOperation.Absent => "absent",
-        RegisterOperation.Present => "there",
-        _ => number >= 0 && number < texts.Count ? texts[(int)number] : "unknown",
-    };
+    public string Text(long number) =>
+        number switch
+        {
+            RegisterOperation.Absent => "absent",
+            RegisterOperation.Present => "there",
+            _ => number >= 0 && number < texts.Count ? texts[(int)number] : "unknown",
+        };
 
     public SearchResult Search(string key, long initial, int maxSteps) => RegisterSearch.Run(registers[key], initial, maxSteps);
 }

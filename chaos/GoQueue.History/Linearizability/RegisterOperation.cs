@@ -49,7 +49,10 @@ public readonly record struct RegisterOperation(RegisterAction Action, long Valu
     /// <returns>False when it cannot happen there.</returns>
     public bool TryApply(long state, out long next)
     {
-        next = Action != RegisterAction.FindOther ? Value : state == Unknown && Expected == Absent ? Present : state;
+        next =
+            Action != RegisterAction.FindOther ? Value
+            : state == Unknown && Expected == Absent ? Present
+            : state;
         return Action switch
         {
             RegisterAction.Write => true,
@@ -61,12 +64,13 @@ public readonly record struct RegisterOperation(RegisterAction Action, long Valu
 
     private static bool IsFound(long state, long wanted) => state == wanted || state == Unknown || (state == Present && wanted != Absent);
 
-    public override string ToString() => Action switch
-    {
-        RegisterAction.Write => $"write {Value}",
-        RegisterAction.Read => $"read {Value}",
-        RegisterAction.CompareAndSet => $"cas {Expected}->{Value}",
-        RegisterAction.Replace => $"not {Expected}->{Value}",
-        _ => $"not {Expected}",
-    };
+    public override string ToString() =>
+        Action switch
+        {
+            RegisterAction.Write => $"write {Value}",
+            RegisterAction.Read => $"read {Value}",
+            RegisterAction.CompareAndSet => $"cas {Expected}->{Value}",
+            RegisterAction.Replace => $"not {Expected}->{Value}",
+            _ => $"not {Expected}",
+        };
 }

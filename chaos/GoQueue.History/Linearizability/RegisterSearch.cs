@@ -30,7 +30,11 @@ public static class RegisterSearch
     /// <param name="operations">Of one register, in any order.</param>
     /// <param name="initial">Its value before all of them.</param>
     /// <param name="maxSteps">Configurations looked at before giving up.</param>
-    public static SearchResult Run(IReadOnlyList<RegisterOperation> operations, long initial = RegisterOperation.Unknown, int maxSteps = 2_000_000)
+    public static SearchResult Run(
+        IReadOnlyList<RegisterOperation> operations,
+        long initial = RegisterOperation.Unknown,
+        int maxSteps = 2_000_000
+    )
     {
         List<RegisterOperation> useful = [];
         List<int> numbers = [];
@@ -95,8 +99,11 @@ public static class RegisterSearch
                 return operation;
             }
 
-            bool changesWhatIsRefused = operation.Action == RegisterAction.CompareAndSet ? refused.Contains(operation.Expected) : refused.Count > 0;
-            return !changesWhatIsRefused ? null : refused.Contains(operation.Value) ? operation : operation with { Value = Unfound };
+            bool changesWhatIsRefused =
+                operation.Action == RegisterAction.CompareAndSet ? refused.Contains(operation.Expected) : refused.Count > 0;
+            return !changesWhatIsRefused ? null
+                : refused.Contains(operation.Value) ? operation
+                : operation with { Value = Unfound };
         }
     }
 
@@ -125,7 +132,10 @@ public static class RegisterSearch
                     continue;
                 }
 
-                IReadOnlyList<long> before = [.. configurations.Select(static configuration => configuration.State).Distinct().Order().Take(8)];
+                IReadOnlyList<long> before =
+                [
+                    .. configurations.Select(static configuration => configuration.State).Distinct().Order().Take(8),
+                ];
                 switch (TryReturn(operation))
                 {
                     case SearchOutcome.NotLinearizable:
@@ -205,7 +215,11 @@ public static class RegisterSearch
                 foreach (int candidate in open)
                 {
                     UInt128 mark = UInt128.One << candidate;
-                    if ((configuration.Done & mark) == 0 && IsFirstOfItsKind(candidate, configuration.Done) && operations[slots[candidate]].TryApply(configuration.State, out long next))
+                    if (
+                        (configuration.Done & mark) == 0
+                        && IsFirstOfItsKind(candidate, configuration.Done)
+                        && operations[slots[candidate]].TryApply(configuration.State, out long next)
+                    )
                     {
                         left.Push(new Configuration(next, configuration.Done | mark));
                     }
@@ -238,7 +252,13 @@ public static class RegisterSearch
                 }
 
                 RegisterOperation earlier = operations[slots[other]];
-                if ((done >> other & 1) == 0 && !earlier.IsCertain && earlier.Action == operation.Action && earlier.Value == operation.Value && earlier.Expected == operation.Expected)
+                if (
+                    (done >> other & 1) == 0
+                    && !earlier.IsCertain
+                    && earlier.Action == operation.Action
+                    && earlier.Value == operation.Value
+                    && earlier.Expected == operation.Expected
+                )
                 {
                     return false;
                 }

@@ -20,9 +20,16 @@ public static partial class HistoryMutator
 
     private static Mutation? DropFromReplica(Work work)
     {
-        HashSet<(string, int)> several = [.. work.Ok(Operation.FinalRead).GroupBy(static read => (read.As<FinalReadValue>().Topic, read.As<FinalReadValue>().Partition))
-            .Where(static group => group.Select(static read => read.Node).Distinct().Count() > 1).Select(static group => group.Key)];
-        (HistoryEvent read, FinalReadValue value, HistoryRecord record) = work.Pick(work.FinalRecords().Where(entry => several.Contains((entry.Value.Topic, entry.Value.Partition))));
+        HashSet<(string, int)> several =
+        [
+            .. work.Ok(Operation.FinalRead)
+                .GroupBy(static read => (read.As<FinalReadValue>().Topic, read.As<FinalReadValue>().Partition))
+                .Where(static group => group.Select(static read => read.Node).Distinct().Count() > 1)
+                .Select(static group => group.Key),
+        ];
+        (HistoryEvent read, FinalReadValue value, HistoryRecord record) = work.Pick(
+            work.FinalRecords().Where(entry => several.Contains((entry.Value.Topic, entry.Value.Partition)))
+        );
         if (record.Message is not { } id)
         {
             return null;
@@ -48,7 +55,9 @@ public static partial class HistoryMutator
 
     private static Mutation? ShortenFiles(Work work)
     {
-        HistoryEvent? read = work.Pick(work.LastReadsInSync().Where(static read => read.As<FinalReadValue>() is { Batches.Count: > 0, Records.Count: > 0 }));
+        HistoryEvent? read = work.Pick(
+            work.LastReadsInSync().Where(static read => read.As<FinalReadValue>() is { Batches.Count: > 0, Records.Count: > 0 })
+        );
         if (read is null)
         {
             return null;
@@ -56,13 +65,25 @@ public static partial class HistoryMutator
 
         FinalReadValue value = read.As<FinalReadValue>();
         work.Replace(read, value with { Batches = [.. value.Batches!.Where(batch => batch.Last < value.Records[^1].Offset)] });
-        return work.Done(MutationKind.ShortenFiles, $"event {read.Index}: the files of node {read.Node} end before {value.Records[^1]}", "L14");
+        return work.Done(
+            MutationKind.ShortenFiles,
+            $"event {read.Index}: the files of node {read.Node} end before {value.Records[^1]}",
+            "L14"
+        );
     }
 
     private static Mutation? Duplicate(Work work)
     {
-        HashSet<MessageId?> withIdentity = [.. work.Events.Where(static next => next is { Type: EventType.Invoke, Value: SendValue { IsIdempotent: true } }).SelectMany(static next => next.As<SendValue>().Records).Select(static record => record.Message)];
-        (_, FinalReadValue value, HistoryRecord record) = work.Pick(work.FinalRecords().Where(entry => withIdentity.Contains(entry.Record.Message)));
+        HashSet<MessageId?> withIdentity =
+        [
+            .. work
+                .Events.Where(static next => next is { Type: EventType.Invoke, Value: SendValue { IsIdempotent: true } })
+                .SelectMany(static next => next.As<SendValue>().Records)
+                .Select(static record => record.Message),
+        ];
+        (_, FinalReadValue value, HistoryRecord record) = work.Pick(
+            work.FinalRecords().Where(entry => withIdentity.Contains(entry.Record.Message))
+        );
         if (record.Message is not { } id)
         {
             return null;
@@ -74,7 +95,9 @@ public static partial class HistoryMutator
 
     private static Mutation? Swap(Work work)
     {
-        var ends = work.Acknowledged().GroupBy(static entry => (entry.Send.Topic, entry.Send.Partition!.Value)).Where(static group => group.Count() > 1);
+        var ends = work.Acknowledged()
+            .GroupBy(static entry => (entry.Send.Topic, entry.Send.Partition!.Value))
+            .Where(static group => group.Count() > 1);
         var picked = work.Pick(ends);
         if (picked is null)
         {
@@ -83,18 +106,22 @@ public static partial class HistoryMutator
 
         HistoryRecord one = work.Pick(picked).Record;
         HistoryRecord other = work.Pick(picked.Where(entry => entry.Record.Message != one.Message)).Record;
-        work.ChangeFinals(picked.Key.Topic, picked.Key.Value, value => value with
-        {
-            Records = [.. value.Records.Select(record =>
-                record.Message == one.Message ? record with { Message = other.Message, Digest = other.Digest, Key = other.Key }
-                : record.Message == other.Message ? record with { Message = one.Message, Digest = one.Digest, Key = one.Key } : record)],
-        });
+        work.ChangeFinals(picked.Key.Topic, picked.Key.Value, value => value with { Records =
+                [
+                    .. value.Records.Select(record =>
+                        record.Message == one.Message ? record with { Message = other.Message, Digest = other.Digest, Key = other.Key }
+                        : record.Message == other.Message ? record with { Message = one.Message, Digest = one.Digest, Key = one.Key }
+                        : record
+                    ),
+                ] });
         return work.Done(MutationKind.Swap, $"{one} and {other} are swapped", "L3", "L4");
     }
 
     private static Mutation? SwapInPoll(Work work)
     {
-        (HistoryEvent outcome, PollValue poll, PolledPartition partition) = work.Pick(work.Polled().Where(static entry => entry.Partition.Records.Count > 1));
+        (HistoryEvent outcome, PollValue poll, PolledPartition partition) = work.Pick(
+            work.Polled().Where(static entry => entry.Partition.Records.Count > 1)
+        );
         if (outcome is null)
         {
             return null;
@@ -110,21 +137,40 @@ public static partial class HistoryMutator
     private static Mutation? MoveAcknowledgement(Work work)
     {
         HashSet<MessageId?> final = [.. work.FinalRecords().Select(static entry => entry.Record.Message)];
-        (HistoryEvent outcome, SendValue send, HistoryRecord record) = work.Pick(work.Acknowledged().Where(entry => final.Contains(entry.Record.Message)));
+        (HistoryEvent outcome, SendValue send, HistoryRecord record) = work.Pick(
+            work.Acknowledged().Where(entry => final.Contains(entry.Record.Message))
+        );
         if (record.Message is null)
         {
             return null;
         }
 
-        work.Replace(outcome, send with { Records = [.. send.Records.Select(other => other.Message == record.Message ? other with { Offset = other.Offset + 1 } : other)] });
+        work.Replace(
+            outcome,
+            send with
+            {
+                Records =
+                [
+                    .. send.Records.Select(other => other.Message == record.Message ? other with { Offset = other.Offset + 1 } : other),
+                ],
+            }
+        );
         return work.Done(MutationKind.MoveAcknowledgement, $"event {outcome.Index}: {record} is acknowledged one higher", "L3", "L4");
     }
 
     private static Mutation? MoveToPartition(Work work)
     {
         HashSet<MessageId?> final = [.. work.FinalRecords().Select(static entry => entry.Record.Message)];
-        ILookup<string, int> partitions = work.Ok(Operation.FinalRead).Select(static read => read.As<FinalReadValue>()).DistinctBy(static read => (read.Topic, read.Partition)).ToLookup(static read => read.Topic, static read => read.Partition);
-        (_, SendValue send, HistoryRecord record) = work.Pick(work.Acknowledged().Where(entry => final.Contains(entry.Record.Message) && partitions[entry.Send.Topic].Any(other => other != entry.Send.Partition)));
+        ILookup<string, int> partitions = work.Ok(Operation.FinalRead)
+            .Select(static read => read.As<FinalReadValue>())
+            .DistinctBy(static read => (read.Topic, read.Partition))
+            .ToLookup(static read => read.Topic, static read => read.Partition);
+        (_, SendValue send, HistoryRecord record) = work.Pick(
+            work.Acknowledged()
+                .Where(entry =>
+                    final.Contains(entry.Record.Message) && partitions[entry.Send.Topic].Any(other => other != entry.Send.Partition)
+                )
+        );
         if (record.Message is not { } id)
         {
             return null;
@@ -141,17 +187,23 @@ public static partial class HistoryMutator
     {
         var polls = work.Polled().SelectMany(static entry => entry.Partition.Records.Select(record => (entry.Outcome, record)));
         var finals = work.FinalRecords().Select(static entry => (Outcome: entry.Read, record: entry.Record));
-        (HistoryEvent outcome, HistoryRecord record) = work.Pick(polls.Concat(finals).Where(static entry => entry.record.Digest is not null));
+        (HistoryEvent outcome, HistoryRecord record) = work.Pick(
+            polls.Concat(finals).Where(static entry => entry.record.Digest is not null)
+        );
         if (outcome is null)
         {
             return null;
         }
 
-        HistoryRecord[] Changed(IEnumerable<HistoryRecord> records) => [.. records.Select(other => other == record ? change(other) : other)];
+        HistoryRecord[] Changed(IEnumerable<HistoryRecord> records) =>
+            [.. records.Select(other => other == record ? change(other) : other)];
         OperationValue value = outcome.Value switch
         {
             FinalReadValue read => read with { Records = Changed(read.Records) },
-            PollValue poll => poll with { Partitions = [.. poll.Partitions.Select(partition => partition with { Records = Changed(partition.Records) })] },
+            PollValue poll => poll with
+            {
+                Partitions = [.. poll.Partitions.Select(partition => partition with { Records = Changed(partition.Records) })],
+            },
             _ => outcome.Value,
         };
         work.Replace(outcome, value);
@@ -160,7 +212,12 @@ public static partial class HistoryMutator
 
     private static Mutation? UnAbort(Work work)
     {
-        HistoryEvent? aborted = work.Pick(work.Events.Where(static next => next is { Type: EventType.Fail, Value: TransactionValue transaction } && transaction.Steps.Any(static step => step.Send is not null)));
+        HistoryEvent? aborted = work.Pick(
+            work.Events.Where(static next =>
+                next is { Type: EventType.Fail, Value: TransactionValue transaction }
+                && transaction.Steps.Any(static step => step.Send is not null)
+            )
+        );
         if (aborted?.As<TransactionValue>().Steps.First(static step => step.Send is not null).Send is not { } send)
         {
             return null;
@@ -168,38 +225,65 @@ public static partial class HistoryMutator
 
         // After a later transaction of the same producer, the checker may report this as contamination (T7), which is equally an error.
         work.AppendToFinals(send.Topic, send.Partition!.Value, send.Records[0]);
-        return work.Done(MutationKind.UnAbort, $"event {aborted.Index}: {send.Records[0].Message} of an aborted transaction is visible", "T2", "T7");
+        return work.Done(
+            MutationKind.UnAbort,
+            $"event {aborted.Index}: {send.Records[0].Message} of an aborted transaction is visible",
+            "T2",
+            "T7"
+        );
     }
 
     private static Mutation? Tear(Work work)
     {
         HashSet<MessageId?> final = [.. work.FinalRecords().Select(static entry => entry.Record.Message)];
-        HistoryEvent? committed = work.Pick(work.Ok(Operation.Transaction).Where(next => next.As<TransactionValue>().Steps.Sum(step => step.Send?.Records.Count(record => final.Contains(record.Message)) ?? 0) > 1));
+        HistoryEvent? committed = work.Pick(
+            work.Ok(Operation.Transaction)
+                .Where(next =>
+                    next.As<TransactionValue>().Steps.Sum(step => step.Send?.Records.Count(record => final.Contains(record.Message)) ?? 0)
+                    > 1
+                )
+        );
         if (committed?.As<TransactionValue>().Steps.First(static step => step.Send is not null).Send is not { } send)
         {
             return null;
         }
 
         work.DropFromFinals(send.Topic, send.Partition!.Value, send.Records[0].Message!.Value);
-        return work.Done(MutationKind.Tear, $"event {committed.Index}: {send.Records[0].Message} of a committed transaction is missing", "T3");
+        return work.Done(
+            MutationKind.Tear,
+            $"event {committed.Index}: {send.Records[0].Message} of a committed transaction is missing",
+            "T3"
+        );
     }
 
     private static Mutation? RefuseWhatIsThere(Work work)
     {
         HashSet<MessageId?> final = [.. work.FinalRecords().Select(static entry => entry.Record.Message)];
-        (HistoryEvent outcome, SendValue send, HistoryRecord record) = work.Pick(work.Acknowledged().Where(entry => final.Contains(entry.Record.Message)));
+        (HistoryEvent outcome, SendValue send, HistoryRecord record) = work.Pick(
+            work.Acknowledged().Where(entry => final.Contains(entry.Record.Message))
+        );
         if (outcome is null)
         {
             return null;
         }
 
-        work.Replace(outcome, send with { Records = [.. send.Records.Select(static other => other with { Offset = null })] }, EventType.Fail, "OVERLOADED");
+        work.Replace(
+            outcome,
+            send with
+            {
+                Records = [.. send.Records.Select(static other => other with { Offset = null })],
+            },
+            EventType.Fail,
+            "OVERLOADED"
+        );
         return work.Done(MutationKind.RefuseWhatIsThere, $"event {outcome.Index}: {record.Message} is rejected but stored", "L6");
     }
 
     private static Mutation? SkipInPoll(Work work)
     {
-        (HistoryEvent outcome, PollValue poll, PolledPartition partition) = work.Pick(work.Polled().Where(static entry => entry.Partition.Records.Count > 2));
+        (HistoryEvent outcome, PollValue poll, PolledPartition partition) = work.Pick(
+            work.Polled().Where(static entry => entry.Partition.Records.Count > 2)
+        );
         if (outcome is null)
         {
             return null;
@@ -255,8 +339,11 @@ public static partial class HistoryMutator
         {
             EndOffsetValue end = outcome.As<EndOffsetValue>();
             long asked = work.InvocationOf(outcome).Index;
-            long acknowledged = work.Acknowledged().Where(entry => entry.Outcome.Index < asked && entry.Send.Topic == end.Topic && entry.Send.Partition == end.Partition)
-                .Select(static entry => entry.Record.Offset ?? -1).DefaultIfEmpty(-1).Max();
+            long acknowledged = work.Acknowledged()
+                .Where(entry => entry.Outcome.Index < asked && entry.Send.Topic == end.Topic && entry.Send.Partition == end.Partition)
+                .Select(static entry => entry.Record.Offset ?? -1)
+                .DefaultIfEmpty(-1)
+                .Max();
             if (acknowledged >= 0)
             {
                 candidates.Add((outcome, acknowledged));
@@ -301,9 +388,15 @@ public static partial class HistoryMutator
 
     private static Mutation? ChangeBatch(Work work)
     {
-        HistoryEvent? read = work.Pick(work.Ok(Operation.FinalRead).Where(static next => next.As<FinalReadValue>() is { Batches: [{ } first, ..] } value && first.Base < value.End)
-            .GroupBy(static next => (next.As<FinalReadValue>().Topic, next.As<FinalReadValue>().Partition, next.As<FinalReadValue>().Batches![0].Base))
-            .Where(static same => same.Select(static next => next.Node).Distinct().Count() > 1).SelectMany(static same => same));
+        HistoryEvent? read = work.Pick(
+            work.Ok(Operation.FinalRead)
+                .Where(static next => next.As<FinalReadValue>() is { Batches: [{ } first, ..] } value && first.Base < value.End)
+                .GroupBy(static next =>
+                    (next.As<FinalReadValue>().Topic, next.As<FinalReadValue>().Partition, next.As<FinalReadValue>().Batches![0].Base)
+                )
+                .Where(static same => same.Select(static next => next.Node).Distinct().Count() > 1)
+                .SelectMany(static same => same)
+        );
         if (read is null)
         {
             return null;

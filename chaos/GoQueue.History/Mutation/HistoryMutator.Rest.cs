@@ -7,22 +7,38 @@ public static partial class HistoryMutator
 {
     private static Mutation? RegressCommit(Work work)
     {
-        HistoryEvent? read = work.Pick(work.Ok(Operation.Committed).Where(static next => next.As<GroupOffsetsValue>().Offsets is [{ Offset: not null }, ..]));
+        HistoryEvent? read = work.Pick(
+            work.Ok(Operation.Committed).Where(static next => next.As<GroupOffsetsValue>().Offsets is [{ Offset: not null }, ..])
+        );
         if (read is null)
         {
             return null;
         }
 
         GroupOffsetsValue value = read.As<GroupOffsetsValue>();
-        long unused = Enumerable.Range(0, int.MaxValue).First(offset => !work.Events.Any(next => next.Value is GroupOffsetsValue known && known.Offsets.Any(at => at.Offset == offset)));
+        long unused = Enumerable
+            .Range(0, int.MaxValue)
+            .First(offset =>
+                !work.Events.Any(next => next.Value is GroupOffsetsValue known && known.Offsets.Any(at => at.Offset == offset))
+            );
         work.Replace(read, value with { Offsets = [value.Offsets[0] with { Offset = unused }, .. value.Offsets.Skip(1)] });
         return work.Done(MutationKind.RegressCommit, $"event {read.Index}: {unused} is read as committed", "O1", "O4");
     }
 
     private static Mutation? ChangeSetting(Work work)
     {
-        HistoryEvent? read = work.Pick(work.Ok(Operation.ReadConfig).Where(read => work.Ok(Operation.ReadConfig).Any(other => other.Index > read.Index && Key(other) == Key(read))
-            || work.Ok(Operation.CasConfig).Any(other => Key(other) == Key(read) && other.As<ConfigValue>().Expected is not null && other.Index < work.InvocationOf(read).Index)));
+        HistoryEvent? read = work.Pick(
+            work.Ok(Operation.ReadConfig)
+                .Where(read =>
+                    work.Ok(Operation.ReadConfig).Any(other => other.Index > read.Index && Key(other) == Key(read))
+                    || work.Ok(Operation.CasConfig)
+                        .Any(other =>
+                            Key(other) == Key(read)
+                            && other.As<ConfigValue>().Expected is not null
+                            && other.Index < work.InvocationOf(read).Index
+                        )
+                )
+        );
         if (read is null)
         {
             return null;
@@ -41,9 +57,21 @@ public static partial class HistoryMutator
         {
             TopicValue value = read.As<TopicValue>();
             long asked = work.InvocationOf(read).Index;
-            List<HistoryEvent> others = [.. work.Events.Where(next => next.Value is TopicValue other && other.Topic == value.Topic && next.Operation is Operation.Create or Operation.Delete && next.Value is TopicValue same && same.Topic == value.Topic)];
-            bool isQuiet = !others.Exists(next => next.Type == EventType.Info)
-                && !others.Exists(next => next.Type != EventType.Invoke && work.InvocationOf(next).Index < read.Index && next.Index > asked);
+            List<HistoryEvent> others =
+            [
+                .. work.Events.Where(next =>
+                    next.Value is TopicValue other
+                    && other.Topic == value.Topic
+                    && next.Operation is Operation.Create or Operation.Delete
+                    && next.Value is TopicValue same
+                    && same.Topic == value.Topic
+                ),
+            ];
+            bool isQuiet =
+                !others.Exists(next => next.Type == EventType.Info)
+                && !others.Exists(next =>
+                    next.Type != EventType.Invoke && work.InvocationOf(next).Index < read.Index && next.Index > asked
+                );
             bool hasBefore = others.Exists(next => next.Type == EventType.Ok && next.Index < asked);
             if (isQuiet && hasBefore)
             {
@@ -58,7 +86,11 @@ public static partial class HistoryMutator
         }
 
         work.Replace(picked, picked.As<TopicValue>() with { IsThere = !picked.As<TopicValue>().IsThere });
-        return work.Done(MutationKind.TurnExists, $"event {picked.Index}: the topic is {(picked.As<TopicValue>().IsThere == true ? "not " : "")}there", "M5");
+        return work.Done(
+            MutationKind.TurnExists,
+            $"event {picked.Index}: the topic is {(picked.As<TopicValue>().IsThere == true ? "not " : "")}there",
+            "M5"
+        );
     }
 
     private static Mutation? DeliverAfterAck(Work work)
@@ -80,7 +112,9 @@ public static partial class HistoryMutator
             return null;
         }
 
-        Delivery before = work.Ok(Operation.Receive).SelectMany(static next => next.As<ReceiveValue>().Deliveries).Last(delivery => delivery.Message == acked.Message);
+        Delivery before = work.Ok(Operation.Receive)
+            .SelectMany(static next => next.As<ReceiveValue>().Deliveries)
+            .Last(delivery => delivery.Message == acked.Message);
         Delivery again = before with { Receipt = "again", Attempt = before.Attempt + 100, IsRedelivered = true };
         work.Replace(picked, picked.As<ReceiveValue>() with { Deliveries = [.. picked.As<ReceiveValue>().Deliveries, again] });
         return work.Done(MutationKind.DeliverAfterAck, $"event {picked.Index}: {acked} is redelivered after its ack", "Q2");
@@ -108,42 +142,100 @@ public static partial class HistoryMutator
             return null;
         }
 
-        work.Replace(picked, picked.As<ReceiveValue>() with { Deliveries = [.. picked.As<ReceiveValue>().Deliveries.Select(delivery => ReferenceEquals(delivery, old) ? change(delivery) : delivery)] });
+        work.Replace(
+            picked,
+            picked.As<ReceiveValue>() with
+            {
+                Deliveries =
+                [
+                    .. picked
+                        .As<ReceiveValue>()
+                        .Deliveries.Select(delivery => ReferenceEquals(delivery, old) ? change(delivery) : delivery),
+                ],
+            }
+        );
         return work.Done(kind, $"event {picked.Index}: {old}", expected);
     }
 
     private static Mutation? ChangePriority(Work work)
     {
-        (HistoryEvent picked, Delivery old) = work.Pick(work.Ok(Operation.Receive).SelectMany(static receive => receive.As<ReceiveValue>().Deliveries.Where(static delivery => delivery.Priority is not null).Select(delivery => (receive, delivery))));
+        (HistoryEvent picked, Delivery old) = work.Pick(
+            work.Ok(Operation.Receive)
+                .SelectMany(static receive =>
+                    receive
+                        .As<ReceiveValue>()
+                        .Deliveries.Where(static delivery => delivery.Priority is not null)
+                        .Select(delivery => (receive, delivery))
+                )
+        );
         if (picked is null)
         {
             return null;
         }
 
-        work.Replace(picked, picked.As<ReceiveValue>() with { Deliveries = [.. picked.As<ReceiveValue>().Deliveries.Select(delivery => ReferenceEquals(delivery, old) ? delivery with { Priority = "another" } : delivery)] });
+        work.Replace(
+            picked,
+            picked.As<ReceiveValue>() with
+            {
+                Deliveries =
+                [
+                    .. picked
+                        .As<ReceiveValue>()
+                        .Deliveries.Select(delivery => ReferenceEquals(delivery, old) ? delivery with { Priority = "another" } : delivery),
+                ],
+            }
+        );
         return work.Done(MutationKind.ChangePriority, $"event {picked.Index}: {old} has another priority", "Q9");
     }
 
     private static Mutation? DropFromQueue(Work work)
     {
-        HashSet<MessageId> settled = [.. work.Events.Where(static next => next is { Type: EventType.Invoke, Operation: Operation.Ack or Operation.Reject }).SelectMany(static next => next.As<SettleValue>().Messages).Select(static message => message.Message)];
+        HashSet<MessageId> settled =
+        [
+            .. work
+                .Events.Where(static next => next is { Type: EventType.Invoke, Operation: Operation.Ack or Operation.Reject })
+                .SelectMany(static next => next.As<SettleValue>().Messages)
+                .Select(static message => message.Message),
+        ];
         HashSet<MessageId?> sent = [.. work.Acknowledged().Select(static entry => entry.Record.Message)];
-        (HistoryEvent state, QueuedMessage message) = work.Pick(work.Ok(Operation.QueueState).SelectMany(state => state.As<QueueStateValue>().Messages
-            .Where(known => sent.Contains(known.Message) && !settled.Contains(known.Message)).Select(known => (state, known))));
+        (HistoryEvent state, QueuedMessage message) = work.Pick(
+            work.Ok(Operation.QueueState)
+                .SelectMany(state =>
+                    state
+                        .As<QueueStateValue>()
+                        .Messages.Where(known => sent.Contains(known.Message) && !settled.Contains(known.Message))
+                        .Select(known => (state, known))
+                )
+        );
         if (state is null)
         {
             return null;
         }
 
-        work.Replace(state, state.As<QueueStateValue>() with { Messages = [.. state.As<QueueStateValue>().Messages.Where(known => known != message)] });
+        work.Replace(
+            state,
+            state.As<QueueStateValue>() with
+            {
+                Messages = [.. state.As<QueueStateValue>().Messages.Where(known => known != message)],
+            }
+        );
         return work.Done(MutationKind.DropFromQueue, $"{message.Message} is not in the queue", "Q1");
     }
 
     private static Mutation? DropDelayed(Work work)
     {
-        HashSet<MessageId> cancelled = [.. work.Events.Where(static next => next.Operation == Operation.Cancel).Select(static next => next.As<CancelValue>().Message)];
-        HashSet<MessageId?> polled = [.. work.Polled().SelectMany(static entry => entry.Partition.Records).Select(static record => record.Message)];
-        HistoryEvent? schedule = work.Pick(work.Ok(Operation.Schedule).Where(next => next.As<ScheduleValue>().Record.Message is { } id && !cancelled.Contains(id) && !polled.Contains(id)));
+        HashSet<MessageId> cancelled =
+        [
+            .. work.Events.Where(static next => next.Operation == Operation.Cancel).Select(static next => next.As<CancelValue>().Message),
+        ];
+        HashSet<MessageId?> polled =
+        [
+            .. work.Polled().SelectMany(static entry => entry.Partition.Records).Select(static record => record.Message),
+        ];
+        HistoryEvent? schedule = work.Pick(
+            work.Ok(Operation.Schedule)
+                .Where(next => next.As<ScheduleValue>().Record.Message is { } id && !cancelled.Contains(id) && !polled.Contains(id))
+        );
         if (schedule is null)
         {
             return null;
@@ -156,8 +248,13 @@ public static partial class HistoryMutator
 
     private static Mutation? Early(Work work)
     {
-        HashSet<MessageId?> polled = [.. work.Polled().SelectMany(static entry => entry.Partition.Records).Select(static record => record.Message)];
-        HistoryEvent? schedule = work.Pick(work.Ok(Operation.Schedule).Where(next => polled.Contains(next.As<ScheduleValue>().Record.Message)));
+        HashSet<MessageId?> polled =
+        [
+            .. work.Polled().SelectMany(static entry => entry.Partition.Records).Select(static record => record.Message),
+        ];
+        HistoryEvent? schedule = work.Pick(
+            work.Ok(Operation.Schedule).Where(next => polled.Contains(next.As<ScheduleValue>().Record.Message))
+        );
         if (schedule is null)
         {
             return null;
@@ -173,7 +270,9 @@ public static partial class HistoryMutator
     private static Mutation? CancelWhatIsThere(Work work)
     {
         HashSet<MessageId?> final = [.. work.FinalRecords().Select(static entry => entry.Record.Message)];
-        HistoryEvent? cancel = work.Pick(work.Events.Where(next => next is { Type: EventType.Fail, Value: CancelValue cancel } && final.Contains(cancel.Message)));
+        HistoryEvent? cancel = work.Pick(
+            work.Events.Where(next => next is { Type: EventType.Fail, Value: CancelValue cancel } && final.Contains(cancel.Message))
+        );
         if (cancel is null)
         {
             return null;
@@ -185,8 +284,21 @@ public static partial class HistoryMutator
 
     private static Mutation? SecondLeader(Work work)
     {
-        HistoryEvent? seen = work.Pick(work.Ok(Operation.Leader).Where(one => work.Ok(Operation.Leader).Any(other => other != one && other.As<LeaderValue>() is var a && one.As<LeaderValue>() is var b
-            && a.Topic == b.Topic && a.Partition == b.Partition && a.LeaderEpoch == b.LeaderEpoch && a.Leader is not null)));
+        HistoryEvent? seen = work.Pick(
+            work.Ok(Operation.Leader)
+                .Where(one =>
+                    work.Ok(Operation.Leader)
+                        .Any(other =>
+                            other != one
+                            && other.As<LeaderValue>() is var a
+                            && one.As<LeaderValue>() is var b
+                            && a.Topic == b.Topic
+                            && a.Partition == b.Partition
+                            && a.LeaderEpoch == b.LeaderEpoch
+                            && a.Leader is not null
+                        )
+                )
+        );
         if (seen is null)
         {
             return null;
@@ -198,8 +310,17 @@ public static partial class HistoryMutator
 
     private static Mutation? OtherState(Work work)
     {
-        HistoryEvent? seen = work.Pick(work.Ok(Operation.Metadata).Where(one => work.Ok(Operation.Metadata).Any(other => other != one && other.As<MetadataValue>().Hash is not null
-            && other.As<MetadataValue>().Version == one.As<MetadataValue>().Version)));
+        HistoryEvent? seen = work.Pick(
+            work.Ok(Operation.Metadata)
+                .Where(one =>
+                    work.Ok(Operation.Metadata)
+                        .Any(other =>
+                            other != one
+                            && other.As<MetadataValue>().Hash is not null
+                            && other.As<MetadataValue>().Version == one.As<MetadataValue>().Version
+                        )
+                )
+        );
         if (seen is null)
         {
             return null;

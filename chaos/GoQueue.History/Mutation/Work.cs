@@ -36,7 +36,8 @@ internal sealed class Work
 
     public HistoryEvent InvocationOf(HistoryEvent outcome) => invocations[(int)outcome.Index];
 
-    public IEnumerable<HistoryEvent> Ok(Operation operation) => Events.Where(next => next.Type == EventType.Ok && next.Operation == operation);
+    public IEnumerable<HistoryEvent> Ok(Operation operation) =>
+        Events.Where(next => next.Type == EventType.Ok && next.Operation == operation);
 
     public T? Pick<T>(IEnumerable<T> candidates)
     {
@@ -48,7 +49,12 @@ internal sealed class Work
         Events[(int)old.Index] = old with { Value = value, Type = type ?? old.Type, Error = error ?? old.Error };
 
     /// <summary>Changes every final read of a partition.</summary>
-    public void ChangeFinals(string topic, int partition, Func<FinalReadValue, FinalReadValue> change, Func<HistoryEvent, bool>? which = null)
+    public void ChangeFinals(
+        string topic,
+        int partition,
+        Func<FinalReadValue, FinalReadValue> change,
+        Func<HistoryEvent, bool>? which = null
+    )
     {
         foreach (HistoryEvent read in Ok(Operation.FinalRead).ToList())
         {
@@ -65,8 +71,14 @@ internal sealed class Work
     /// <summary>Appends a record after the highest offset of any replica.</summary>
     public void AppendToFinals(string topic, int partition, HistoryRecord record)
     {
-        long end = Ok(Operation.FinalRead).Select(static read => read.As<FinalReadValue>()).Where(read => read.Topic == topic && read.Partition == partition).Max(static read => read.End) + 10;
-        ChangeFinals(topic, partition, value => value.IsLast ? value with { Records = [.. value.Records, record with { Offset = end }], End = end + 1 } : value);
+        long end =
+            Ok(Operation.FinalRead)
+                .Select(static read => read.As<FinalReadValue>())
+                .Where(read => read.Topic == topic && read.Partition == partition)
+                .Max(static read => read.End) + 10;
+        ChangeFinals(topic, partition, value =>
+            value.IsLast ? value with { Records = [.. value.Records, record with { Offset = end }], End = end + 1 } : value
+        );
     }
 
     /// <summary>
@@ -76,11 +88,24 @@ internal sealed class Work
     public IEnumerable<HistoryEvent> LastReadsInSync()
     {
         bool hasRecovered = Events.Exists(static next => next is { Type: EventType.Ok, Value: PhaseValue { Phase: RunPhase.Recovered } });
-        ILookup<(string, int), LeaderValue> leaders = Ok(Operation.Leader).Select(static next => next.As<LeaderValue>()).Where(static leader => leader.InSync.Count > 0).ToLookup(static leader => (leader.Topic, leader.Partition));
-        foreach (IGrouping<(string, int), HistoryEvent> partition in Ok(Operation.FinalRead).Where(static read => read.As<FinalReadValue>().IsLast).GroupBy(static read => (read.As<FinalReadValue>().Topic, read.As<FinalReadValue>().Partition)))
+        ILookup<(string, int), LeaderValue> leaders = Ok(Operation.Leader)
+            .Select(static next => next.As<LeaderValue>())
+            .Where(static leader => leader.InSync.Count > 0)
+            .ToLookup(static leader => (leader.Topic, leader.Partition));
+        foreach (
+            IGrouping<(string, int), HistoryEvent> partition in Ok(Operation.FinalRead)
+                .Where(static read => read.As<FinalReadValue>().IsLast)
+                .GroupBy(static read => (read.As<FinalReadValue>().Topic, read.As<FinalReadValue>().Partition))
+        )
         {
-            LeaderValue? newest = leaders[partition.Key].OrderBy(static leader => (leader.LeaderEpoch, leader.PartitionEpoch ?? 0)).LastOrDefault();
-            foreach (HistoryEvent read in partition.Where(read => partition.Count() > 1 && (newest is null ? hasRecovered : newest.InSync.Contains(read.Node))))
+            LeaderValue? newest = leaders[partition.Key]
+                .OrderBy(static leader => (leader.LeaderEpoch, leader.PartitionEpoch ?? 0))
+                .LastOrDefault();
+            foreach (
+                HistoryEvent read in partition.Where(read =>
+                    partition.Count() > 1 && (newest is null ? hasRecovered : newest.InSync.Contains(read.Node))
+                )
+            )
             {
                 yield return read;
             }
@@ -110,7 +135,13 @@ internal sealed class Work
         select (outcome, poll, partition);
 
     public void ReplacePolled(HistoryEvent outcome, PollValue poll, PolledPartition old, PolledPartition changed) =>
-        Replace(outcome, poll with { Partitions = [.. poll.Partitions.Select(partition => ReferenceEquals(partition, old) ? changed : partition)] });
+        Replace(
+            outcome,
+            poll with
+            {
+                Partitions = [.. poll.Partitions.Select(partition => ReferenceEquals(partition, old) ? changed : partition)],
+            }
+        );
 
     public Mutation Done(MutationKind kind, string words, params string[] expected) => new(kind, words, expected, Events);
 }

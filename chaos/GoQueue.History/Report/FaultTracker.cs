@@ -99,20 +99,21 @@ internal sealed class FaultTracker
             return true;
         }
 
-        public FaultReport ToReport() => new()
-        {
-            Number = begun.Number,
-            Fault = begun.Fault,
-            Targets = begun.Targets,
-            Begin = Span(begunAt),
-            End = EndedAt is { } end ? Span(end) : null,
-            TookEffect = TookEffect,
-            IsSkipped = begun.IsSkipped,
-            Proof = begun.Proof,
-            LongestStop = where is null ? null : Span(longest),
-            StoppedPartition = where is { } stopped ? $"{stopped.Topic}-{stopped.Partition}" : null,
-            WrittenAgainAfter = writtenAgainAt is { } at && EndedAt is { } ended ? Span(at - ended) : null,
-        };
+        public FaultReport ToReport() =>
+            new()
+            {
+                Number = begun.Number,
+                Fault = begun.Fault,
+                Targets = begun.Targets,
+                Begin = Span(begunAt),
+                End = EndedAt is { } end ? Span(end) : null,
+                TookEffect = TookEffect,
+                IsSkipped = begun.IsSkipped,
+                Proof = begun.Proof,
+                LongestStop = where is null ? null : Span(longest),
+                StoppedPartition = where is { } stopped ? $"{stopped.Topic}-{stopped.Partition}" : null,
+                WrittenAgainAfter = writtenAgainAt is { } at && EndedAt is { } ended ? Span(at - ended) : null,
+            };
 
         private static TimeSpan Span(long nanos) => TimeSpan.FromTicks(nanos / 100);
     }

@@ -40,7 +40,14 @@ internal sealed class NodeLogs(string folder, DateTimeOffset started)
                     if (isNear && taken[index]++ < share)
                     {
                         string text = line[textAt..];
-                        found[index].Add(new LogLine(Path.GetFileNameWithoutExtension(file), time, text.Length <= MaxLineLength ? text : text[..MaxLineLength] + " ..."));
+                        found[index]
+                            .Add(
+                                new LogLine(
+                                    Path.GetFileNameWithoutExtension(file),
+                                    time,
+                                    text.Length <= MaxLineLength ? text : text[..MaxLineLength] + " ..."
+                                )
+                            );
                     }
                 }
             }
@@ -53,7 +60,15 @@ internal sealed class NodeLogs(string folder, DateTimeOffset started)
     {
         textAt = line.IndexOf(' ', StringComparison.Ordinal) + 1;
         time = default;
-        if (textAt is < 20 or > 40 || !DateTimeOffset.TryParse(line.AsSpan(0, textAt - 1), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset wall))
+        if (
+            textAt is < 20 or > 40
+            || !DateTimeOffset.TryParse(
+                line.AsSpan(0, textAt - 1),
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.AssumeUniversal,
+                out DateTimeOffset wall
+            )
+        )
         {
             return false;
         }

@@ -27,7 +27,8 @@ public sealed record Timeline
     public int AskedBins => Work.Count(static bin => bin.State != Availability.Idle);
 
     /// <summary>The fraction of those bins with a successful write; null if there are none.</summary>
-    public double? AvailableShare => AskedBins == 0 ? null : (double)Work.Count(static bin => bin.State is Availability.Up or Availability.Partly) / AskedBins;
+    public double? AvailableShare =>
+        AskedBins == 0 ? null : (double)Work.Count(static bin => bin.State is Availability.Up or Availability.Partly) / AskedBins;
 
     /// <summary>The longest time in which every bin had writes and none of them was ok.</summary>
     public TimeSpan LongestOutage
@@ -46,7 +47,8 @@ public sealed record Timeline
         }
     }
 
-    public IEnumerable<TimelineBin> Work => Bins.Skip((int)(WorkFrom / Width)).Take((int)Math.Ceiling(WorkUntil / Width) - (int)(WorkFrom / Width));
+    public IEnumerable<TimelineBin> Work =>
+        Bins.Skip((int)(WorkFrom / Width)).Take((int)Math.Ceiling(WorkUntil / Width) - (int)(WorkFrom / Width));
 }
 
 /// <summary>Latencies in milliseconds. Quantiles are rounded to bucket bounds, which are 25% apart.</summary>

@@ -15,8 +15,14 @@ public sealed class TimelineBuilder
     private const int AllPartitions = 0; // row 0 counts every write
 
     private readonly Dictionary<int, Open> open = []; // by process, which has one operation open
-    private readonly SortedDictionary<(string Topic, int Partition), int> rows = new(Comparer<(string Topic, int Partition)>.Create(
-        static (left, right) => string.CompareOrdinal(left.Topic, right.Topic) is var byTopic and not 0 ? byTopic : left.Partition.CompareTo(right.Partition)));
+    private readonly SortedDictionary<(string Topic, int Partition), int> rows = new(
+        Comparer<(string Topic, int Partition)>.Create(
+            static (left, right) =>
+                string.CompareOrdinal(left.Topic, right.Topic) is var byTopic and not 0
+                    ? byTopic
+                    : left.Partition.CompareTo(right.Partition)
+        )
+    );
     private readonly LatencyBuckets all = new();
     private List<Bin> bins = [];
     private long width = 1_000_000_000;
@@ -72,7 +78,14 @@ public sealed class TimelineBuilder
 
     internal static bool IsWrite(Operation operation) => operation is Operation.Send or Operation.Transaction or Operation.Schedule;
 
-    private static bool IsRead(Operation operation) => operation is Operation.Poll or Operation.EndOffset or Operation.Committed or Operation.Receive or Operation.Exists or Operation.ReadConfig;
+    private static bool IsRead(Operation operation) =>
+        operation
+            is Operation.Poll
+                or Operation.EndOffset
+                or Operation.Committed
+                or Operation.Receive
+                or Operation.Exists
+                or Operation.ReadConfig;
 
     private void End(in Open asked, HistoryEvent outcome)
     {
@@ -200,16 +213,17 @@ public sealed class TimelineBuilder
             return this;
         }
 
-        public TimelineBin ToTimelineBin(int[] rows) => new()
-        {
-            WritesOk = WritesOk,
-            ReadsOk = ReadsOk,
-            Failed = Failed,
-            Unknown = Unknown,
-            Latency = Latencies.ToLatencies(),
-            State = StateOf(AllPartitions),
-            Partitions = [.. rows.Select(StateOf)],
-        };
+        public TimelineBin ToTimelineBin(int[] rows) =>
+            new()
+            {
+                WritesOk = WritesOk,
+                ReadsOk = ReadsOk,
+                Failed = Failed,
+                Unknown = Unknown,
+                Latency = Latencies.ToLatencies(),
+                State = StateOf(AllPartitions),
+                Partitions = [.. rows.Select(StateOf)],
+            };
 
         private Availability StateOf(int row) =>
             ok[row] > 0 ? (bad[row] > 0 ? Availability.Partly : Availability.Up)

@@ -68,19 +68,37 @@ public static class TrialReader
         };
     }
 
-    private static WorkloadTraits Widen(WorkloadTraits traits, HistoryEvent next) => next switch
-    {
-        { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.All, IsIdempotent: false } } when !traits.HasAcksAll => traits with { HasAcksAll = true },
-        { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.All, IsIdempotent: true } } when !traits.HasIdempotentSends => traits with { HasAcksAll = true, HasIdempotentSends = true },
-        { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.Leader } } when !traits.HasAcksLeader => traits with { HasAcksLeader = true },
-        { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.None } } when !traits.HasAcksNone => traits with { HasAcksNone = true },
-        { Type: EventType.Ok, Value: PollValue { IsFollower: true } } when !traits.HasFollowerReads => traits with { HasFollowerReads = true },
-        _ => traits,
-    };
+    private static WorkloadTraits Widen(WorkloadTraits traits, HistoryEvent next) =>
+        next switch
+        {
+            { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.All, IsIdempotent: false } } when !traits.HasAcksAll => traits with
+            {
+                HasAcksAll = true,
+            },
+            { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.All, IsIdempotent: true } } when !traits.HasIdempotentSends =>
+                traits with
+                {
+                    HasAcksAll = true,
+                    HasIdempotentSends = true,
+                },
+            { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.Leader } } when !traits.HasAcksLeader => traits with
+            {
+                HasAcksLeader = true,
+            },
+            { Type: EventType.Ok, Value: SendValue { Acks: SendAcks.None } } when !traits.HasAcksNone => traits with { HasAcksNone = true },
+            { Type: EventType.Ok, Value: PollValue { IsFollower: true } } when !traits.HasFollowerReads => traits with
+            {
+                HasFollowerReads = true,
+            },
+            _ => traits,
+        };
 
     private static Dictionary<Evidence, EvidenceExcerpt> ExcerptsOf(Evidence[] shown, Dictionary<long, HistoryEvent> found, NodeLogs? logs)
     {
-        HistoryEvent[][] events = [.. shown.Select(evidence => evidence.Events.Where(found.ContainsKey).Select(index => found[index]).ToArray())];
+        HistoryEvent[][] events =
+        [
+            .. shown.Select(evidence => evidence.Events.Where(found.ContainsKey).Select(index => found[index]).ToArray()),
+        ];
         TimeSpan[][] moments = [.. events.Select(static group => group.Take(MaxMoments).Select(Since).ToArray())];
         IReadOnlyList<IReadOnlyList<LogLine>> lines = logs?.Around(moments) ?? [.. shown.Select(static _ => Array.Empty<LogLine>())];
         Dictionary<Evidence, EvidenceExcerpt> excerpts = new(ReferenceEqualityComparer.Instance);
@@ -96,7 +114,14 @@ public static class TrialReader
     {
         string text = shown.Error is null ? shown.Value.ToString() : $"{shown.Value} {shown.Error}";
         return new ExcerptEvent(
-            shown.Index, Since(shown), shown.Process, shown.Type.ToString().ToLowerInvariant(), shown.Operation.Name(), text.Length <= MaxTextLength ? text : text[..MaxTextLength] + " ...", shown.Node);
+            shown.Index,
+            Since(shown),
+            shown.Process,
+            shown.Type.ToString().ToLowerInvariant(),
+            shown.Operation.Name(),
+            text.Length <= MaxTextLength ? text : text[..MaxTextLength] + " ...",
+            shown.Node
+        );
     }
 
     private static TimeSpan Since(HistoryEvent next) => TimeSpan.FromTicks(next.Time / 100);

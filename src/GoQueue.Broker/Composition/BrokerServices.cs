@@ -29,7 +29,12 @@ internal sealed class BrokerServices
     private readonly TraceWriter? traces;
 
     public BrokerServices(
-        BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, TraceWriter? traces)
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        PartitionTable partitions,
+        TraceWriter? traces
+    )
     {
         this.options = options;
         this.environment = environment;
@@ -99,7 +104,15 @@ internal sealed class BrokerServices
     private (GroupMembership Membership, GroupRequests Requests) StartGroups()
     {
         GroupMembership membership = GroupMembership.Start(
-            options.Node, options.Groups, environment with { Time = SessionTime }, metadata, options.Replication.Replica);
+            options.Node,
+            options.Groups,
+            environment with
+            {
+                Time = SessionTime,
+            },
+            metadata,
+            options.Replication.Replica
+        );
         GroupRequests groups = new(membership, Leader.Routes, metadata, environment.Time, environment.Traces, RankOf);
         membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
@@ -117,17 +130,26 @@ internal sealed class BrokerServices
     private ClusterQuotas CreateQuotas() =>
         new(options.Node, metadata, environment.Peers, SessionTime, partitions, Leader.OverQuota, environment.Metrics.Quotas);
 
-    private AdminPlanner? CreatePlanner(DeadLetterTopicQuotas topicQuotas) => environment.Quorum is { } quorum
-        ? new AdminPlanner(metadata, quorum, environment.CatchUpAsync, (log, members) => new AdminServices(
-            log.Image,
-            new ClusterRequests(options.Node, log, members),
-            new SchemaRequests(environment, log, Leader.Documents),
-            new TopicRequests(options, environment, log, log is DryRunMetadataLog ? null : partitions, topicQuotas)))
-        : null;
+    private AdminPlanner? CreatePlanner(DeadLetterTopicQuotas topicQuotas) =>
+        environment.Quorum is { } quorum
+            ? new AdminPlanner(metadata, quorum, environment.CatchUpAsync, (log, members) =>
+                new AdminServices(
+                    log.Image,
+                    new ClusterRequests(options.Node, log, members),
+                    new SchemaRequests(environment, log, Leader.Documents),
+                    new TopicRequests(options, environment, log, log is DryRunMetadataLog ? null : partitions, topicQuotas)
+                )
+            )
+            : null;
 
     private HeldPartition[] ListReplicas() =>
-    [
-        .. partitions.InOrder().Select(static loop =>
-            new HeldPartition(loop.Partition, loop.SizeBytes, Math.Max(0, loop.Status.HighWatermark.Value - loop.Status.LogEnd.Value))),
-    ];
+        [
+            .. partitions
+                .InOrder()
+                .Select(static loop => new HeldPartition(
+                    loop.Partition,
+                    loop.SizeBytes,
+                    Math.Max(0, loop.Status.HighWatermark.Value - loop.Status.LogEnd.Value)
+                )),
+        ];
 }

@@ -17,7 +17,12 @@ namespace GoQueue.Broker.Composition;
 internal sealed class LeaderServices
 {
     public LeaderServices(
-        BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable partitions, ITopicRequests topics)
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        PartitionTable partitions,
+        ITopicRequests topics
+    )
     {
         ReplicaOptions replica = options.Replication.Replica;
         Coordinator = new TransactionCoordinator(options.Transactions, environment, metadata);

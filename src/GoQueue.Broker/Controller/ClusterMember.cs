@@ -33,8 +33,15 @@ public sealed class ClusterMember
     private readonly Task controlling;
 
     private ClusterMember(
-        NodeId self, RegistrationOptions options, ControllerOptions controllerOptions, BrokerEnvironment environment,
-        ILogDirectory data, IMetadataLog metadata, IMetadataQuorum quorum, IPeerTransport peers)
+        NodeId self,
+        RegistrationOptions options,
+        ControllerOptions controllerOptions,
+        BrokerEnvironment environment,
+        ILogDirectory data,
+        IMetadataLog metadata,
+        IMetadataQuorum quorum,
+        IPeerTransport peers
+    )
     {
         this.self = self;
         this.options = options;
@@ -59,9 +66,15 @@ public sealed class ClusterMember
     /// <summary>Starts the loops. Open the partitions first, because a registered broker can be elected leader.</summary>
     /// <param name="data">The data directory, which holds the clean-shutdown marker.</param>
     public static ClusterMember Start(
-        NodeId self, RegistrationOptions options, ControllerOptions controllerOptions, BrokerEnvironment environment,
-        ILogDirectory data, IMetadataLog metadata, IMetadataQuorum quorum, IPeerTransport peers) =>
-        new(self, options, controllerOptions, environment, data, metadata, quorum, peers);
+        NodeId self,
+        RegistrationOptions options,
+        ControllerOptions controllerOptions,
+        BrokerEnvironment environment,
+        ILogDirectory data,
+        IMetadataLog metadata,
+        IMetadataQuorum quorum,
+        IPeerTransport peers
+    ) => new(self, options, controllerOptions, environment, data, metadata, quorum, peers);
 
     /// <summary>
     /// Completes when this broker is registered and unfenced, and no partition that it could lead is leaderless. A standalone node is then
@@ -102,7 +115,10 @@ public sealed class ClusterMember
         bool isHandedOver = await registration.StopAsync();
         QuorumStatus status = quorum.Status;
         QuorumMemberStatus? successor = status.Members.FirstOrDefault(member =>
-            member is { Role: QuorumRole.Voter, IsCaughtUp: true } && member.Member.Node != self && !new ClusterView(metadata.Image).IsGone(member.Member.Node));
+            member is { Role: QuorumRole.Voter, IsCaughtUp: true }
+            && member.Member.Node != self
+            && !new ClusterView(metadata.Image).IsGone(member.Member.Node)
+        );
         if (status.IsLeader && successor is not null)
         {
             Error? rejection = await quorum.TransferLeadershipAsync(successor.Member.Node, stopping.Token);
@@ -140,7 +156,9 @@ public sealed class ClusterMember
         image.TryGetBroker(self, out BrokerImage? broker)
         && broker.Epoch == registration.Epoch
         && !broker.IsFenced
-        && image.TopicsOn(self).All(topic => topic.Partitions.All(partition => partition.Leader is not null || !partition.InSync.Contains(self)));
+        && image
+            .TopicsOn(self)
+            .All(topic => topic.Partitions.All(partition => partition.Leader is not null || !partition.InSync.Contains(self)));
 
     /// <summary>
     /// Runs a loop and restarts it with a backoff after a failure (a bug or a closed metadata log). A live node without a working
@@ -177,16 +195,31 @@ public sealed class ClusterMember
     private void Observe()
     {
         BrokerMetrics metrics = environment.Metrics;
-        metrics.Observe("goqueue.cluster.unclean.events", null,
-            "Events since the cluster was formed that may have lost acknowledged records.", () => metadata.Image.EventCount);
+        metrics.Observe(
+            "goqueue.cluster.unclean.events",
+            null,
+            "Events since the cluster was formed that may have lost acknowledged records.",
+            () => metadata.Image.EventCount
+        );
         metrics.Observe("goqueue.cluster.brokers", null, "Registered brokers.", () => metadata.Image.Brokers.Count);
-        metrics.Observe("goqueue.cluster.brokers.fenced", null,
-            "Registered brokers that are fenced (unavailable).", () => metadata.Image.Brokers.Count(broker => broker.IsFenced));
-        metrics.Observe("goqueue.cluster.partitions.offline", null, "Partitions without a leader.", () => requests.Health().OfflinePartitions);
-        metrics.Observe("goqueue.cluster.partitions.under.min.isr", null,
-            "Partitions with fewer in-sync replicas than acks=all requires.", () => requests.Health().UnderMinInSyncPartitions);
-        metrics.Observe("goqueue.cluster.partitions.under.replicated", null, "Partitions with a replica out of sync.", () => requests.Health().UnderReplicatedPartitions);
-        metrics.Observe("goqueue.cluster.partitions.reassigning", null, "Partitions with a reassignment in progress.", () => metadata.Image.Reassigning.Count);
+        metrics.Observe("goqueue.cluster.brokers.fenced", null, "Registered brokers that are fenced (unavailable).", () =>
+            metadata.Image.Brokers.Count(broker => broker.IsFenced)
+        );
+        metrics.Observe("goqueue.cluster.partitions.offline", null, "Partitions without a leader.", () =>
+            requests.Health().OfflinePartitions
+        );
+        metrics.Observe(
+            "goqueue.cluster.partitions.under.min.isr",
+            null,
+            "Partitions with fewer in-sync replicas than acks=all requires.",
+            () => requests.Health().UnderMinInSyncPartitions
+        );
+        metrics.Observe("goqueue.cluster.partitions.under.replicated", null, "Partitions with a replica out of sync.", () =>
+            requests.Health().UnderReplicatedPartitions
+        );
+        metrics.Observe("goqueue.cluster.partitions.reassigning", null, "Partitions with a reassignment in progress.", () =>
+            metadata.Image.Reassigning.Count
+        );
         metrics.Observe("goqueue.cluster.metadata.version", null, "Metadata version applied on this node.", () => metadata.Image.Version);
     }
 }

@@ -74,12 +74,16 @@ internal sealed partial class ClusterRequests
             }
         }
 
-        return [.. image.Brokers.Select(broker => new BrokerInfo(
-            broker,
-            status.Leader == broker.Node,
-            status.Members.FirstOrDefault(member => member.Member.Node == broker.Node)?.Role,
-            counts.GetValueOrDefault(broker.Node).Replicas,
-            counts.GetValueOrDefault(broker.Node).Leaders))];
+        return
+        [
+            .. image.Brokers.Select(broker => new BrokerInfo(
+                broker,
+                status.Leader == broker.Node,
+                status.Members.FirstOrDefault(member => member.Member.Node == broker.Node)?.Role,
+                counts.GetValueOrDefault(broker.Node).Replicas,
+                counts.GetValueOrDefault(broker.Node).Leaders
+            )),
+        ];
     }
 
     public Result<IReadOnlyList<PartitionInfo>> Partitions(PartitionFilter filter)
@@ -119,10 +123,24 @@ internal sealed partial class ClusterRequests
             bool isThere = image.TryGetTopic(id.Topic, out TopicImage? topic);
             Invariant.Check(isThere, "a moving partition exists");
             PartitionImage partition = topic!.Partitions[id.Partition.Value];
-            moving.Add(new MovingPartition(id, topic.Name, partition.Target, partition.Adding, partition.Removing, partition.Adding.Where(partition.InSync.Contains)));
+            moving.Add(
+                new MovingPartition(
+                    id,
+                    topic.Name,
+                    partition.Target,
+                    partition.Adding,
+                    partition.Removing,
+                    partition.Adding.Where(partition.InSync.Contains)
+                )
+            );
         }
 
-        return new ReassignmentProgress { Total = image.ReassignmentTotal, BytesPerSecond = image.ReassignmentBytesPerSecond, Moving = moving };
+        return new ReassignmentProgress
+        {
+            Total = image.ReassignmentTotal,
+            BytesPerSecond = image.ReassignmentBytesPerSecond,
+            Moving = moving,
+        };
     }
 
     private static PartitionInfo Describe(TopicImage topic, PartitionImage partition) =>

@@ -18,7 +18,11 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     /// <summary>Maximum attempts for a change that conflicts with concurrent partition changes.</summary>
     private const int MaxAttempts = 5;
 
-    public async ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(IReadOnlyList<WantedReplicas> moves, long? bytesPerSecond, CancellationToken cancellationToken)
+    public async ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(
+        IReadOnlyList<WantedReplicas> moves,
+        long? bytesPerSecond,
+        CancellationToken cancellationToken
+    )
     {
         if (bytesPerSecond is { } rate && await SetReassignmentRateAsync(rate, cancellationToken) is { } refused)
         {
@@ -29,7 +33,10 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         return error is { } failed ? failed : Reassignment();
     }
 
-    public async ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(IReadOnlyCollection<string>? topics, CancellationToken cancellationToken)
+    public async ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(
+        IReadOnlyCollection<string>? topics,
+        CancellationToken cancellationToken
+    )
     {
         if (FindUnknown(topics) is { } unknown)
         {
@@ -46,7 +53,11 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         return command.Validate() ?? ErrorOf(await metadata.DecideAsync(command, cancellationToken));
     }
 
-    public async ValueTask<Error?> AlterSettingsAsync(NodeId? node, IReadOnlyList<SettingChange> changes, CancellationToken cancellationToken)
+    public async ValueTask<Error?> AlterSettingsAsync(
+        NodeId? node,
+        IReadOnlyList<SettingChange> changes,
+        CancellationToken cancellationToken
+    )
     {
         AlterSettingsCommand command = new(node, [.. changes.OrderBy(static change => change.Key, StringComparer.Ordinal)]);
         return command.Validate() ?? ErrorOf(await metadata.DecideAsync(command, cancellationToken));
@@ -59,13 +70,21 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return wrong;
         }
 
-        return (await metadata.DecideAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error) ? ((MetadataOutcome.AccessAltered)outcome).Access : error;
+        return (await metadata.DecideAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error)
+            ? ((MetadataOutcome.AccessAltered)outcome).Access
+            : error;
     }
 
     public async ValueTask<Error?> AlterTenantAsync(AlterTenantCommand command, CancellationToken cancellationToken) =>
         command.Validate() ?? ErrorOf(await metadata.DecideAsync(command, cancellationToken));
 
-    public async ValueTask<Result<PartitionInfo>> TransferLeaderAsync(string topic, int partition, NodeId? to, bool isForced, CancellationToken cancellationToken)
+    public async ValueTask<Result<PartitionInfo>> TransferLeaderAsync(
+        string topic,
+        int partition,
+        NodeId? to,
+        bool isForced,
+        CancellationToken cancellationToken
+    )
     {
         Error? error = await ChangeAsync(view => Transfer(view, topic, partition, to, isForced), cancellationToken);
         if (error is { } failed)
@@ -88,7 +107,8 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                 changed = Math.Max(changed, changes.Count);
                 return changes;
             },
-            cancellationToken);
+            cancellationToken
+        );
         return error is { } failed ? failed : changed;
     }
 
@@ -105,7 +125,10 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return tooFew;
         }
 
-        Result<MetadataOutcome> marked = await metadata.DecideAsync(new AlterBrokerCommand(node, BrokerEpoch.None, BrokerChange.Drain), cancellationToken);
+        Result<MetadataOutcome> marked = await metadata.DecideAsync(
+            new AlterBrokerCommand(node, BrokerEpoch.None, BrokerChange.Drain),
+            cancellationToken
+        );
         if (!marked.IsOk)
         {
             return marked.Error;
@@ -135,7 +158,10 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
 
         if (isBroker && (!broker!.IsFenced || image.TopicsOn(node).Any()))
         {
-            return new Error(ErrorCode.PreconditionFailed, $"node {node} {(broker.IsFenced ? "still has replicas: drain it first" : "is running: drain it and stop it first")}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"node {node} {(broker.IsFenced ? "still has replicas: drain it first" : "is running: drain it and stop it first")}"
+            );
         }
 
         if (member is not null && await quorum.RemoveAsync(node, member.Member.Incarnation, cancellationToken) is { } error)
@@ -150,15 +176,21 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     /// Proposes failover for a failed local log. Returns null when the change is committed, or when no other replica has every committed
     /// record.
     /// </summary>
-    public ValueTask<Error?> ReportFailureAsync(TopicPartition partition, CancellationToken cancellationToken) => ChangeAsync(
-        view => view.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
-            && PartitionPolicy.WithoutFailed(topic, topic.Partitions[partition.Partition.Value], self, view) is { } change
-                ? new List<PartitionChange> { change }
-                : new List<PartitionChange>(),
-        cancellationToken);
+    public ValueTask<Error?> ReportFailureAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        ChangeAsync(
+            view =>
+                view.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
+                && PartitionPolicy.WithoutFailed(topic, topic.Partitions[partition.Partition.Value], self, view) is { } change
+                    ? new List<PartitionChange> { change }
+                    : new List<PartitionChange>(),
+            cancellationToken
+        );
 
     /// <summary>Computes changes from the latest image and proposes them. Retries on a version conflict.</summary>
-    private async ValueTask<Error?> ChangeAsync(Func<ClusterView, Result<List<PartitionChange>>> decide, CancellationToken cancellationToken)
+    private async ValueTask<Error?> ChangeAsync(
+        Func<ClusterView, Result<List<PartitionChange>>> decide,
+        CancellationToken cancellationToken
+    )
     {
         Error? last = null;
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
@@ -203,20 +235,30 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         SortedDictionary<TopicPartition, PartitionChange> changes = [];
         foreach (WantedReplicas move in moves)
         {
-            if (!Find(view.Image, move.Topic, move.Partition).TryGet(out (TopicImage Topic, PartitionImage Partition) found, out Error unknown))
+            if (
+                !Find(view.Image, move.Topic, move.Partition)
+                    .TryGet(out (TopicImage Topic, PartitionImage Partition) found, out Error unknown)
+            )
             {
                 return unknown;
             }
 
-            if (!ReassignmentPolicy.Start(found.Topic, found.Partition, move.Replicas, view).TryGet(out PartitionChange? change, out Error error) && error.Code != ErrorCode.None)
+            if (
+                !ReassignmentPolicy
+                    .Start(found.Topic, found.Partition, move.Replicas, view)
+                    .TryGet(out PartitionChange? change, out Error error)
+                && error.Code != ErrorCode.None
+            )
             {
                 return error;
             }
 
             if (change is not null && !changes.TryAdd(change.Partition, change))
             {
-                return new Error(ErrorCode.InvalidArgument,
-                    $"partition {move.Partition} of topic {move.Topic} appears in more than one move");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"partition {move.Partition} of topic {move.Topic} appears in more than one move"
+                );
             }
         }
 
@@ -267,7 +309,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return new List<PartitionChange>();
         }
 
-        return PartitionPolicy.Transfer(found.Topic, found.Partition, target, isForced, view).TryGet(out PartitionChange? change, out Error error)
+        return PartitionPolicy
+            .Transfer(found.Topic, found.Partition, target, isForced, view)
+            .TryGet(out PartitionChange? change, out Error error)
             ? new List<PartitionChange> { change }
             : error;
     }

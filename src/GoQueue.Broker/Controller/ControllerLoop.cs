@@ -43,7 +43,14 @@ internal sealed partial class ControllerLoop
     private TimeSpan quorumAt;
     private Task quorumStep = Task.CompletedTask;
 
-    public ControllerLoop(NodeId self, ControllerOptions options, BrokerEnvironment environment, IMetadataLog metadata, IMetadataQuorum quorum, IPeerTransport peers)
+    public ControllerLoop(
+        NodeId self,
+        ControllerOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        IMetadataQuorum quorum,
+        IPeerTransport peers
+    )
     {
         this.self = self;
         this.options = options;
@@ -109,8 +116,10 @@ internal sealed partial class ControllerLoop
         bool isKnown = image.TryGetBroker(from, out BrokerImage? broker);
         if (image.Version >= beat.Epoch.Value && (!isKnown || broker!.Epoch != beat.Epoch))
         {
-            return new Error(ErrorCode.StaleBrokerEpoch,
-                $"broker {from} is registered with epoch {broker?.Epoch}, but its heartbeat has epoch {beat.Epoch}");
+            return new Error(
+                ErrorCode.StaleBrokerEpoch,
+                $"broker {from} is registered with epoch {broker?.Epoch}, but its heartbeat has epoch {beat.Epoch}"
+            );
         }
 
         ClockResponse clock;
@@ -131,7 +140,10 @@ internal sealed partial class ControllerLoop
 
     private ValueTask<Result<PeerReply>> ReceiveAsync(PeerMessage message, CancellationToken cancellationToken)
     {
-        if (!Heartbeat.Decode(message.Payload.Span).TryGet(out Heartbeat beat, out Error error) || !Receive(message.From, beat).TryGet(out ControllerHeartbeatReply ack, out error))
+        if (
+            !Heartbeat.Decode(message.Payload.Span).TryGet(out Heartbeat beat, out Error error)
+            || !Receive(message.From, beat).TryGet(out ControllerHeartbeatReply ack, out error)
+        )
         {
             return new(error);
         }
@@ -227,7 +239,10 @@ internal sealed partial class ControllerLoop
     /// <summary>Returns a command that raises the format level once every registered broker has been upgraded.</summary>
     private IEnumerable<RaiseLevelCommand> PlanLevelUpgrade(MetadataImage image)
     {
-        byte common = image.Level == FormatLevel.Newest ? image.Level : image.Brokers.Select(broker => peers.LevelOf(broker.Node) ?? FormatLevel.First).DefaultIfEmpty().Min();
+        byte common =
+            image.Level == FormatLevel.Newest
+                ? image.Level
+                : image.Brokers.Select(broker => peers.LevelOf(broker.Node) ?? FormatLevel.First).DefaultIfEmpty().Min();
         return common > image.Level ? [new RaiseLevelCommand(common)] : [];
     }
 
@@ -244,7 +259,10 @@ internal sealed partial class ControllerLoop
     private async Task<bool> ProposeAsync(List<MetadataCommand> commands, CancellationToken cancellationToken)
     {
         // Propose concurrently: the commands are independent and enter one group commit in this order.
-        List<Task<Result<MetadataOutcome>>> proposals = [.. commands.Select(command => metadata.ProposeAsync(command, cancellationToken).AsTask())];
+        List<Task<Result<MetadataOutcome>>> proposals =
+        [
+            .. commands.Select(command => metadata.ProposeAsync(command, cancellationToken).AsTask()),
+        ];
         bool allDecided = true;
         for (int i = 0; i < proposals.Count; i++)
         {
@@ -302,7 +320,10 @@ internal sealed partial class ControllerLoop
         TimeSpan now = Now;
         lock (livenessGate)
         {
-            SortedSet<NodeId> gone = [.. image.Brokers.Select(broker => broker.Node).Where(node => node != self && liveness.IsGone(node, now))];
+            SortedSet<NodeId> gone =
+            [
+                .. image.Brokers.Select(broker => broker.Node).Where(node => node != self && liveness.IsGone(node, now)),
+            ];
             return new ClusterView(image, broker => gone.Contains(broker.Node));
         }
     }

@@ -18,12 +18,19 @@ internal static class CurrentMetadata
         }
 
         Result<long> read = await environment.Quorum.ReadIndexAsync(cancellationToken);
-        return read.IsOk ? null : new Error(ErrorCode.MetadataUnavailable,
-            $"this node cannot verify that its metadata is current: {read.Error.Detail}");
+        return read.IsOk
+            ? null
+            : new Error(ErrorCode.MetadataUnavailable, $"this node cannot verify that its metadata is current: {read.Error.Detail}");
     }
 
     /// <summary>Waits for the given version and returns the latest image, even on timeout.</summary>
-    public static async ValueTask<MetadataImage> ReachAsync(this IMetadataLog metadata, long version, TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
+    public static async ValueTask<MetadataImage> ReachAsync(
+        this IMetadataLog metadata,
+        long version,
+        TimeSpan atMost,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         await metadata.TryReachAsync(version, atMost, time, cancellationToken);
         return metadata.Image;
@@ -32,7 +39,13 @@ internal static class CurrentMetadata
     /// <summary>
     /// Waits for the given version or the timeout. Returns false only if the node is closing, so that further waiting is pointless.
     /// </summary>
-    public static async ValueTask<bool> TryReachAsync(this IMetadataLog metadata, long version, TimeSpan atMost, TimeProvider time, CancellationToken cancellationToken)
+    public static async ValueTask<bool> TryReachAsync(
+        this IMetadataLog metadata,
+        long version,
+        TimeSpan atMost,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         MetadataImage image = metadata.Image;
         if (image.Version >= version)

@@ -27,7 +27,10 @@ internal sealed class VoterClocks
 
         long now = (long)elapsed.TotalMilliseconds;
         ahead[from] = clock.Value - now;
-        NodeId[] voters = [.. quorum.Members.Where(static member => member.Role == QuorumRole.Voter).Select(static member => member.Member.Node)];
+        NodeId[] voters =
+        [
+            .. quorum.Members.Where(static member => member.Role == QuorumRole.Voter).Select(static member => member.Member.Node),
+        ];
         long[] known = [.. voters.Where(ahead.ContainsKey).Select(voter => ahead[voter]).OrderDescending()];
         int most = (voters.Length / 2) + 1;
         return voters.Length == 1 ? ClockResponse.Own

@@ -14,7 +14,12 @@ namespace GoQueue.Broker.Delayed;
 /// <param name="clock">Decides when messages are due.</param>
 /// <param name="partitions">The local partitions.</param>
 /// <param name="replica">Supplies the bugs that tests inject.</param>
-internal sealed class DelayedDeliveryLoop(BrokerEnvironment environment, CorrectedTime clock, PartitionTable partitions, ReplicaOptions replica)
+internal sealed class DelayedDeliveryLoop(
+    BrokerEnvironment environment,
+    CorrectedTime clock,
+    PartitionTable partitions,
+    ReplicaOptions replica
+)
 {
     /// <summary>The maximum time to notice that this node became a leader.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMilliseconds(250);
@@ -101,11 +106,15 @@ internal sealed class DelayedDeliveryLoop(BrokerEnvironment environment, Correct
     /// <summary>Returns the next due time, or null while messages due by the given time are undelivered. Thread-safe.</summary>
     public UnixMillis? NextDue(UnixMillis time)
     {
-        UnixMillis? next = Volatile.Read(ref now) >= time.Value && Known().All(static partition => partition.IsIdle) ? ScheduleView.Never : null;
+        UnixMillis? next =
+            Volatile.Read(ref now) >= time.Value && Known().All(static partition => partition.IsIdle) ? ScheduleView.Never : null;
         foreach (PartitionLoop partition in partitions.Watched.Where(static partition => partition.ScheduledCount > 0))
         {
             UnixMillis? its = Of(partition).NextDue(time);
-            next = its < next ? its : its is null ? null : next;
+            next =
+                its < next ? its
+                : its is null ? null
+                : next;
         }
 
         if (next is null)

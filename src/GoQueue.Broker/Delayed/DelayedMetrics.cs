@@ -17,14 +17,21 @@ internal sealed class DelayedMetrics : IDisposable
         meter = meters.Create("GoQueue.Delayed");
         scheduled = meter.CreateCounter<long>("goqueue.delayed.scheduled.messages", null, "Messages published with a delay.");
         delivered = meter.CreateCounter<long>("goqueue.delayed.delivered.messages", null, "Delayed messages that were delivered.");
-        cancelled = meter.CreateCounter<long>("goqueue.delayed.cancelled.messages", null,
-            "Delayed messages cancelled before their delivery time.");
+        cancelled = meter.CreateCounter<long>(
+            "goqueue.delayed.cancelled.messages",
+            null,
+            "Delayed messages cancelled before their delivery time."
+        );
         BrokerMetrics.InitializeToZero(scheduled, delivered, cancelled);
-        lateness = meter.CreateHistogram("goqueue.delayed.lateness", "s",
-            "Time from a delayed message's due time until it was appended for consumers.", advice: new InstrumentAdvice<double>
+        lateness = meter.CreateHistogram(
+            "goqueue.delayed.lateness",
+            "s",
+            "Time from a delayed message's due time until it was appended for consumers.",
+            advice: new InstrumentAdvice<double>
             {
                 HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 600, 3600],
-            });
+            }
+        );
     }
 
     public void Scheduled(int messages) => scheduled.Add(messages);

@@ -12,7 +12,12 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>Routes delayed-message requests to the partition leaders.</summary>
-internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time, ProducerIdentity? transaction = null, ChangeAuthor author = default) : IDelayedRequests
+internal sealed class DelayedRequests(
+    IPartitionRoutes routes,
+    TimeProvider time,
+    ProducerIdentity? transaction = null,
+    ChangeAuthor author = default
+) : IDelayedRequests
 {
     /// <summary>Maximum lookups of a message that is being replaced concurrently.</summary>
     private const int MaxLookups = 5;
@@ -23,18 +28,32 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
 
     public IDelayedRequests By(ChangeAuthor author) => new DelayedRequests(routes, time, transaction, author);
 
-    public async ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
+    public async ValueTask<PublishReceipt> ScheduleAsync(
+        TopicPartition partition,
+        IReadOnlyList<DelayedMessage> messages,
+        int knownPartitions = 0
+    )
     {
         using PooledBytes body = new(0);
-        using OperationReply reply = await routes.OperateAsync(partition, ScheduleOperation.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction), CancellationToken.None);
-        return reply.Error.Code != ErrorCode.None ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
-            : ScheduleOperation.ReadReply(reply.Body.Span) ?? PublishReceipt.Refused(ErrorCode.Internal,
-                $"the leader of {partition} returned an unexpected response to a publish");
+        using OperationReply reply = await routes.OperateAsync(
+            partition,
+            ScheduleOperation.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction),
+            CancellationToken.None
+        );
+        return reply.Error.Code != ErrorCode.None
+            ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
+            : ScheduleOperation.ReadReply(reply.Body.Span)
+                ?? PublishReceipt.Refused(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a publish");
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken)
     {
-        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, maxMessages), cancellationToken))];
+        Task<Result<WaitingMessages>>[] asked =
+        [
+            .. topic.Partitions.Select(partition =>
+                QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, maxMessages), cancellationToken)
+            ),
+        ];
         await TaskWaiting.AllAsync(asked);
         List<WaitingMessage> messages = [];
         long count = 0;
@@ -49,15 +68,40 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             count += waiting.Count;
         }
 
-        return new WaitingMessages([.. messages.OrderBy(static message => (message.DeliverAt.Value, message.Partition.Value, message.Offset.Value)).Take(maxMessages)], count);
+        return new WaitingMessages(
+            [
+                .. messages
+                    .OrderBy(static message => (message.DeliverAt.Value, message.Partition.Value, message.Offset.Value))
+                    .Take(maxMessages),
+            ],
+            count
+        );
     }
 
-    public async ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken) =>
-        await QueryAsync(partition, new ScheduleQuery(Offset.None, maxMessages) { After = after.Value > 0 ? ScheduleKeys.ByTime(after, last) : ScheduleKeys.BeforeFirst }, cancellationToken);
+    public async ValueTask<Result<WaitingMessages>> ListAsync(
+        TopicPartition partition,
+        UnixMillis after,
+        Offset last,
+        int maxMessages,
+        CancellationToken cancellationToken
+    ) =>
+        await QueryAsync(
+            partition,
+            new ScheduleQuery(Offset.None, maxMessages)
+            {
+                After = after.Value > 0 ? ScheduleKeys.ByTime(after, last) : ScheduleKeys.BeforeFirst,
+            },
+            cancellationToken
+        );
 
     public async ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken)
     {
-        Task<OperationReply>[] asked = [.. topic.Partitions.Select(partition => routes.OperateAsync(new TopicPartition(topic.Id, partition.Index), DelayDescription.Query, cancellationToken).AsTask())];
+        Task<OperationReply>[] asked =
+        [
+            .. topic.Partitions.Select(partition =>
+                routes.OperateAsync(new TopicPartition(topic.Id, partition.Index), DelayDescription.Query, cancellationToken).AsTask()
+            ),
+        ];
         await TaskWaiting.AllAsync(asked);
         LatenessHistogram lateness = new();
         (long pending, long delivered) = (0, 0);
@@ -72,12 +116,19 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             }
             else if (error.Code == ErrorCode.None)
             {
-                error = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
-                    $"a partition leader of topic {topic.Name} returned an unexpected response to a request for statistics");
+                error =
+                    reply.Error.Code != ErrorCode.None
+                        ? reply.Error
+                        : new Error(
+                            ErrorCode.Internal,
+                            $"a partition leader of topic {topic.Name} returned an unexpected response to a request for statistics"
+                        );
             }
         }
 
-        return error.Code != ErrorCode.None ? error : new DelayStats(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max);
+        return error.Code != ErrorCode.None
+            ? error
+            : new DelayStats(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max);
     }
 
     public async ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
@@ -100,7 +151,12 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             return new Error(ErrorCode.InvalidArgument, wrong);
         }
 
-        Task<Result<WaitingMessages>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, 1, key), cancellationToken))];
+        Task<Result<WaitingMessages>>[] asked =
+        [
+            .. topic.Partitions.Select(partition =>
+                QueryAsync(new TopicPartition(topic.Id, partition.Index), new ScheduleQuery(Offset.None, 1, key), cancellationToken)
+            ),
+        ];
         await TaskWaiting.AllAsync(asked);
         Error reason = default;
         foreach (Task<Result<WaitingMessages>> response in asked)
@@ -117,7 +173,12 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         return reason;
     }
 
-    public async ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken)
+    public async ValueTask<Error> ChangeAsync(
+        TopicImage topic,
+        string scheduleKey,
+        Func<TopicPartition, Offset, ValueTask<Error>> change,
+        CancellationToken cancellationToken
+    )
     {
         Error changed = default;
         for (int tries = 0; tries < MaxLookups; tries++)
@@ -137,7 +198,11 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
         return changed;
     }
 
-    private async Task<Result<WaitingMessages>> QueryAsync(TopicPartition partition, ScheduleQuery query, CancellationToken cancellationToken)
+    private async Task<Result<WaitingMessages>> QueryAsync(
+        TopicPartition partition,
+        ScheduleQuery query,
+        CancellationToken cancellationToken
+    )
     {
         using OperationReply reply = await routes.OperateAsync(partition, query.ToOperation(), cancellationToken);
         if (reply.Error.Code != ErrorCode.None)
@@ -145,7 +210,9 @@ internal sealed class DelayedRequests(IPartitionRoutes routes, TimeProvider time
             return reply.Error;
         }
 
-        return ScheduleQuery.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count) && ((query.Id.IsNone && query.Key.Length == 0) || messages.Count == 1)
+        return
+            ScheduleQuery.ReadReply(reply.Body.Span) is (IReadOnlyList<ScheduledMessage> messages, long count)
+            && ((query.Id.IsNone && query.Key.Length == 0) || messages.Count == 1)
             ? new WaitingMessages([.. messages.Select(message => ToWaitingMessage(partition.Partition, message))], count)
             : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for delayed messages");
     }

@@ -34,6 +34,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     private long now;
     private ScheduleView? readAhead; // prefetched in this leader epoch; used only by the worker
     private volatile bool isStopping;
+
     // Set when next-run times may have come from a fast clock. They are rechecked once the clock is stable. Guarded by gate.
     private TimeSpan? mayBeAheadSince;
 
@@ -145,8 +146,9 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             {
                 Error back = await CorrectNextRunsAsync(epoch);
                 done = back.Code == ErrorCode.None ? await DeliverAsync(epoch) : back;
-            }
-            while (!isStopping && (done.IsOk ? done.Value.Value <= Volatile.Read(ref now) : done.Error.Code == ErrorCode.PreconditionFailed));
+            } while (
+                !isStopping && (done.IsOk ? done.Value.Value <= Volatile.Read(ref now) : done.Error.Code == ErrorCode.PreconditionFailed)
+            );
         }
         catch (Storage.Directories.DamagedPendingException damage)
         {
@@ -166,7 +168,11 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         UnixMillis again = done.IsOk ? done.Value : new UnixMillis(Volatile.Read(ref now) + (long)Backoff.TotalMilliseconds);
         lock (gate)
         {
-            Expect(mayBeAheadSince is null ? again : new UnixMillis(Math.Min(again.Value, Volatile.Read(ref now) + (long)DueClock.Confirmation.TotalMilliseconds)));
+            Expect(
+                mayBeAheadSince is null
+                    ? again
+                    : new UnixMillis(Math.Min(again.Value, Volatile.Read(ref now) + (long)DueClock.Confirmation.TotalMilliseconds))
+            );
         }
     }
 
@@ -184,13 +190,18 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         }
 
         UnixMillis soon = new(Volatile.Read(ref now) + SchedulePart.MaxAheadMillis); // tolerate the previous leader's permitted clock skew
-        Result<ImmutableSortedDictionary<long, RecurringSchedule>> recurring = await partition.InspectAsync(static state => state.Schedule.Recurring);
+        Result<ImmutableSortedDictionary<long, RecurringSchedule>> recurring = await partition.InspectAsync(static state =>
+            state.Schedule.Recurring
+        );
         foreach (RecurringSchedule schedule in recurring.IsOk ? recurring.Value.Values : [])
         {
             Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);
             if (isZoneKnown && recurrence.Next(soon) is { } next && next < schedule.DueAt)
             {
-                PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.RunRewound(schedule, next, UnixMillis.From(environment.Time)), epoch);
+                PublishReceipt receipt = await partition.AppendStateAsync(
+                    ScheduleRecords.RunRewound(schedule, next, UnixMillis.From(environment.Time)),
+                    epoch
+                );
                 if (!receipt.IsOk)
                 {
                     ClockWentBack();
@@ -211,7 +222,9 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             return view.IsOk ? view.Value.Next : view.Error;
         }
 
-        DueChunk chunk = DueChunk.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule => Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name));
+        DueChunk chunk = DueChunk.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule =>
+            Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name)
+        );
         IReadOnlyList<ScheduledMessage> messages = chunk.Messages;
         UnixMillis began = UnixMillis.From(environment.Time);
         UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
@@ -221,7 +234,11 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             visible = [.. VisibleBatches.Of(messages, written, isMarked: false), .. visible];
         }
 
-        Result<Offset> end = await partition.DeliverAsync(chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible], ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id), epoch);
+        Result<Offset> end = await partition.DeliverAsync(
+            chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible],
+            ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id),
+            epoch
+        );
         if (!end.TryGet(out Offset behind, out Error error))
         {
             readAhead = null;
@@ -254,7 +271,11 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     /// </summary>
     private async ValueTask<Result<ScheduleView>> ReadDueAsync(UnixMillis time)
     {
-        if (readAhead is { Messages: [.., var last] } && await partition.InspectAsync(LowestChange) is { IsOk: true, Value: var change } && change > ScheduleKeys.ByTime(last.DueAt, last.Id))
+        if (
+            readAhead is { Messages: [.., var last] }
+            && await partition.InspectAsync(LowestChange) is { IsOk: true, Value: var change }
+            && change > ScheduleKeys.ByTime(last.DueAt, last.Id)
+        )
         {
             // a message was since added after the prefetched range
             readAhead = change.First < readAhead.Next.Value ? readAhead with { Next = new UnixMillis(change.First) } : readAhead;
@@ -262,7 +283,14 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         else
         {
             Result<ScheduleView> read = await ScheduleView.ReadAsync(
-                partition, environment.Readers, ScheduleKeys.BeforeFirst, new UnixMillis(time.Value + AheadMillis), MaxMessages, MaxBytes, deliveredAt: time);
+                partition,
+                environment.Readers,
+                ScheduleKeys.BeforeFirst,
+                new UnixMillis(time.Value + AheadMillis),
+                MaxMessages,
+                MaxBytes,
+                deliveredAt: time
+            );
             readAhead = read.IsOk ? read.Value : null;
             if (readAhead is null)
             {
@@ -271,8 +299,15 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         }
 
         int due = readAhead.Messages.TakeWhile(message => message.DueAt <= time).Count();
-        return due == readAhead.Messages.Count ? readAhead : readAhead with { Messages = [.. readAhead.Messages.Take(due)], Next = readAhead.Messages[due].DueAt };
+        return due == readAhead.Messages.Count
+            ? readAhead
+            : readAhead with
+            {
+                Messages = [.. readAhead.Messages.Take(due)],
+                Next = readAhead.Messages[due].DueAt,
+            };
     }
 
-    private static PendingKey LowestChange(PartitionState state) => state.Transactions.FirstHeld is { } held && held < state.Schedule.LowestChange ? held : state.Schedule.LowestChange;
+    private static PendingKey LowestChange(PartitionState state) =>
+        state.Transactions.FirstHeld is { } held && held < state.Schedule.LowestChange ? held : state.Schedule.LowestChange;
 }

@@ -30,26 +30,25 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
 
     public void AddOperations(OperationTable operations)
     {
-        operations.Add(OperationKind.ScheduleMessages, call =>
-            ScheduleAsync(call.Partition, call.Operation, call.Transaction));
-        operations.Add(OperationKind.ListScheduled, call => ScheduleQuery.Read(call.Body) is { } query
-            ? ListAsync(call.Partition, query)
-            : call.RejectAsync());
-        operations.Add(OperationKind.ChangeScheduled, call => ScheduleChange.Read(call.Body) is { } change
-            ? ChangeAsync(call.Partition, change, call.Transaction)
-            : call.RejectAsync());
-        operations.Add(OperationKind.CreateSchedule, call => RecurringOperation.Read(call.Body) is { } operation
-            ? recurring.CreateAsync(call.Partition, operation)
-            : call.RejectAsync());
-        operations.Add(OperationKind.ListSchedules, call => RecurringQuery.Read(call.Body) is { } recurringQuery
-            ? recurring.ListAsync(call.Partition, recurringQuery.Name)
-            : call.RejectAsync());
-        operations.Add(OperationKind.DeleteSchedule, call => RecurringQuery.Read(call.Body) is { } question
-            ? recurring.DeleteAsync(call.Partition, question.Name)
-            : call.RejectAsync());
-        operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty
-            ? DescribeAsync(call.Partition)
-            : call.RejectAsync());
+        operations.Add(OperationKind.ScheduleMessages, call => ScheduleAsync(call.Partition, call.Operation, call.Transaction));
+        operations.Add(OperationKind.ListScheduled, call =>
+            ScheduleQuery.Read(call.Body) is { } query ? ListAsync(call.Partition, query) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ChangeScheduled, call =>
+            ScheduleChange.Read(call.Body) is { } change ? ChangeAsync(call.Partition, change, call.Transaction) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CreateSchedule, call =>
+            RecurringOperation.Read(call.Body) is { } operation ? recurring.CreateAsync(call.Partition, operation) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ListSchedules, call =>
+            RecurringQuery.Read(call.Body) is { } recurringQuery
+                ? recurring.ListAsync(call.Partition, recurringQuery.Name)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DeleteSchedule, call =>
+            RecurringQuery.Read(call.Body) is { } question ? recurring.DeleteAsync(call.Partition, question.Name) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty ? DescribeAsync(call.Partition) : call.RejectAsync());
     }
 
     /// <summary>Wakes the scheduler, because messages that the transaction scheduled or blocked may now be due.</summary>
@@ -62,13 +61,20 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
     }
 
     private static OperationReply Malformed(PartitionOperation operation) =>
-        OperationReply.Refused(ErrorCode.MalformedRequest, $"unknown or malformed operation {operation.Kind} of {operation.Body.Length} bytes");
+        OperationReply.Refused(
+            ErrorCode.MalformedRequest,
+            $"unknown or malformed operation {operation.Kind} of {operation.Body.Length} bytes"
+        );
 
     /// <summary>
     /// Schedules messages. The batches stay in a pooled buffer until the call completes; the GC would keep moving separate arrays during
     /// the disk wait.
     /// </summary>
-    private async ValueTask<OperationReply> ScheduleAsync(PartitionLoop partition, PartitionOperation operation, ProducerIdentity? transaction)
+    private async ValueTask<OperationReply> ScheduleAsync(
+        PartitionLoop partition,
+        PartitionOperation operation,
+        ProducerIdentity? transaction
+    )
     {
         using SharedBuffer body = SharedBuffer.CopyOf(operation.Body.Span);
         if (ScheduleOperation.Read(body.Memory, out int knownPartitions, out byte[] producer) is not { } messages)
@@ -100,16 +106,28 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
             return OperationReply.Refused(partition.Status.NotLeaderError);
         }
 
-        byte[][] keys = [.. messages.Select(static message => DelayHeaders.ScheduleKeyOf(message.Batch.Span)).Where(static key => key.Length > 0)];
+        byte[][] keys =
+        [
+            .. messages.Select(static message => DelayHeaders.ScheduleKeyOf(message.Batch.Span)).Where(static key => key.Length > 0),
+        ];
         if (keys.Length == 0)
         {
             return await StoreAsync(partition, messages, knownPartitions, [], leadership, transaction);
         }
 
         long[] hashes = [.. keys.Select(static key => ScheduleKeys.HashOf(key))];
-        if ((keys.Select(static key => DelayHeaders.WhyNotScheduleKey(key)).FirstOrDefault(static fault => fault is not null)
-            ?? (hashes.Distinct().Count() < keys.Length ? "a schedule key appears twice in one request" : null)
-            ?? (messages.Length > 1 && messages.Any(static message => !message.Id.IsNone) ? "a message with both a schedule key and a message id must be published in a separate request" : null)) is { } wrong)
+        if (
+            (
+                keys.Select(static key => DelayHeaders.WhyNotScheduleKey(key)).FirstOrDefault(static fault => fault is not null)
+                ?? (hashes.Distinct().Count() < keys.Length ? "a schedule key appears twice in one request" : null)
+                ?? (
+                    messages.Length > 1 && messages.Any(static message => !message.Id.IsNone)
+                        ? "a message with both a schedule key and a message id must be published in a separate request"
+                        : null
+                )
+            ) is
+            { } wrong
+        )
         {
             return OperationReply.Refused(ErrorCode.InvalidArgument, wrong);
         }
@@ -124,12 +142,20 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
 
     /// <summary>Locks the messages to be replaced, then looks them up again in case they were rescheduled.</summary>
     private async ValueTask<OperationReply> ReplaceAsync(
-        PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, byte[][] keys, List<ScheduledMessage> waiting, LeaderEpoch leadership, ProducerIdentity? transaction)
+        PartitionLoop partition,
+        IReadOnlyList<DelayedMessage> messages,
+        int knownPartitions,
+        byte[][] keys,
+        List<ScheduledMessage> waiting,
+        LeaderEpoch leadership,
+        ProducerIdentity? transaction
+    )
     {
         using (await messageGates.EnterAsync(waiting.Select(static message => message.Id.Value)))
         {
             return waiting.Count == 0 ? await StoreAsync(partition, messages, knownPartitions, [], leadership, transaction)
-                : (await FindAsync(partition, keys)).TryGet(out List<ScheduledMessage>? replaced, out Error error) ? await StoreAsync(partition, messages, knownPartitions, replaced, leadership, transaction)
+                : (await FindAsync(partition, keys)).TryGet(out List<ScheduledMessage>? replaced, out Error error)
+                    ? await StoreAsync(partition, messages, knownPartitions, replaced, leadership, transaction)
                 : OperationReply.Refused(error);
         }
     }
@@ -154,12 +180,23 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
     }
 
     private async ValueTask<OperationReply> StoreAsync(
-        PartitionLoop partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions, List<ScheduledMessage> replaced, LeaderEpoch leadership, ProducerIdentity? transaction)
+        PartitionLoop partition,
+        IReadOnlyList<DelayedMessage> messages,
+        int knownPartitions,
+        List<ScheduledMessage> replaced,
+        LeaderEpoch leadership,
+        ProducerIdentity? transaction
+    )
     {
         UnixMillis now = Now;
         (UnixMillis DueAt, ReadOnlyMemory<byte>)[] scheduled = [.. messages.Select(static message => (message.DeliverAt, message.Batch))];
         BatchIds? ids = transaction is null && messages.Any(static message => !message.Id.IsNone) ? IdsOf(messages, replaced.Count) : null;
-        SharedBuffer records = ScheduleRecords.Scheduled(scheduled, now, replaced, ids is null ? null : [.. messages.Select(static message => message.Id)]);
+        SharedBuffer records = ScheduleRecords.Scheduled(
+            scheduled,
+            now,
+            replaced,
+            ids is null ? null : [.. messages.Select(static message => message.Id)]
+        );
         PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, records), leadership, ids, knownPartitions);
         // even if the outcome is unknown, the records may be stored
         loop.Expect(partition, scheduled.Min(static message => message.DueAt));
@@ -169,7 +206,14 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
             return OperationReply.Refused(receipt.Error);
         }
 
-        DeduplicatedMessage[]? repeats = receipt.Duplicates is { } known ? [.. known.Where(repeat => repeat.Index >= replaced.Count).Select(repeat => repeat with { Index = repeat.Index - replaced.Count })] : null;
+        DeduplicatedMessage[]? repeats = receipt.Duplicates is { } known
+            ?
+            [
+                .. known
+                    .Where(repeat => repeat.Index >= replaced.Count)
+                    .Select(repeat => repeat with { Index = repeat.Index - replaced.Count }),
+            ]
+            : null;
         if (isMisplaced)
         {
             return ScheduleOperation.Reply(receipt with { Duplicates = repeats });
@@ -203,7 +247,11 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
     /// <summary>
     /// Checks that the batch is a single message valid for this partition, and adds the schema marker if the topic requires one.
     /// </summary>
-    internal static async ValueTask<Result<ReadOnlyMemory<byte>>> ValidateAsync(PartitionLoop partition, SchemaGate schemas, ReadOnlyMemory<byte> batch)
+    internal static async ValueTask<Result<ReadOnlyMemory<byte>>> ValidateAsync(
+        PartitionLoop partition,
+        SchemaGate schemas,
+        ReadOnlyMemory<byte> batch
+    )
     {
         Error? invalid = CheckSingleMessage(partition, batch.Span);
         if (invalid == TtlHeader.NeedsConversion)
@@ -224,7 +272,10 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         }
 
         Result<SharedBuffer> validated = await schemas.ValidateAsync(
-            partition.Partition.Topic, partition.Topic, SharedBuffer.CopyOf(batch.Span));
+            partition.Partition.Topic,
+            partition.Topic,
+            SharedBuffer.CopyOf(batch.Span)
+        );
         if (!validated.TryGet(out SharedBuffer? passed, out Error error))
         {
             return error;
@@ -237,13 +288,20 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
     }
 
     private static Error? CheckSingleMessage(PartitionLoop partition, ReadOnlySpan<byte> batch) =>
-        RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes) ?? RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default)
-            ?? (new RecordBatchHeader(batch) is { RecordCount: 1, ProducerId.IsNone: true } ? null
-                : new Error(ErrorCode.InvalidArgument, "each delayed message must be a separate batch without a producer id"));
+        RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes)
+        ?? RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default)
+        ?? (
+            new RecordBatchHeader(batch) is { RecordCount: 1, ProducerId.IsNone: true }
+                ? null
+                : new Error(ErrorCode.InvalidArgument, "each delayed message must be a separate batch without a producer id")
+        );
 
     private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition) =>
         partition.LeadingEpoch == LeaderEpoch.None ? OperationReply.Refused(partition.Status.NotLeaderError)
-        : (await partition.InspectAsync(static state => (state.Schedule.Count, state.Schedule.DeliveredCount))).TryGet(out (long Pending, long Delivered) counts, out Error error)
+        : (await partition.InspectAsync(static state => (state.Schedule.Count, state.Schedule.DeliveredCount))).TryGet(
+            out (long Pending, long Delivered) counts,
+            out Error error
+        )
             ? DelayDescription.Reply(counts.Pending, counts.Delivered, loop.LatenessOf(partition) ?? new LatenessHistogram())
         : OperationReply.Refused(error);
 
@@ -253,14 +311,22 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         OperationReply reply;
         if (query.Key.Length == 0 && query.Id.IsNone)
         {
-            Result<ScheduleView> view = await ScheduleView.ReadAsync(partition, environment.Readers, query.After, ScheduleView.Never, Math.Min(query.MaxMessages, MaxListed), MaxListedBytes);
+            Result<ScheduleView> view = await ScheduleView.ReadAsync(
+                partition,
+                environment.Readers,
+                query.After,
+                ScheduleView.Never,
+                Math.Min(query.MaxMessages, MaxListed),
+                MaxListedBytes
+            );
             reply = view.IsOk ? ScheduleQuery.Reply(view.Value.Messages, view.Value.Count) : OperationReply.Refused(view.Error);
         }
         else
         {
-            Result<ScheduledMessage> found = query.Key.Length > 0
-                ? await ScheduleView.FindAsync(partition, environment.Readers, query.Key)
-                : await ScheduleView.FindAsync(partition, environment.Readers, query.Id);
+            Result<ScheduledMessage> found =
+                query.Key.Length > 0
+                    ? await ScheduleView.FindAsync(partition, environment.Readers, query.Key)
+                    : await ScheduleView.FindAsync(partition, environment.Readers, query.Id);
             reply = found.IsOk ? ScheduleQuery.Reply([found.Value], 1) : OperationReply.Refused(found.Error);
         }
 
@@ -273,7 +339,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         {
             LeaderEpoch leadership = partition.LeadingEpoch;
             Error outcome = await ChangeLockedAsync(partition, change, leadership, transaction);
-            return outcome.Code == ErrorCode.None ? OperationReply.Of(default) : await ReplyIfLeaderAsync(partition, leadership, OperationReply.Refused(outcome));
+            return outcome.Code == ErrorCode.None
+                ? OperationReply.Of(default)
+                : await ReplyIfLeaderAsync(partition, leadership, OperationReply.Refused(outcome));
         }
     }
 
@@ -281,7 +349,12 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
     /// Appends the change. The message may be delivered between the lookup and the append, so the outcome is read from the partition state
     /// afterwards.
     /// </summary>
-    private async ValueTask<Error> ChangeLockedAsync(PartitionLoop partition, ScheduleChange change, LeaderEpoch leadership, ProducerIdentity? transaction)
+    private async ValueTask<Error> ChangeLockedAsync(
+        PartitionLoop partition,
+        ScheduleChange change,
+        LeaderEpoch leadership,
+        ProducerIdentity? transaction
+    )
     {
         bool isCancelled = change.DeliverAt.IsNone;
         Result<ScheduledMessage> found = await ScheduleView.FindAsync(partition, environment.Readers, change.Id);
@@ -291,9 +364,15 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
             return isCancelled && before is { IsOk: true, Value: true } ? await CheckCommittedAsync(partition, leadership) : error;
         }
 
-        if (await partition.InspectAsync(state => state.Schedule.Recurring.GetValueOrDefault(change.Id.Value)?.Name) is { IsOk: true, Value: { } schedule })
+        if (
+            await partition.InspectAsync(state => state.Schedule.Recurring.GetValueOrDefault(change.Id.Value)?.Name) is
+            { IsOk: true, Value: { } schedule }
+        )
         {
-            return new Error(ErrorCode.InvalidArgument, $"this message is the next run of schedule '{schedule}' and cannot be changed; delete the schedule instead");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"this message is the next run of schedule '{schedule}' and cannot be changed; delete the schedule instead"
+            );
         }
 
         UnixMillis now = Now;
@@ -306,8 +385,9 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         }
 
         PendingKey known = ScheduleKeys.ByTime(message.DueAt, message.Id);
-        Result<bool> effect = await partition.InspectAsync(state => transaction is null ? state.Schedule.HadEffect(receipt.BaseOffset)
-            : known > state.Schedule.Delivered); // delivery is now blocked until the transaction ends
+        Result<bool> effect = await partition.InspectAsync(state =>
+            transaction is null ? state.Schedule.HadEffect(receipt.BaseOffset) : known > state.Schedule.Delivered
+        ); // delivery is now blocked until the transaction ends
         if (!effect.TryGet(out bool hadEffect, out error))
         {
             return new Error(ErrorCode.OutcomeUnknown, error.Detail);
@@ -342,14 +422,22 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         Offset end = partition.EndOffset;
         await partition.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
         ReplicaStatus status = partition.Status;
-        return status.LeadingEpoch != leadership ? new Error(ErrorCode.NotLeader, $"this node no longer leads partition {partition.Partition} in epoch {leadership}")
-            : status.ReadableEnd < end ? new Error(ErrorCode.OutcomeUnknown, $"partition {partition.Partition} does not have enough replicas to commit the change")
+        return status.LeadingEpoch != leadership
+                ? new Error(ErrorCode.NotLeader, $"this node no longer leads partition {partition.Partition} in epoch {leadership}")
+            : status.ReadableEnd < end
+                ? new Error(ErrorCode.OutcomeUnknown, $"partition {partition.Partition} does not have enough replicas to commit the change")
             : default;
     }
 
     /// <summary>
     /// Returns the response after confirming leadership. A stale leader could report messages that its successor has delivered.
     /// </summary>
-    internal static async ValueTask<OperationReply> ReplyIfLeaderAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply) =>
-        leadership != LeaderEpoch.None && await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
+    internal static async ValueTask<OperationReply> ReplyIfLeaderAsync(
+        PartitionLoop partition,
+        LeaderEpoch leadership,
+        OperationReply reply
+    ) =>
+        leadership != LeaderEpoch.None && await partition.ProveLeadershipAsync(leadership)
+            ? reply
+            : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
 }

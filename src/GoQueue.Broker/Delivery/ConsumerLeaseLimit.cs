@@ -92,7 +92,11 @@ internal sealed class ConsumerLeaseLimit
             {
                 if (Free > 0)
                 {
-                    LeaseRequest fitting = request with { MaxMessages = Math.Min(request.MaxMessages, Free), MaxInFlight = RemainingExcluding(leader) };
+                    LeaseRequest fitting = request with
+                    {
+                        MaxMessages = Math.Min(request.MaxMessages, Free),
+                        MaxInFlight = RemainingExcluding(leader),
+                    };
                     Of(leader).Reserved += fitting.MaxMessages;
                     return fitting;
                 }

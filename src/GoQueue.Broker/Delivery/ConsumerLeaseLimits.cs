@@ -108,7 +108,13 @@ internal sealed class ConsumerLeaseLimits(IPartitionRoutes routes, IMetadataLog 
     }
 
     private static IEnumerable<ClusterLeader> LedBy(MetadataImage image, NodeId node) =>
-        image.TopicsOn(node).SelectMany(topic => topic.Partitions.Where(partition => partition.Leader == node).Select(partition => new ClusterLeader(node, new TopicPartition(topic.Id, partition.Index))));
+        image
+            .TopicsOn(node)
+            .SelectMany(topic =>
+                topic
+                    .Partitions.Where(partition => partition.Leader == node)
+                    .Select(partition => new ClusterLeader(node, new TopicPartition(topic.Id, partition.Index)))
+            );
 
     private void Sweep()
     {

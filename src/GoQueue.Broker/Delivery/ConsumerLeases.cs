@@ -59,7 +59,11 @@ internal sealed class ConsumerLeases
                 return false;
             }
 
-            ref List<TaskCompletionSource>? waiting = ref CollectionsMarshal.GetValueRefOrAddDefault(stripe.Waiting, (group, consumer), out _);
+            ref List<TaskCompletionSource>? waiting = ref CollectionsMarshal.GetValueRefOrAddDefault(
+                stripe.Waiting,
+                (group, consumer),
+                out _
+            );
             (waiting ??= []).Add(changed);
             return true;
         }
@@ -70,7 +74,11 @@ internal sealed class ConsumerLeases
         LeaseStripe stripe = StripeOf(group, consumer);
         lock (stripe.Gate)
         {
-            if (stripe.Waiting.TryGetValue((group, consumer), out List<TaskCompletionSource>? waiting) && waiting.Remove(changed) && waiting.Count == 0)
+            if (
+                stripe.Waiting.TryGetValue((group, consumer), out List<TaskCompletionSource>? waiting)
+                && waiting.Remove(changed)
+                && waiting.Count == 0
+            )
             {
                 stripe.Waiting.Remove((group, consumer));
             }

@@ -12,7 +12,12 @@ namespace GoQueue.Broker.Delivery;
 /// Requests that arrive during a transaction share the next one. The transactional id derives from the partition, so a new leader aborts
 /// any open transaction and fences the stale leader.
 /// </summary>
-internal sealed class DeadLetterBatcher(TopicPartition partition, DeadLetters deadLetters, ITransactionRequests transactions, IMetadataLog metadata)
+internal sealed class DeadLetterBatcher(
+    TopicPartition partition,
+    DeadLetters deadLetters,
+    ITransactionRequests transactions,
+    IMetadataLog metadata
+)
 {
     public const string TransactionalIdPrefix = TransactionName.InternalPrefix + "dead-letters/";
 
@@ -121,7 +126,10 @@ internal sealed class DeadLetterBatcher(TopicPartition partition, DeadLetters de
 
     private async Task<Error> InTransactionAsync(List<Move> moves, TopicImage target)
     {
-        Result<TransactionImage> begun = await transactions.BeginAsync(new BeginRequest(name, Timeout, string.Empty) { IsOwn = true }, CancellationToken.None);
+        Result<TransactionImage> begun = await transactions.BeginAsync(
+            new BeginRequest(name, Timeout, string.Empty) { IsOwn = true },
+            CancellationToken.None
+        );
         if (!begun.TryGet(out TransactionImage? image, out Error error))
         {
             // the same error prevents the abort from completing
@@ -135,7 +143,11 @@ internal sealed class DeadLetterBatcher(TopicPartition partition, DeadLetters de
         }
 
         // Register both partitions in one call instead of once per leader.
-        Error failed = await transactions.RegisterAsync(transaction, [partition, DeadLetters.PartitionFor(partition, target)], CancellationToken.None);
+        Error failed = await transactions.RegisterAsync(
+            transaction,
+            [partition, DeadLetters.PartitionFor(partition, target)],
+            CancellationToken.None
+        );
         for (int i = 0; failed.Code == ErrorCode.None && i < moves.Count; i++)
         {
             Move move = moves[i];
@@ -158,7 +170,11 @@ internal sealed class DeadLetterBatcher(TopicPartition partition, DeadLetters de
         Error[] settled = await Task.WhenAll(moves.Select(move => move.SettleAsync(transaction.Producer)));
         failed = Array.Find(settled, static one => one.Code != ErrorCode.None);
 
-        Result<ProducerIdentity> ended = await transactions.EndAsync(transaction, isCommit: failed.Code == ErrorCode.None, CancellationToken.None);
+        Result<ProducerIdentity> ended = await transactions.EndAsync(
+            transaction,
+            isCommit: failed.Code == ErrorCode.None,
+            CancellationToken.None
+        );
         return failed.Code == ErrorCode.None ? ended.Error : failed;
     }
 

@@ -13,8 +13,10 @@ internal sealed class DeadLetterCircuitBreaker
     public const int Threshold = 1000;
 
     /// <summary>The error reported while dead-lettering is suspended.</summary>
-    public static readonly Error SuspendedError = new(ErrorCode.Overloaded,
-        "every delivery is failing: dead-lettering is suspended until a message is acknowledged");
+    public static readonly Error SuspendedError = new(
+        ErrorCode.Overloaded,
+        "every delivery is failing: dead-lettering is suspended until a message is acknowledged"
+    );
 
     private long ended;
 

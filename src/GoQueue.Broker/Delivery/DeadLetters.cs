@@ -15,13 +15,21 @@ namespace GoQueue.Broker.Delivery;
 /// Moves messages to their dead-letter topic, which is created on demand with the same partition count. Uses one
 /// <see cref="DeadLetterBatcher"/> per partition.
 /// </summary>
-internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, ITransactionRequests transactions, Func<IPartitionRequests> routes, TimeProvider time) : IDeadLetters
+internal sealed class DeadLetters(
+    IMetadataLog metadata,
+    ITopicRequests topics,
+    ITransactionRequests transactions,
+    Func<IPartitionRequests> routes,
+    TimeProvider time
+) : IDeadLetters
 {
     /// <summary>Extra bytes allowed for the headers added to a maximum-size message.</summary>
     private const int ExtraHeaderBytes = 16 << 10;
 
     private readonly Dictionary<TopicId, Task<Result<TopicImage>>> creating = [];
-    private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new((id, batcher) => !metadata.Image.TryGetPartition(id, out _));
+    private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new(
+        (id, batcher) => !metadata.Image.TryGetPartition(id, out _)
+    );
 
     internal int PartitionCount => batchers.Count;
 
@@ -45,11 +53,24 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
     }
 
     /// <summary>Stores copies in the transaction.</summary>
-    internal async ValueTask<Error> CopyAsync(ILeaderPartition source, TopicImage topic, TopicImage target, DeadLetterRun messages, ProducerIdentity transaction)
+    internal async ValueTask<Error> CopyAsync(
+        ILeaderPartition source,
+        TopicImage topic,
+        TopicImage target,
+        DeadLetterRun messages,
+        ProducerIdentity transaction
+    )
     {
         TopicPartition to = PartitionFor(source.Partition, target);
         MessageRun run = messages.Run;
-        Origin origin = new(topic.Name, source.Partition.Partition, messages.Group, run.History.Failures, messages.Reason, UnixMillis.From(time));
+        Origin origin = new(
+            topic.Name,
+            source.Partition.Partition,
+            messages.Group,
+            run.History.Failures,
+            messages.Reason,
+            UnixMillis.From(time)
+        );
         if (source.StableEnd < run.End)
         {
             // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
@@ -60,7 +81,10 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         Offset next = run.First;
         while (next < run.End)
         {
-            using FetchResult read = await source.FetchAsync(new FetchRequest(source.Partition, next, 1, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await source.FetchAsync(
+                new FetchRequest(source.Partition, next, 1, TimeSpan.Zero),
+                CancellationToken.None
+            );
             if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.Slices.Count == 0))
             {
                 return default; // already deleted by retention
@@ -91,10 +115,15 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
         return default;
     }
 
-    internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) => new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
+    internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
+        new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
 
     private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
-        batchers.GetOrAdd(partition, static (id, parts) => new DeadLetterBatcher(id, parts.Letters, parts.Transactions, parts.Metadata), (Letters: this, Transactions: transactions, Metadata: metadata));
+        batchers.GetOrAdd(
+            partition,
+            static (id, parts) => new DeadLetterBatcher(id, parts.Letters, parts.Transactions, parts.Metadata),
+            (Letters: this, Transactions: transactions, Metadata: metadata)
+        );
 
     /// <summary>
     /// Gets or creates the dead-letter topic. Concurrent callers await the creation, because a topic is visible shortly before it accepts
@@ -145,7 +174,14 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
     }
 
     /// <summary>Builds one batch per message, so that a maximum-size message fits.</summary>
-    private static List<SharedBuffer> Copies(FetchResult read, Offset from, MessageRun run, Origin origin, int maxBytes, ProducerIdentity transaction)
+    private static List<SharedBuffer> Copies(
+        FetchResult read,
+        Offset from,
+        MessageRun run,
+        Origin origin,
+        int maxBytes,
+        ProducerIdentity transaction
+    )
     {
         List<SharedBuffer> copies = [];
         using RecordBatchBuilder builder = new();
@@ -163,7 +199,15 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
                         if (record.Offset >= from && record.Offset < run.End)
                         {
                             builder.Reset(lane: header.Lane, isTransactional: true);
-                            bool fits = builder.TryAppend(origin.Now, record.Key, record.KeyIsNull, record.Value, record.ValueIsNull, origin.HeadersOf(record), Math.Max(maxBytes, TopicSettings.LargestMessageBytes));
+                            bool fits = builder.TryAppend(
+                                origin.Now,
+                                record.Key,
+                                record.KeyIsNull,
+                                record.Value,
+                                record.ValueIsNull,
+                                origin.HeadersOf(record),
+                                Math.Max(maxBytes, TopicSettings.LargestMessageBytes)
+                            );
                             Invariant.Check(fits, "a stored message fits the largest batch, with the headers added");
                             copies.Add(builder.Build(transaction.Id, transaction.Epoch, -1));
                         }
@@ -199,6 +243,7 @@ internal sealed class DeadLetters(IMetadataLog metadata, ITopicRequests topics, 
             return [.. headers];
         }
 
-        private static void Add(List<RecordHeader> headers, string key, string value) => headers.Add(new RecordHeader(key, Encoding.UTF8.GetBytes(value), false));
+        private static void Add(List<RecordHeader> headers, string key, string value) =>
+            headers.Add(new RecordHeader(key, Encoding.UTF8.GetBytes(value), false));
     }
 }

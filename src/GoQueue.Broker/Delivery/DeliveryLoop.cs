@@ -8,7 +8,12 @@ namespace GoQueue.Broker.Delivery;
 /// Periodically expires leases, so that messages are dead-lettered even when no consumer polls. Also reports long-open transactions to
 /// their coordinators.
 /// </summary>
-internal sealed class DeliveryLoop(BrokerEnvironment environment, PartitionTable partitions, DeliveryTable deliveries, TransactionTable transactions)
+internal sealed class DeliveryLoop(
+    BrokerEnvironment environment,
+    PartitionTable partitions,
+    DeliveryTable deliveries,
+    TransactionTable transactions
+)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -29,5 +34,6 @@ internal sealed class DeliveryLoop(BrokerEnvironment environment, PartitionTable
         }
     }
 
-    private LeaderEpoch LeadershipOf(TopicPartition partition) => partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.LeadingEpoch : LeaderEpoch.None;
+    private LeaderEpoch LeadershipOf(TopicPartition partition) =>
+        partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.LeadingEpoch : LeaderEpoch.None;
 }

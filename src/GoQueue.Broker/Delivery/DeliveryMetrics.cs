@@ -6,7 +6,11 @@ namespace GoQueue.Broker.Delivery;
 /// <summary>Consumer group metrics for the partitions that this node leads. Updated per poll or settlement, never per message.</summary>
 internal sealed class DeliveryMetrics : IDisposable
 {
-    private static readonly KeyValuePair<string, object?>[] LaneTags = [.. Enum.GetValues<PriorityLane>().Select(static lane => new KeyValuePair<string, object?>("priority", lane.ToString().ToLowerInvariant()))];
+    private static readonly KeyValuePair<string, object?>[] LaneTags =
+    [
+        .. Enum.GetValues<PriorityLane>()
+            .Select(static lane => new KeyValuePair<string, object?>("priority", lane.ToString().ToLowerInvariant())),
+    ];
 
     private readonly Meter meter;
     private readonly Counter<long> delivered;
@@ -23,28 +27,55 @@ internal sealed class DeliveryMetrics : IDisposable
     {
         meter = meters.Create("GoQueue.Groups");
         delivered = meter.CreateCounter<long>("goqueue.groups.delivered.messages", null, "Messages leased to consumers of groups.");
-        redelivered = meter.CreateCounter<long>("goqueue.groups.redelivered.messages", null,
-            "Redeliveries among the messages leased to consumers.");
-        byPriority = meter.CreateCounter<long>("goqueue.priority.delivered.messages", null, "Messages leased to consumers of groups, by priority.");
-        acknowledged = meter.CreateCounter<long>("goqueue.groups.acknowledged.messages", null,
-            "Individually acknowledged messages. Offset commits are not counted.");
-        failed = meter.CreateCounter<long>("goqueue.groups.failed.messages", null,
-            "Failed deliveries: the message was nacked or rejected, or its lease expired.");
+        redelivered = meter.CreateCounter<long>(
+            "goqueue.groups.redelivered.messages",
+            null,
+            "Redeliveries among the messages leased to consumers."
+        );
+        byPriority = meter.CreateCounter<long>(
+            "goqueue.priority.delivered.messages",
+            null,
+            "Messages leased to consumers of groups, by priority."
+        );
+        acknowledged = meter.CreateCounter<long>(
+            "goqueue.groups.acknowledged.messages",
+            null,
+            "Individually acknowledged messages. Offset commits are not counted."
+        );
+        failed = meter.CreateCounter<long>(
+            "goqueue.groups.failed.messages",
+            null,
+            "Failed deliveries: the message was nacked or rejected, or its lease expired."
+        );
         expired = meter.CreateCounter<long>("goqueue.groups.expired.messages", null, "Deliveries whose lease expired.");
         deadLetters = meter.CreateCounter<long>("goqueue.groups.dead.letters", null, "Messages copied to dead-letter topics.");
-        deadLettersRejected = meter.CreateCounter<long>("goqueue.groups.refused.dead.letters", null,
-            "Messages that a dead-letter topic rejected. The broker keeps these messages and retries.");
-        redriven = meter.CreateCounter<long>("goqueue.groups.redriven.messages", null,
-            "Dead-lettered messages that this node has redriven.");
+        deadLettersRejected = meter.CreateCounter<long>(
+            "goqueue.groups.refused.dead.letters",
+            null,
+            "Messages that a dead-letter topic rejected. The broker keeps these messages and retries."
+        );
+        redriven = meter.CreateCounter<long>(
+            "goqueue.groups.redriven.messages",
+            null,
+            "Dead-lettered messages that this node has redriven."
+        );
         BrokerMetrics.InitializeToZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, deadLettersRejected, redriven);
         meter.CreateObservableGauge(
-            "goqueue.groups.lag.messages", () => Lag, null, "Consumer lag of a group in a topic. Sum it over all nodes.");
+            "goqueue.groups.lag.messages",
+            () => Lag,
+            null,
+            "Consumer lag of a group in a topic. Sum it over all nodes."
+        );
     }
 
     /// <summary>Registers the gauge of leased messages by priority.</summary>
-    public void ObserveInFlight(Func<PriorityLane, long> inFlightIn) => meter.CreateObservableGauge(
-        "goqueue.priority.in.flight", () => LaneTags.Select((tag, lane) => new Measurement<long>(inFlightIn((PriorityLane)lane), tag)), null,
-            "Messages currently leased from the partitions that this node leads, by priority.");
+    public void ObserveInFlight(Func<PriorityLane, long> inFlightIn) =>
+        meter.CreateObservableGauge(
+            "goqueue.priority.in.flight",
+            () => LaneTags.Select((tag, lane) => new Measurement<long>(inFlightIn((PriorityLane)lane), tag)),
+            null,
+            "Messages currently leased from the partitions that this node leads, by priority."
+        );
 
     /// <summary>The most recently measured consumer lag.</summary>
     public IReadOnlyList<Measurement<long>> Lag { get; set; } = [];

@@ -9,7 +9,13 @@ using GoQueue.Replication;
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>The node services that group deliveries depend on.</summary>
-internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment environment, IDeadLetters deadLetters, SplitParents parents, ReplicaOptions options)
+internal sealed class DeliveryServices(
+    IMetadataLog metadata,
+    BrokerEnvironment environment,
+    IDeadLetters deadLetters,
+    SplitParents parents,
+    ReplicaOptions options
+)
 {
     public TimeProvider Time => environment.Time;
 
@@ -24,7 +30,8 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
     public IDeadLetters DeadLetters => deadLetters;
 
     /// <summary>Whether a group that keeps the order of keys may read the partition.</summary>
-    public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) => options.Has(DeliberateBugs.PassOverParents) || await parents.AreDoneAsync(partition, group);
+    public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) =>
+        options.Has(DeliberateBugs.PassOverParents) || await parents.AreDoneAsync(partition, group);
 
     public TimeSpan VisibilityOf(TopicSettings topic) => TimeSpan.FromMilliseconds(topic.VisibilityMillis);
 
@@ -32,10 +39,13 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
     /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
     /// </summary>
     public int MaxFailuresOf(ILeaderPartition partition) =>
-        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name) ? int.MaxValue : partition.Topic.MaxAttempts;
+        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
+            ? int.MaxValue
+            : partition.Topic.MaxAttempts;
 
     /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
-    public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) => options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
+    public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) =>
+        options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
 
     public void LogDeadLetterRejection(TopicPartition partition, string group, Error reason)
     {
@@ -47,7 +57,8 @@ internal sealed class DeliveryServices(IMetadataLog metadata, BrokerEnvironment 
 
     /// <summary>Whether the group is named after this dead-letter topic, or is not known on this node yet.</summary>
     public bool MayBeRedrive(TopicId topic, GroupId group) =>
-        metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters) && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
+        metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters)
+        && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
         && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == deadLetters.Name);
 
     public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();

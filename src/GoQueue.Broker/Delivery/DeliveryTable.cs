@@ -38,38 +38,53 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     public void AddOperations(OperationTable operations)
     {
-        operations.Add(OperationKind.LeaseMessages, call => LeaseRequest.Read(call.Body) is { } request
-            ? LeaseAsync(call.Partition, request)
-            : call.RejectAsync());
-        operations.Add(OperationKind.SettleMessages, call => SettleOperation.Read(call.Partition.Partition, call.Body) is { } operation
-            ? SettleAsync(call.Partition, operation, call.Transaction)
-            : call.RejectAsync());
-        operations.Add(OperationKind.CommitPosition, call => PositionOperation.Read(call.Body) is { } positionOperation
-            ? CommitAsync(call.Partition, positionOperation, call.Transaction)
-            : call.RejectAsync());
-        operations.Add(OperationKind.DescribePosition, call => GroupQuery.Read(call.Body) is { } group
-            ? DescribeAsync(call.Partition, group, call.Cancellation)
-            : call.RejectAsync());
-        operations.Add(OperationKind.AwaitMessages, call => LeaseRequest.Read(call.Body) is { } request
-            ? AwaitAsync(call.Partition, request, call.Operation.MaxWait, call.Cancellation)
-            : call.RejectAsync());
-        operations.Add(OperationKind.ReturnLeases, call => GroupQuery.Read(call.Body) is { } group
-            ? ReturnAsync(call.Partition, group)
-            : call.RejectAsync());
-        operations.Add(OperationKind.CountUnsettled, call => UnsettledQuery.Read(call.Body) is { } query
-            ? CountAsync(call.Partition, query, call.Cancellation)
-            : call.RejectAsync());
-        operations.Add(OperationKind.DescribeMessages, call => GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
-            ? GroupDelivery.DescribeAsync(call.Partition, groupMessagesQuery, deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group)))
-            : call.RejectAsync());
-        operations.Add(OperationKind.ForgetGroup, call => GroupQuery.Read(call.Body) is { } group
-            ? ForgetAsync(call.Partition, group)
-            : call.RejectAsync());
-        operations.Add(OperationKind.CountLeased, call => LeasedQuery.Read(call.Body) is { } leasedQuery
-            ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
-            : call.RejectAsync());
+        operations.Add(OperationKind.LeaseMessages, call =>
+            LeaseRequest.Read(call.Body) is { } request ? LeaseAsync(call.Partition, request) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.SettleMessages, call =>
+            SettleOperation.Read(call.Partition.Partition, call.Body) is { } operation
+                ? SettleAsync(call.Partition, operation, call.Transaction)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CommitPosition, call =>
+            PositionOperation.Read(call.Body) is { } positionOperation
+                ? CommitAsync(call.Partition, positionOperation, call.Transaction)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribePosition, call =>
+            GroupQuery.Read(call.Body) is { } group ? DescribeAsync(call.Partition, group, call.Cancellation) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.AwaitMessages, call =>
+            LeaseRequest.Read(call.Body) is { } request
+                ? AwaitAsync(call.Partition, request, call.Operation.MaxWait, call.Cancellation)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ReturnLeases, call =>
+            GroupQuery.Read(call.Body) is { } group ? ReturnAsync(call.Partition, group) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CountUnsettled, call =>
+            UnsettledQuery.Read(call.Body) is { } query ? CountAsync(call.Partition, query, call.Cancellation) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribeMessages, call =>
+            GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
+                ? GroupDelivery.DescribeAsync(
+                    call.Partition,
+                    groupMessagesQuery,
+                    deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group))
+                )
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ForgetGroup, call =>
+            GroupQuery.Read(call.Body) is { } group ? ForgetAsync(call.Partition, group) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CountLeased, call =>
+            LeasedQuery.Read(call.Body) is { } leasedQuery
+                ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
+                : call.RejectAsync()
+        );
         operations.Add(OperationKind.DescribeLanes, call =>
-            LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group))));
+            LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group)))
+        );
     }
 
     /// <summary>Returns the partition's urgency rank. Polls visit local leaders with lower ranks first.</summary>
@@ -79,13 +94,18 @@ internal sealed class DeliveryTable(DeliveryServices services)
         : LaneTable.RankOf(partition, _ => partition.LogStart);
 
     /// <summary>Applies the outcome of a finished transaction that affected the group in this partition.</summary>
-    public Task DecideAsync(TopicPartition partition, GroupId group) => deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
+    public Task DecideAsync(TopicPartition partition, GroupId group) =>
+        deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
 
     /// <summary>Drops deliveries from past leader epochs and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
         // sorted for deterministic simulation
-        foreach (((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries.ToArray().OrderBy(static delivery => delivery.Key))
+        foreach (
+            ((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries
+                .ToArray()
+                .OrderBy(static delivery => delivery.Key)
+        )
         {
             if (leadershipOf(key.partition) != delivery.Leadership)
             {
@@ -117,7 +137,12 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     internal async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
     {
-        if (!(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(out GroupDelivery? delivery, out Error error))
+        if (
+            !(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(
+                out GroupDelivery? delivery,
+                out Error error
+            )
+        )
         {
             return OperationReply.Refused(error);
         }
@@ -138,19 +163,27 @@ internal sealed class DeliveryTable(DeliveryServices services)
             delivery.MayBegin = await services.MayBeginAsync(partition.Partition, request.Group);
         }
 
-        return !request.KeepsOrder || delivery.MayBegin ? await delivery.LeaseAsync(request) : new LeaseReply(UnixMillis.None, []).ToReply([]);
+        return !request.KeepsOrder || delivery.MayBegin
+            ? await delivery.LeaseAsync(request)
+            : new LeaseReply(UnixMillis.None, []).ToReply([]);
     }
 
     /// <summary>
     /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
     /// </summary>
-    private static async ValueTask<OperationReply> CountAsync(ILeaderPartition partition, UnsettledQuery query, CancellationToken cancellationToken)
+    private static async ValueTask<OperationReply> CountAsync(
+        ILeaderPartition partition,
+        UnsettledQuery query,
+        CancellationToken cancellationToken
+    )
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Offset start = partition.LogStart;
-        Result<long> counted = await partition.InspectAsync(state => state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
-            ? state.Cursors.CountUnsettled(cursor, start, query.Before)
-            : state.Cursors.CountMessages(start, Offset.Max(start, query.Before)));
+        Result<long> counted = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
+                ? state.Cursors.CountUnsettled(cursor, start, query.Before)
+                : state.Cursors.CountMessages(start, Offset.Max(start, query.Before))
+        );
         if (!counted.TryGet(out long messages, out Error failed))
         {
             return OperationReply.Refused(failed);
@@ -163,12 +196,18 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))
-            ? OperationReply.Refused(ErrorCode.OffsetNotAvailable,
-                $"the latest group offsets in partition {partition.Partition} are not replicated yet")
+            ? OperationReply.Refused(
+                ErrorCode.OffsetNotAvailable,
+                $"the latest group offsets in partition {partition.Partition} are not replicated yet"
+            )
             : UnsettledQuery.Reply(messages);
     }
 
-    private async ValueTask<OperationReply> SettleAsync(ILeaderPartition partition, SettleOperation operation, ProducerIdentity? transaction)
+    private async ValueTask<OperationReply> SettleAsync(
+        ILeaderPartition partition,
+        SettleOperation operation,
+        ProducerIdentity? transaction
+    )
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         IReadOnlyList<SettleOutcome> outcomes = [];
@@ -178,15 +217,30 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
-        bool knowsNone = error.Code == ErrorCode.UnknownGroup || (delivery is not null && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired));
-        return knowsNone && !await partition.ProveLeadershipAsync(leadership) ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
+        bool knowsNone =
+            error.Code == ErrorCode.UnknownGroup
+            || (
+                delivery is not null
+                && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired)
+            );
+        return knowsNone && !await partition.ProveLeadershipAsync(leadership)
+                ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
             : delivery is null ? OperationReply.Refused(error)
             : SettleReply.Of(outcomes);
     }
 
-    internal async ValueTask<OperationReply> CommitAsync(ILeaderPartition partition, PositionOperation operation, ProducerIdentity? transaction)
+    internal async ValueTask<OperationReply> CommitAsync(
+        ILeaderPartition partition,
+        PositionOperation operation,
+        ProducerIdentity? transaction
+    )
     {
-        if (!(await OpenAsync(partition, operation.Group, GroupStart.Earliest, operation.Epoch)).TryGet(out GroupDelivery? delivery, out Error error))
+        if (
+            !(await OpenAsync(partition, operation.Group, GroupStart.Earliest, operation.Epoch)).TryGet(
+                out GroupDelivery? delivery,
+                out Error error
+            )
+        )
         {
             return OperationReply.Refused(error);
         }
@@ -204,10 +258,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
-        OperationReply reply = opened.TryGet(out GroupDelivery? delivery, out Error error) ? await delivery.DescribeAsync(cancellationToken)
+        OperationReply reply =
+            opened.TryGet(out GroupDelivery? delivery, out Error error) ? await delivery.DescribeAsync(cancellationToken)
             : error.Code == ErrorCode.UnknownGroup ? await DescribeUnreadAsync(partition, cancellationToken)
             : OperationReply.Refused(error);
-        return await partition.ProveLeadershipAsync(leadership) ? reply : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
+        return await partition.ProveLeadershipAsync(leadership)
+            ? reply
+            : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
     }
 
     /// <summary>
@@ -217,7 +274,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
     {
         Offset start = partition.LogStart;
         Offset end = partition.StableEnd;
-        Result<(long Messages, Offset End)> counted = await partition.InspectAsync(state => (state.Cursors.CountMessages(start, end), state.Cursors.EndOfMessages(end)));
+        Result<(long Messages, Offset End)> counted = await partition.InspectAsync(state =>
+            (state.Cursors.CountMessages(start, end), state.Cursors.EndOfMessages(end))
+        );
         if (!counted.TryGet(out (long Messages, Offset End) found, out Error failed))
         {
             return OperationReply.Refused(failed);
@@ -227,7 +286,12 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return new PositionReply(Offset.None, start, Offset.Max(start, found.End), found.Messages, oldest, 0).ToReply();
     }
 
-    private async ValueTask<OperationReply> AwaitAsync(ILeaderPartition partition, LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken)
+    private async ValueTask<OperationReply> AwaitAsync(
+        ILeaderPartition partition,
+        LeaseRequest request,
+        TimeSpan maxWait,
+        CancellationToken cancellationToken
+    )
     {
         // A wait of zero only subscribes: it creates the group's offset in this partition (see GroupSubscriptions).
         GroupStart? start = maxWait == TimeSpan.Zero ? request.Start : null;
@@ -267,14 +331,23 @@ internal sealed class DeliveryTable(DeliveryServices services)
     private async ValueTask<OperationReply> ForgetAsync(ILeaderPartition partition, GroupId group)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
-        PublishReceipt forgotten = await partition.AppendStateAsync(CursorRecords.Closed(group, UnixMillis.From(services.Time)), leadership);
+        PublishReceipt forgotten = await partition.AppendStateAsync(
+            CursorRecords.Closed(group, UnixMillis.From(services.Time)),
+            leadership
+        );
         DropUpTo((partition.Partition, group), leadership);
         return forgotten.IsOk ? OperationReply.Of(default) : OperationReply.Refused(forgotten.Error);
     }
 
     /// <param name="start">The start position if the group has no offset here. If null, such a group is reported as unknown.</param>
     /// <param name="order">Null if the caller leases nothing, so that ordering is irrelevant.</param>
-    private async ValueTask<Result<GroupDelivery>> OpenAsync(ILeaderPartition partition, GroupId group, GroupStart? start, int epoch, GroupOrder? order = null)
+    private async ValueTask<Result<GroupDelivery>> OpenAsync(
+        ILeaderPartition partition,
+        GroupId group,
+        GroupStart? start,
+        int epoch,
+        GroupOrder? order = null
+    )
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None)
@@ -289,7 +362,14 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return known;
         }
 
-        Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(partition, group, start, epoch, leadership, isOrdered);
+        Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(
+            partition,
+            group,
+            start,
+            epoch,
+            leadership,
+            isOrdered
+        );
         if (!leases.TryGet(out (GroupLeases Leases, ProducerIdentity[] Before) found, out Error error))
         {
             return error;
@@ -298,9 +378,15 @@ internal sealed class DeliveryTable(DeliveryServices services)
         // Concurrent first requests load identical state; only one result is kept.
         found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
         // no parent check once the group has started
-        GroupDelivery fresh = new(group, found.Leases, partition, leadership, services) { Before = found.Before, MayBegin = found.Leases.Next > partition.LogStart };
+        GroupDelivery fresh = new(group, found.Leases, partition, leadership, services)
+        {
+            Before = found.Before,
+            MayBegin = found.Leases.Next > partition.LogStart,
+        };
         GroupDelivery? replaced = null;
-        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) => (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh);
+        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
+            (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
+        );
         replaced?.Abandon();
 
         // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
@@ -312,13 +398,26 @@ internal sealed class DeliveryTable(DeliveryServices services)
         bool Fits(GroupDelivery delivery) => delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered);
     }
 
-    private async ValueTask<Result<(GroupLeases Leases, ProducerIdentity[] Before)>> LoadAsync(ILeaderPartition partition, GroupId group, GroupStart? start, int epoch, LeaderEpoch leadership, bool isOrdered)
+    private async ValueTask<Result<(GroupLeases Leases, ProducerIdentity[] Before)>> LoadAsync(
+        ILeaderPartition partition,
+        GroupId group,
+        GroupStart? start,
+        int epoch,
+        LeaderEpoch leadership,
+        bool isOrdered
+    )
     {
         TimeSpan now = services.Time.GetElapsedTime(0);
         UnixMillis wall = UnixMillis.From(services.Time);
-        Result<(GroupCursor? Place, ProducerIdentity[] Before)> known = await partition.InspectAsync(state => (
-            state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null,
-            state.Transactions.Of(group).Select(static transaction => new ProducerIdentity(transaction.Producer, transaction.Epoch)).ToArray()));
+        Result<(GroupCursor? Place, ProducerIdentity[] Before)> known = await partition.InspectAsync(state =>
+            (
+                state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null,
+                state
+                    .Transactions.Of(group)
+                    .Select(static transaction => new ProducerIdentity(transaction.Producer, transaction.Epoch))
+                    .ToArray()
+            )
+        );
         if (!known.IsOk)
         {
             return known.Error;

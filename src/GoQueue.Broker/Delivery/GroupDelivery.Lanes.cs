@@ -47,7 +47,9 @@ internal sealed partial class GroupDelivery
     {
         lock (gate)
         {
-            return LaneTable.RankOf(partition, lane => lanes is null ? leases.Next : lanes.Of(lane).IsEmpty ? lanes.Of(lane).Next : Offset.Zero);
+            return LaneTable.RankOf(partition, lane => lanes is null ? leases.Next
+                : lanes.Of(lane).IsEmpty ? lanes.Of(lane).Next
+                : Offset.Zero);
         }
     }
 
@@ -130,7 +132,10 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, run.First, BytesFor(run.Count), TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, run.First, BytesFor(run.Count), TimeSpan.Zero),
+                CancellationToken.None
+            );
             if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -147,7 +152,13 @@ internal sealed partial class GroupDelivery
                 }
 
                 Offset[] anyLane = [run.First, run.First, run.First, run.First, run.First];
-                new LaneSorting(lanes, null, holes).Add(read.Slices, partition.Lanes, new OffsetRange(run.First, reached), anyLane, run.History);
+                new LaneSorting(lanes, null, holes).Add(
+                    read.Slices,
+                    partition.Lanes,
+                    new OffsetRange(run.First, reached),
+                    anyLane,
+                    run.History
+                );
                 if (reached < run.End)
                 {
                     leases.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
@@ -167,14 +178,20 @@ internal sealed partial class GroupDelivery
             lock (gate)
             {
                 lanes?.PassTo(partition.LogStart); // skip unread messages deleted by retention
-                if (lanes is null || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxFairnessLookAheads, out from))
+                if (
+                    lanes is null
+                    || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxFairnessLookAheads, out from)
+                )
                 {
                     leases.PassTo(lanes?.Next ?? leases.Next);
                     return default;
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, LookAheadBytes, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, from, LookAheadBytes, TimeSpan.Zero),
+                CancellationToken.None
+            );
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -187,7 +204,13 @@ internal sealed partial class GroupDelivery
 
             lock (gate)
             {
-                lanes?.TakeIn(read.Slices, new OffsetRange(from, read.NextOffset), partition.Lanes, default, new LaneSorting(lanes, leases, holes));
+                lanes?.TakeIn(
+                    read.Slices,
+                    new OffsetRange(from, read.NextOffset),
+                    partition.Lanes,
+                    default,
+                    new LaneSorting(lanes, leases, holes)
+                );
             }
         }
 
@@ -202,7 +225,10 @@ internal sealed partial class GroupDelivery
         {
             Offset from = chosen[at].First;
             int bytes = (int)Math.Clamp(chosen[at].Count * chosen[at].Size, SmallestRead, Math.Max(SmallestRead, poll.Request.MaxBytes));
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero),
+                CancellationToken.None
+            );
             bool isGone = read.Error.Code == ErrorCode.OffsetOutOfRange;
             if (!isGone && (!read.IsOk || read.Slices.Count == 0))
             {
@@ -251,7 +277,9 @@ internal sealed partial class GroupDelivery
 
     private async Task MeasureAsync()
     {
-        Result<int> pieces = await partition.InspectAsync(state => state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor.Settled.Count : 0);
+        Result<int> pieces = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor.Settled.Count : 0
+        );
         lock (gate)
         {
             isMeasuring = false;

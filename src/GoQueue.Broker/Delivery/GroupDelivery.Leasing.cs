@@ -17,7 +17,10 @@ internal sealed partial class GroupDelivery
             {
                 lock (services.Consumers.GateOf(group, poll.Request.Consumer))
                 {
-                    if (CapacityFor(poll) is not (> 0 and int room) || (!leases.TryFollow(leased, Now, NeverReached, out run) && !leases.TryTakeWaiting(Now, room, out run)))
+                    if (
+                        CapacityFor(poll) is not (> 0 and int room)
+                        || (!leases.TryFollow(leased, Now, NeverReached, out run) && !leases.TryTakeWaiting(Now, room, out run))
+                    )
                     {
                         return default;
                     }
@@ -32,7 +35,10 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, run.First, BytesFor(run.Count, poll), TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, run.First, BytesFor(run.Count, poll), TimeSpan.Zero),
+                CancellationToken.None
+            );
             if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -48,7 +54,9 @@ internal sealed partial class GroupDelivery
             }
 
             // Requeue messages beyond the read. Messages missing within its range were compacted or expired, and count as settled.
-            Offset reached = read.IsOk ? Offset.Min(read.NextOffset, run.End) : Offset.Min(Offset.Max(run.First, partition.LogStart), run.End);
+            Offset reached = read.IsOk
+                ? Offset.Min(read.NextOffset, run.End)
+                : Offset.Min(Offset.Max(run.First, partition.LogStart), run.End);
             if (reached < run.End)
             {
                 GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
@@ -83,7 +91,10 @@ internal sealed partial class GroupDelivery
                 bytes = Math.Max(atLeast, BytesFor(CapacityFor(poll), poll));
             }
 
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero),
+                CancellationToken.None
+            );
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -193,9 +204,11 @@ internal sealed partial class GroupDelivery
     /// Estimates the read size from recent message sizes; reading the full response limit would dominate the cost of a poll. Key-ordered
     /// groups do read the limit, because most messages may be blocked.
     /// </summary>
-    private int BytesFor(int messages, Poll poll) => leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
+    private int BytesFor(int messages, Poll poll) =>
+        leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
 
-    private int CapacityFor(Poll poll) => Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
+    private int CapacityFor(Poll poll) =>
+        Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
 
     /// <summary>Releases leases that were never sent to the consumer.</summary>
     private void GiveBack(Poll poll)

@@ -15,11 +15,17 @@ internal sealed partial class GroupDelivery
     private static readonly IReadOnlyList<InFlightMessages> Nothing = [];
 
     /// <param name="delivery">Null if the group has no active delivery here.</param>
-    public static async ValueTask<OperationReply> DescribeAsync(ILeaderPartition partition, GroupMessagesQuery query, GroupDelivery? delivery)
+    public static async ValueTask<OperationReply> DescribeAsync(
+        ILeaderPartition partition,
+        GroupMessagesQuery query,
+        GroupDelivery? delivery
+    )
     {
-        Result<GroupMessages> seen = await partition.InspectAsync(state => state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
-            ? Of(cursor, query)
-            : new GroupMessages(Offset.None, query.UpTo, [], [], []));
+        Result<GroupMessages> seen = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
+                ? Of(cursor, query)
+                : new GroupMessages(Offset.None, query.UpTo, [], [], [])
+        );
         return seen.TryGet(out GroupMessages? messages, out Error failed)
             ? GroupMessagesQuery.Reply(messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing })
             : OperationReply.Refused(failed);
@@ -29,8 +35,17 @@ internal sealed partial class GroupDelivery
     {
         OffsetRange[] settled = [.. cursor.Settled.Where(range => range.End > query.From && range.First < query.UpTo).Take(MaxRanges)];
         FailedMessages[] failed = [.. cursor.Failures.Where(run => run.End > query.From && run.First < query.UpTo).Take(MaxRanges)];
-        Offset known = Offset.Min(settled.Length == MaxRanges ? settled[^1].End : query.UpTo, failed.Length == MaxRanges ? failed[^1].End : query.UpTo);
-        return new GroupMessages(cursor.Start, known, settled, Nothing, [.. failed.Select(static run => new MessagesToRetry(new OffsetRange(run.First, run.End), run.Failures, run.RetryAt))]);
+        Offset known = Offset.Min(
+            settled.Length == MaxRanges ? settled[^1].End : query.UpTo,
+            failed.Length == MaxRanges ? failed[^1].End : query.UpTo
+        );
+        return new GroupMessages(
+            cursor.Start,
+            known,
+            settled,
+            Nothing,
+            [.. failed.Select(static run => new MessagesToRetry(new OffsetRange(run.First, run.End), run.Failures, run.RetryAt))]
+        );
     }
 
     private InFlightMessages[] InFlightWithin(Offset from, Offset upTo)
@@ -38,8 +53,19 @@ internal sealed partial class GroupDelivery
         lock (gate)
         {
             TimeSpan now = Now;
-            return [.. leases.Within(from, upTo).Take(MaxRanges).Select(lease => new InFlightMessages(
-                new OffsetRange(lease.First, lease.End), lease.History.Deliveries, lease.Consumer, lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds), lease.Delivery))];
+            return
+            [
+                .. leases
+                    .Within(from, upTo)
+                    .Take(MaxRanges)
+                    .Select(lease => new InFlightMessages(
+                        new OffsetRange(lease.First, lease.End),
+                        lease.History.Deliveries,
+                        lease.Consumer,
+                        lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
+                        lease.Delivery
+                    )),
+            ];
         }
     }
 }

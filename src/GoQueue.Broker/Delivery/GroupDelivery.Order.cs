@@ -63,7 +63,10 @@ internal sealed partial class GroupDelivery
     /// <summary>Leases subsequent messages with the same key from this read. Returns the last leased offset.</summary>
     private Offset LeaseFollowers(Poll poll, FetchResult read, Offset leased)
     {
-        while (TryFollow(poll, leased, read.NextOffset, out MessageRun next) && Lease(poll, read.Slices, next.First, next.End, next.History) > 0)
+        while (
+            TryFollow(poll, leased, read.NextOffset, out MessageRun next)
+            && Lease(poll, read.Slices, next.First, next.End, next.History) > 0
+        )
         {
             leased = next.First;
         }

@@ -22,7 +22,9 @@ internal sealed partial class GroupDelivery
         if (operation.IsReset)
         {
             // Fence the previous owner so that none of its commits follows the reset.
-            return await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved ? unproved : await StoreAsync(operation, transaction);
+            return await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved
+                ? unproved
+                : await StoreAsync(operation, transaction);
         }
 
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,10 +73,18 @@ internal sealed partial class GroupDelivery
 
         if (transaction is { } known)
         {
-            return await EnlistAsync(known, [], CursorRecords.Committed(group, operation.Next, operation.Epoch, isReset: false, Wall), operation);
+            return await EnlistAsync(
+                known,
+                [],
+                CursorRecords.Committed(group, operation.Next, operation.Epoch, isReset: false, Wall),
+                operation
+            );
         }
 
-        PublishReceipt committed = await partition.AppendStateAsync(CursorRecords.Committed(group, operation.Next, operation.Epoch, operation.IsReset, Wall), leadership);
+        PublishReceipt committed = await partition.AppendStateAsync(
+            CursorRecords.Committed(group, operation.Next, operation.Epoch, operation.IsReset, Wall),
+            leadership
+        );
         if (committed.IsOk && !operation.IsReset)
         {
             lock (gate)
@@ -100,11 +110,14 @@ internal sealed partial class GroupDelivery
             notALetter = deadLetterBackoff.Message;
         }
 
-        Result<(GroupPosition Position, Offset End, bool IsDone, bool IsUndecided)> seen = await partition.InspectAsync(state => (
-            GroupPosition.Of(state, group, start, end),
-            state.Cursors.EndOfMessages(end),
-            notALetter < start || !state.Cursors.TryGet(group, out GroupCursor? cursor) || cursor.IsSettled(notALetter),
-            state.Transactions.Of(group).Any()));
+        Result<(GroupPosition Position, Offset End, bool IsDone, bool IsUndecided)> seen = await partition.InspectAsync(state =>
+            (
+                GroupPosition.Of(state, group, start, end),
+                state.Cursors.EndOfMessages(end),
+                notALetter < start || !state.Cursors.TryGet(group, out GroupCursor? cursor) || cursor.IsSettled(notALetter),
+                state.Transactions.Of(group).Any()
+            )
+        );
         if (!seen.TryGet(out (GroupPosition Position, Offset End, bool IsDone, bool IsUndecided) found, out Error failed))
         {
             return OperationReply.Refused(failed);
@@ -121,11 +134,14 @@ internal sealed partial class GroupDelivery
 
         if (partition.HighWatermark < folded)
         {
-            return OperationReply.Refused(ErrorCode.OffsetNotAvailable,
-                $"the latest group offsets in partition {partition.Partition.Partition} are not replicated yet");
+            return OperationReply.Refused(
+                ErrorCode.OffsetNotAvailable,
+                $"the latest group offsets in partition {partition.Partition.Partition} are not replicated yet"
+            );
         }
 
-        UnixMillis oldest = position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;
+        UnixMillis oldest =
+            position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;
         return new PositionReply(position.Start, start, Offset.Max(position.Start, found.End), position.Lag, oldest, InFlight)
         {
             DeadLetterError = found.IsDone ? string.Empty : CheckDeadLetterBackoff(),
@@ -146,7 +162,10 @@ internal sealed partial class GroupDelivery
     {
         for (int reads = 0; reads < MaxReads; reads++)
         {
-            using FetchResult read = await partition.FetchAsync(new FetchRequest(partition.Partition, offset, 1, TimeSpan.Zero), cancellationToken);
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, offset, 1, TimeSpan.Zero),
+                cancellationToken
+            );
             if (!read.IsOk || read.Slices.Count == 0)
             {
                 return UnixMillis.None;

@@ -46,8 +46,12 @@ internal sealed partial class GroupDelivery
 
         // Handle retriable and terminal messages separately, each with its own outcome.
         int maxFailures = services.MaxFailuresOf(partition);
-        List<SettlingMessages> over = operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures) : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken : [];
-        List<SettlingMessages> again = operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 < maxFailures) : [];
+        List<SettlingMessages> over =
+            operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures)
+            : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken
+            : [];
+        List<SettlingMessages> again =
+            operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 < maxFailures) : [];
         if (operation.Settlement == Settlement.Acknowledge)
         {
             circuitBreaker.Reset();
@@ -63,7 +67,11 @@ internal sealed partial class GroupDelivery
         if (again.Count > 0)
         {
             again.ForEach(one => TraceFailure(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
-            RecordResult(outcomes, again, await ReturnAsync(again.ConvertAll(one => one.Run with { History = one.Run.History.Failed() }), operation.Delay));
+            RecordResult(
+                outcomes,
+                again,
+                await ReturnAsync(again.ConvertAll(one => one.Run with { History = one.Run.History.Failed() }), operation.Delay)
+            );
         }
 
         string reason = operation.Reason ?? (operation.Settlement == Settlement.Reject ? "rejected" : "returned too often");
@@ -77,9 +85,18 @@ internal sealed partial class GroupDelivery
             over = over.ConvertAll(one => one with { Run = one.Run with { History = one.Run.History.Failed() } });
         }
 
-        TraceStep step = operation.Settlement switch { Settlement.Return => TraceStep.Nacked, Settlement.Expire => TraceStep.Expired, _ => TraceStep.Rejected };
+        TraceStep step = operation.Settlement switch
+        {
+            Settlement.Return => TraceStep.Nacked,
+            Settlement.Expire => TraceStep.Expired,
+            _ => TraceStep.Rejected,
+        };
         over.ForEach(one => TraceFailure(step, one.Run, operation.Reason));
-        await TaskWaiting.AllAsync(over.Select(async one => RecordResult(outcomes, [one], await EndAsync(one.Run, operation.GroupName, reason, operation.Settlement))));
+        await TaskWaiting.AllAsync(
+            over.Select(async one =>
+                RecordResult(outcomes, [one], await EndAsync(one.Run, operation.GroupName, reason, operation.Settlement))
+            )
+        );
 
         return outcomes;
     }
@@ -171,7 +188,10 @@ internal sealed partial class GroupDelivery
     private ValueTask<PublishReceipt> RecordFailuresAsync(List<MessageRun> failed, TimeSpan rest)
     {
         List<FailedMessages> runs = failed.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures, UnixMillis.None));
-        return partition.AppendStateAsync(CursorRecords.Failed(group, runs, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), leadership);
+        return partition.AppendStateAsync(
+            CursorRecords.Failed(group, runs, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall),
+            leadership
+        );
     }
 
     /// <summary>Dead-letters and settles the messages in one transaction. On failure they are redelivered.</summary>
@@ -203,11 +223,11 @@ internal sealed partial class GroupDelivery
         int isRecorded = 0;
         MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
         Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, transaction =>
-        {
-            isSettling = true;
-            SharedBuffer settled = CursorRecords.Settled(group, [new OffsetRange(run.First, run.End)], Wall);
-            return EnlistAsync(transaction, [run], settled, rest: rest, deadLettered: RecordDeadLetters);
-        }));
+            {
+                isSettling = true;
+                SharedBuffer settled = CursorRecords.Settled(group, [new OffsetRange(run.First, run.End)], Wall);
+                return EnlistAsync(transaction, [run], settled, rest: rest, deadLettered: RecordDeadLetters);
+            }));
         if (moved.Code == ErrorCode.None)
         {
             RecordDeadLetters();

@@ -21,10 +21,16 @@ internal sealed partial class GroupDelivery
         {
             if (TraceBuffer.Wants(partition.Topic, lease.First, lease.Count, lease.Attempt - 1))
             {
-                traces.Add(new PendingTraceEvent(TraceStep.Leased, partition.Partition, lease.First, lease.Count, Wall)
-                {
-                    IsForced = lease.Attempt > 1, Group = group, Consumer = poll.Request.Consumer, Attempt = lease.Attempt, Until = expiresAt,
-                });
+                traces.Add(
+                    new PendingTraceEvent(TraceStep.Leased, partition.Partition, lease.First, lease.Count, Wall)
+                    {
+                        IsForced = lease.Attempt > 1,
+                        Group = group,
+                        Consumer = poll.Request.Consumer,
+                        Attempt = lease.Attempt,
+                        Until = expiresAt,
+                    }
+                );
             }
         }
     }
@@ -38,19 +44,31 @@ internal sealed partial class GroupDelivery
     }
 
     private void TraceFailure(TraceStep step, in MessageRun run, string? reason = null, TimeSpan? rest = null) =>
-        services.Traces?.Add(new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
-        {
-            IsForced = true, Group = group, Attempt = run.History.Deliveries, Reason = reason, Until = rest is { } delay ? new UnixMillis(Wall.Value + (long)delay.TotalMilliseconds) : UnixMillis.None,
-        });
+        services.Traces?.Add(
+            new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
+            {
+                IsForced = true,
+                Group = group,
+                Attempt = run.History.Deliveries,
+                Reason = reason,
+                Until = rest is { } delay ? new UnixMillis(Wall.Value + (long)delay.TotalMilliseconds) : UnixMillis.None,
+            }
+        );
 
     private void Trace(TraceStep step, in MessageRun run, UnixMillis? until = null, bool isInTransaction = false)
     {
         if (services.Traces is { } traces && TraceBuffer.Wants(partition.Topic, run.First, run.Count, run.History.Failures))
         {
-            traces.Add(new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
-            {
-                IsForced = run.History.Failures > 0, Group = group, Attempt = run.History.Deliveries, Until = until ?? UnixMillis.None, IsInTransaction = isInTransaction,
-            });
+            traces.Add(
+                new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
+                {
+                    IsForced = run.History.Failures > 0,
+                    Group = group,
+                    Attempt = run.History.Deliveries,
+                    Until = until ?? UnixMillis.None,
+                    IsInTransaction = isInTransaction,
+                }
+            );
         }
     }
 }

@@ -25,7 +25,9 @@ internal sealed partial class GroupDelivery
     /// <summary>Returns whether any transaction in <c>Before</c> is still open.</summary>
     public async ValueTask<bool> MustAwaitOthersAsync()
     {
-        Result<bool> isOpen = await partition.InspectAsync(state => Before.Any(transaction => state.Transactions.IsOpen(transaction.Id, transaction.Epoch)));
+        Result<bool> isOpen = await partition.InspectAsync(state =>
+            Before.Any(transaction => state.Transactions.IsOpen(transaction.Id, transaction.Epoch))
+        );
         return !isOpen.IsOk || isOpen.Value;
     }
 
@@ -61,9 +63,12 @@ internal sealed partial class GroupDelivery
             return;
         }
 
-        Result<(bool[] IsOpen, GroupCursor? Cursor)> seen = await partition.InspectAsync(state => (
-            known.Select(one => state.Transactions.IsOpen(one.Transaction.Id, one.Transaction.Epoch)).ToArray(),
-            state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null));
+        Result<(bool[] IsOpen, GroupCursor? Cursor)> seen = await partition.InspectAsync(state =>
+            (
+                known.Select(one => state.Transactions.IsOpen(one.Transaction.Id, one.Transaction.Epoch)).ToArray(),
+                state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null
+            )
+        );
         if (!seen.IsOk)
         {
             return; // the next leader resolves them from its own state
@@ -101,7 +106,8 @@ internal sealed partial class GroupDelivery
         PositionOperation? position = null,
         string? reason = null,
         TimeSpan rest = default,
-        Action? deadLettered = null)
+        Action? deadLettered = null
+    )
     {
         Undecided one = new(transaction, runs, position, reason, rest) { DeadLettered = deadLettered };
         lock (gate)
@@ -109,7 +115,10 @@ internal sealed partial class GroupDelivery
             undecided.Add(one); // before the append, because the transaction may end immediately
         }
 
-        PublishReceipt stored = await partition.AppendStateAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, records), leadership);
+        PublishReceipt stored = await partition.AppendStateAsync(
+            TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, records),
+            leadership
+        );
         bool isRefused = !stored.IsOk && !ErrorCodes.IsOutcomeUnknown(stored.Error.Code);
         lock (gate)
         {
@@ -125,19 +134,49 @@ internal sealed partial class GroupDelivery
         return stored.Error;
     }
 
-    private async ValueTask EnlistAsync(ProducerIdentity transaction, SettleOperation operation, List<SettlingMessages> taken, SettleOutcome[] outcomes)
+    private async ValueTask EnlistAsync(
+        ProducerIdentity transaction,
+        SettleOperation operation,
+        List<SettlingMessages> taken,
+        SettleOutcome[] outcomes
+    )
     {
         List<MessageRun> runs = taken.ConvertAll(static one => one.Run);
         if (operation.Settlement == Settlement.Acknowledge)
         {
-            RecordResult(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Settled(group, [.. runs.Select(static run => new OffsetRange(run.First, run.End))], Wall)));
+            RecordResult(
+                outcomes,
+                taken,
+                await EnlistAsync(
+                    transaction,
+                    runs,
+                    CursorRecords.Settled(group, [.. runs.Select(static run => new OffsetRange(run.First, run.End))], Wall)
+                )
+            );
             return;
         }
 
         int more = operation.Settlement == Settlement.Reject ? DeliveryAttempts.Rejection : 0;
-        TimeSpan rest = operation.Settlement == Settlement.Reject ? TimeSpan.Zero : operation.Delay ?? RetryBackoff.After(partition.Topic, runs[0].History.Failures + 1, runs[0].First);
-        List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures + 1 + more, UnixMillis.None));
-        RecordResult(outcomes, taken, await EnlistAsync(transaction, runs, CursorRecords.Failed(group, failed, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall), reason: operation.Reason));
+        TimeSpan rest =
+            operation.Settlement == Settlement.Reject
+                ? TimeSpan.Zero
+                : operation.Delay ?? RetryBackoff.After(partition.Topic, runs[0].History.Failures + 1, runs[0].First);
+        List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(
+            run.First,
+            run.End,
+            run.History.Failures + 1 + more,
+            UnixMillis.None
+        ));
+        RecordResult(
+            outcomes,
+            taken,
+            await EnlistAsync(
+                transaction,
+                runs,
+                CursorRecords.Failed(group, failed, new UnixMillis(Wall.Value + (long)rest.TotalMilliseconds), Wall),
+                reason: operation.Reason
+            )
+        );
     }
 
     /// <summary>
@@ -181,7 +220,10 @@ internal sealed partial class GroupDelivery
             else if (cursor.FailureOf(run.First) is { } failure && failure.Failures > run.History.Failures)
             {
                 bool isRejected = failure.Failures >= DeliveryAttempts.Rejection;
-                MessageRun failed = run with { History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed() };
+                MessageRun failed = run with
+                {
+                    History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed(),
+                };
                 TraceFailure(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
                 if (isRejected || failed.History.Failures >= services.MaxFailuresOf(partition))
                 {
@@ -189,7 +231,10 @@ internal sealed partial class GroupDelivery
                     continue;
                 }
 
-                leases.Wait(failed, Now + TimeSpan.FromMilliseconds(Math.Clamp(failure.RetryAt.Value - Wall.Value, 0, failure.BackoffMillis)));
+                leases.Wait(
+                    failed,
+                    Now + TimeSpan.FromMilliseconds(Math.Clamp(failure.RetryAt.Value - Wall.Value, 0, failure.BackoffMillis))
+                );
             }
             else if (one.Backoff > TimeSpan.Zero)
             {
@@ -206,7 +251,13 @@ internal sealed partial class GroupDelivery
     /// <param name="position">Set for an offset commit.</param>
     /// <param name="reason">The dead-letter reason, if this leader knows it.</param>
     /// <param name="rest">The redelivery delay if the transaction aborts.</param>
-    private sealed class Undecided(ProducerIdentity transaction, IReadOnlyList<MessageRun> runs, PositionOperation? position, string? reason, TimeSpan rest)
+    private sealed class Undecided(
+        ProducerIdentity transaction,
+        IReadOnlyList<MessageRun> runs,
+        PositionOperation? position,
+        string? reason,
+        TimeSpan rest
+    )
     {
         public ProducerIdentity Transaction => transaction;
 

@@ -13,7 +13,13 @@ namespace GoQueue.Broker.Delivery;
 /// Delivers one partition to one group during one leader epoch. Decides under a lock, appends durable changes to the log as state records,
 /// and responds once they are committed.
 /// </summary>
-internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, ILeaderPartition partition, LeaderEpoch leadership, DeliveryServices services)
+internal sealed partial class GroupDelivery(
+    GroupId group,
+    GroupLeases leases,
+    ILeaderPartition partition,
+    LeaderEpoch leadership,
+    DeliveryServices services
+)
 {
     /// <summary>Maximum reads per poll, so that a poll that skips many settled messages still returns.</summary>
     private const int MaxReads = 16;
@@ -22,6 +28,7 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
 
     private readonly Lock gate = new();
     private readonly List<TaskCompletionSource> listeners = []; // guarded by gate; one per waiter, so that cancelled waits do not leak
+
     // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
     private readonly List<OffsetRange> holes = [];
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
@@ -127,9 +134,16 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
 
         RecordResult(poll);
         TimeSpan now = Now;
-        UnixMillis expiresAt = visibility == LeaseRequest.Forever ? UnixMillis.None : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
+        UnixMillis expiresAt =
+            visibility == LeaseRequest.Forever
+                ? UnixMillis.None
+                : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
         TraceLeases(poll, expiresAt);
-        services.Metrics.Delivered(poll.Leases.Sum(lease => lease.Count), poll.Leases.Sum(lease => lease.Attempt > 1 ? lease.Count : 0), poll.ByLane);
+        services.Metrics.Delivered(
+            poll.Leases.Sum(lease => lease.Count),
+            poll.Leases.Sum(lease => lease.Attempt > 1 ? lease.Count : 0),
+            poll.ByLane
+        );
         return poll.ToReply(expiresAt, isByLane);
     }
 
@@ -178,7 +192,10 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
             bool isFull = services.Consumers.MustWait(group, request.Consumer, request.MaxInFlight, changed);
             bool hasRoom = !isFull && !MustAwaitDecision();
             bool hasMore = leases.Next < partition.StableEnd && leases.MayLookFurther;
-            TimeSpan untilEvent = lanes is { IsEmpty: false } ? TimeSpan.Zero : leases.NextEvent is { } at ? at - Now : TimeSpan.MaxValue;
+            TimeSpan untilEvent =
+                lanes is { IsEmpty: false } ? TimeSpan.Zero
+                : leases.NextEvent is { } at ? at - Now
+                : TimeSpan.MaxValue;
             if (hasRoom && (untilEvent <= TimeSpan.Zero || hasMore))
             {
                 return;
@@ -273,8 +290,10 @@ internal sealed partial class GroupDelivery(GroupId group, GroupLeases leases, I
     }
 
     private Error Fenced(int epoch) =>
-        new(ErrorCode.FencedMember,
-            $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}");
+        new(
+            ErrorCode.FencedMember,
+            $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}"
+        );
 
     /// <summary>Wakes waiting polls. The caller holds <c>gate</c>.</summary>
     private void Wake()

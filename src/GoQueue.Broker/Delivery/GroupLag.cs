@@ -39,14 +39,21 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
     {
         PartitionLoop[] led = [.. partitions.InOrder().Where(loop => loop.LeadingEpoch != LeaderEpoch.None && loop.HasGroups)];
         Result<(GroupId Group, long Messages)[]>[] counts = new Result<(GroupId, long)[]>[led.Length];
-        await TaskWaiting.AllAsync(led.Select(async (loop, i) => counts[i] = await loop.InspectAsync(state => state.Cursors.CountUnsettled(loop.LogStart, loop.StableEnd))));
+        await TaskWaiting.AllAsync(
+            led.Select(
+                async (loop, i) => counts[i] = await loop.InspectAsync(state => state.Cursors.CountUnsettled(loop.LogStart, loop.StableEnd))
+            )
+        );
 
         MetadataImage image = metadata.Image;
         SortedDictionary<(string Group, string Topic), long> lags = [];
         List<(GroupId Group, TopicPartition Partition)> read = [];
         for (int i = 0; i < led.Length; i++)
         {
-            if (!counts[i].TryGet(out (GroupId Group, long Messages)[]? groups, out _) || !image.TryGetTopic(led[i].Partition.Topic, out TopicImage? topic))
+            if (
+                !counts[i].TryGet(out (GroupId Group, long Messages)[]? groups, out _)
+                || !image.TryGetTopic(led[i].Partition.Topic, out TopicImage? topic)
+            )
             {
                 continue;
             }
@@ -66,6 +73,13 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
             lags[(group, topic)] = lags.GetValueOrDefault((group, topic)) + messages;
         }
 
-        return [.. lags.Select(lag => new Measurement<long>(lag.Value, new KeyValuePair<string, object?>("group", lag.Key.Group), new KeyValuePair<string, object?>("topic", lag.Key.Topic)))];
+        return
+        [
+            .. lags.Select(lag => new Measurement<long>(
+                lag.Value,
+                new KeyValuePair<string, object?>("group", lag.Key.Group),
+                new KeyValuePair<string, object?>("topic", lag.Key.Topic)
+            )),
+        ];
     }
 }

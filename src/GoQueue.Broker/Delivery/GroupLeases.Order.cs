@@ -70,7 +70,12 @@ internal sealed partial class GroupLeases
     public bool TryFollow(Offset leased, TimeSpan now, Offset upTo, out MessageRun next)
     {
         next = default;
-        if (!keyOf.TryGetValue(leased, out uint key) || !keyStates[key].TryPeek(out next, out TimeSpan until) || until > now || next.First >= upTo)
+        if (
+            !keyOf.TryGetValue(leased, out uint key)
+            || !keyStates[key].TryPeek(out next, out TimeSpan until)
+            || until > now
+            || next.First >= upTo
+        )
         {
             return false;
         }
@@ -152,7 +157,12 @@ internal sealed partial class GroupLeases
         }
 
         List<MessageRun> back = [];
-        foreach (Offset later in parts.SelectMany(OffsetsOf).Where(offset => offset > message && keyOf.TryGetValue(offset, out uint other) && other == key).ToArray())
+        foreach (
+            Offset later in parts
+                .SelectMany(OffsetsOf)
+                .Where(offset => offset > message && keyOf.TryGetValue(offset, out uint other) && other == key)
+                .ToArray()
+        )
         {
             back.Add(Take(delivery, later, 1, TimeSpan.Zero).Value); // even if the lease has expired
         }

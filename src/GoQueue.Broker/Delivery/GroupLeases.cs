@@ -26,6 +26,7 @@ internal sealed partial class GroupLeases
     private readonly Dictionary<long, List<Lease>> deliveries = [];
     private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
     private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // in backoff
+
     // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
     private readonly PriorityQueue<MessageRun, Offset> ready = new();
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
@@ -66,7 +67,9 @@ internal sealed partial class GroupLeases
         get
         {
             TimeSpan? expiry = NextExpiry;
-            return ready.Count > 0 ? TimeSpan.Zero : waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due : expiry;
+            return ready.Count > 0 ? TimeSpan.Zero
+                : waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due
+                : expiry;
         }
     }
 
@@ -75,7 +78,10 @@ internal sealed partial class GroupLeases
 
     /// <summary>Returns the leases that overlap the range, in offset order.</summary>
     public IEnumerable<Lease> Within(Offset from, Offset upTo) =>
-        deliveries.Values.SelectMany(static parts => parts).Where(lease => lease.End > from && lease.First < upTo).OrderBy(static lease => lease.First);
+        deliveries
+            .Values.SelectMany(static parts => parts)
+            .Where(lease => lease.End > from && lease.First < upTo)
+            .OrderBy(static lease => lease.First);
 
     public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
 
@@ -227,7 +233,11 @@ internal sealed partial class GroupLeases
             leased.Add(run);
         }
 
-        (MessageRun Run, TimeSpan Until)[] all = [.. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)), .. waiting.UnorderedItems];
+        (MessageRun Run, TimeSpan Until)[] all =
+        [
+            .. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
+            .. waiting.UnorderedItems,
+        ];
         ready.Clear();
         waiting.Clear();
         foreach ((MessageRun run, TimeSpan until) in all)
@@ -373,11 +383,13 @@ internal sealed partial class GroupLeases
         }
     }
 
-    private static Error Expired(Offset first) => new(ErrorCode.LeaseExpired,
-        $"the lease of message {first} has expired; the message was or will be redelivered");
+    private static Error Expired(Offset first) =>
+        new(ErrorCode.LeaseExpired, $"the lease of message {first} has expired; the message was or will be redelivered");
 
     private static Error Unknown(Offset first) =>
-        new(ErrorCode.UnknownReceipt,
+        new(
+            ErrorCode.UnknownReceipt,
             $"message {first} is not leased with this receipt: the message is already settled, or a different partition leader issued "
-            + "the receipt");
+                + "the receipt"
+        );
 }

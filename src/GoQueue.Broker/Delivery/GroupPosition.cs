@@ -9,9 +9,10 @@ namespace GoQueue.Broker.Delivery;
 /// <param name="Start">The committed offset; None if the group has none.</param>
 internal sealed record GroupPosition(Offset Start, long Lag)
 {
-    public static GroupPosition Of(PartitionState state, GroupId group, Offset logStart, Offset end) => state.Cursors.TryGet(group, out GroupCursor? cursor)
-        ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
-        : new GroupPosition(Offset.None, 0);
+    public static GroupPosition Of(PartitionState state, GroupId group, Offset logStart, Offset end) =>
+        state.Cursors.TryGet(group, out GroupCursor? cursor)
+            ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
+            : new GroupPosition(Offset.None, 0);
 
     /// <summary>Where a group starts in an unread partition. A partition added after the group is read from its start.</summary>
     /// <param name="addedAt">None for a partition that the topic was created with.</param>
@@ -26,7 +27,9 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     public static GroupLeases Load(GroupCursor cursor, IReadOnlyList<OffsetRange> settled, TimeSpan now, UnixMillis wall, bool isOrdered)
     {
         // The scan skips failed messages, which are queued separately. With key ordering, the scan must see them to order them.
-        IEnumerable<OffsetRange> failed = cursor.Failures.Where(run => !isOrdered || HistoryOf(run).IsRejected).Select(run => new OffsetRange(run.First, run.End));
+        IEnumerable<OffsetRange> failed = cursor
+            .Failures.Where(run => !isOrdered || HistoryOf(run).IsRejected)
+            .Select(run => new OffsetRange(run.First, run.End));
         OffsetRange[] ahead = [.. settled.Concat(failed).OrderBy(range => range.First)];
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
         foreach (FailedMessages run in cursor.Failures)

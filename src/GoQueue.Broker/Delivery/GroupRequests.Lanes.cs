@@ -11,7 +11,11 @@ namespace GoQueue.Broker.Delivery;
 /// <summary>Queries the leaders for the backlog per priority.</summary>
 internal sealed partial class GroupRequests
 {
-    public async ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(string? topic, string? group, CancellationToken cancellationToken)
+    public async ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(
+        string? topic,
+        string? group,
+        CancellationToken cancellationToken
+    )
     {
         TopicImage? only = null;
         if (topic is not null && !metadata.Image.TryGetTopic(topic, out only))
@@ -25,12 +29,20 @@ internal sealed partial class GroupRequests
         }
 
         List<LaneStatistics> found = [];
-        IEnumerable<TopicImage> topics = only is not null ? [only] : metadata.Image.Topics.Where(static one => !DeadLetterTopic.IsDeadLetterTopic(one.Name));
+        IEnumerable<TopicImage> topics = only is not null
+            ? [only]
+            : metadata.Image.Topics.Where(static one => !DeadLetterTopic.IsDeadLetterTopic(one.Name));
         foreach (TopicPartition[] some in topics.SelectMany(Partitions).Chunk(MaxConcurrentQueries))
         {
             LaneStatistics[][] responses = new LaneStatistics[some.Length][];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => responses[i] = await DescribeLanesAsync(partition, cancellationToken)));
-            found.AddRange(responses.SelectMany(static response => response).Where(one => group is null || one.Group == group || one.Error.Code != ErrorCode.None));
+            await TaskWaiting.AllAsync(
+                some.Select(async (partition, i) => responses[i] = await DescribeLanesAsync(partition, cancellationToken))
+            );
+            found.AddRange(
+                responses
+                    .SelectMany(static response => response)
+                    .Where(one => group is null || one.Group == group || one.Error.Code != ErrorCode.None)
+            );
         }
 
         return found;
@@ -41,9 +53,24 @@ internal sealed partial class GroupRequests
         string topic = NameOf(partition.Topic);
         using OperationReply reply = await routes.OperateAsync(partition, LanesReply.Query, cancellationToken);
         return reply.Error.Code == ErrorCode.None && LanesReply.Read(reply.Body.Span) is { } lanes
-            ? [.. lanes.Groups.Where(one => IsKnown(one.Group)).Select(one => new LaneStatistics(topic, partition.Partition, NameOf(one.Group), one.Lanes, default))]
-            : [new LaneStatistics(topic, partition.Partition, null, [], reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
-                "the leader returned an unexpected response to a request for statistics"))];
+            ?
+            [
+                .. lanes
+                    .Groups.Where(one => IsKnown(one.Group))
+                    .Select(one => new LaneStatistics(topic, partition.Partition, NameOf(one.Group), one.Lanes, default)),
+            ]
+            :
+            [
+                new LaneStatistics(
+                    topic,
+                    partition.Partition,
+                    null,
+                    [],
+                    reply.Error.Code != ErrorCode.None
+                        ? reply.Error
+                        : new Error(ErrorCode.Internal, "the leader returned an unexpected response to a request for statistics")
+                ),
+            ];
     }
 
     /// <summary>Filters out recently deleted groups, which may still have offsets.</summary>

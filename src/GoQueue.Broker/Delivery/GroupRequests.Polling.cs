@@ -57,10 +57,17 @@ internal sealed partial class GroupRequests
                 await SubscribeAsync(sources, request);
             }
 
-            ConsumerLeaseLimit? limit = sources.IsExclusive || sources.Group.IsPaused ? null : await leaseLimits.EnterAsync(sources.Group.Id, request.Consumer, sources.MaxInFlight);
-            Result<PollResult> polled = sources.Group.IsPaused ? sources.ToResult([], request.Received) : await WalkAsync(request, sources, limit, ready is null ? sources.Partitions : [.. sources.Partitions.Intersect(ready)]);
+            ConsumerLeaseLimit? limit =
+                sources.IsExclusive || sources.Group.IsPaused
+                    ? null
+                    : await leaseLimits.EnterAsync(sources.Group.Id, request.Consumer, sources.MaxInFlight);
+            Result<PollResult> polled = sources.Group.IsPaused
+                ? sources.ToResult([], request.Received)
+                : await WalkAsync(request, sources, limit, ready is null ? sources.Partitions : [.. sources.Partitions.Intersect(ready)]);
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
-            bool isOver = polled.TryGet(out PollResult? result, out Error error) ? result.Partitions.Count > 0 : !ErrorCodes.IsRetriable(error.Code) || MayHideLeases(error, sources, request);
+            bool isOver = polled.TryGet(out PollResult? result, out Error error)
+                ? result.Partitions.Count > 0
+                : !ErrorCodes.IsRetriable(error.Code) || MayHideLeases(error, sources, request);
             if (isOver || left <= TimeSpan.Zero)
             {
                 return polled;
@@ -74,19 +81,31 @@ internal sealed partial class GroupRequests
     /// Returns whether a failure may have leased messages that the member cannot detect as missing. The poll must then fail immediately, so
     /// that the member does not commit past them.
     /// </summary>
-    private static bool MayHideLeases(Error failure, Sources sources, PollRequest request) => ErrorCodes.IsOutcomeUnknown(failure.Code) && sources.IsExclusive && request.Received is null;
+    private static bool MayHideLeases(Error failure, Sources sources, PollRequest request) =>
+        ErrorCodes.IsOutcomeUnknown(failure.Code) && sources.IsExclusive && request.Received is null;
 
-    private Task SubscribeAsync(Sources sources, PollRequest request) => subscriptions.OpenAsync(
-        sources.Group.Id, sources.Partitions, static source => source.Partition, source => sources.LeaseOf(source, request));
+    private Task SubscribeAsync(Sources sources, PollRequest request) =>
+        subscriptions.OpenAsync(
+            sources.Group.Id,
+            sources.Partitions,
+            static source => source.Partition,
+            source => sources.LeaseOf(source, request)
+        );
 
     private async ValueTask<Error> ResumeAsync(Sources sources)
     {
         Error failure = default;
-        await TaskWaiting.AllAsync(sources.Partitions.Select(async source =>
-        {
-            using OperationReply reply = await routes.OperateAsync(source.Partition, GroupQuery.ReturnLeases(sources.Group.Id), CancellationToken.None);
-            failure = reply.Error.Code == ErrorCode.None ? failure : reply.Error;
-        }));
+        await TaskWaiting.AllAsync(
+            sources.Partitions.Select(async source =>
+            {
+                using OperationReply reply = await routes.OperateAsync(
+                    source.Partition,
+                    GroupQuery.ReturnLeases(sources.Group.Id),
+                    CancellationToken.None
+                );
+                failure = reply.Error.Code == ErrorCode.None ? failure : reply.Error;
+            })
+        );
         return failure;
     }
 
@@ -104,15 +123,38 @@ internal sealed partial class GroupRequests
         }
 
         MetadataImage image = metadata.Image;
-        if (names.FirstOrDefault(name => !image.TryGetTopic(name, out _) && (!TopicPattern.IsPattern(name) || image.ValidateTopicPattern(name) is not null)) is { } unknown)
+        if (
+            names.FirstOrDefault(name =>
+                !image.TryGetTopic(name, out _) && (!TopicPattern.IsPattern(name) || image.ValidateTopicPattern(name) is not null)
+            ) is
+            { } unknown
+        )
         {
             return image.ValidateTopicPattern(unknown) ?? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist");
         }
 
-        Source[] partitions = [.. TopicPattern.Find(image, names).SelectMany(topic => Partitions(topic).Where(partition => request.Partitions?.Contains(partition) is not false).Select(partition => new Source(topic.Name, partition, 0, AddedAt(partition))))];
+        Source[] partitions =
+        [
+            .. TopicPattern
+                .Find(image, names)
+                .SelectMany(topic =>
+                    Partitions(topic)
+                        .Where(partition => request.Partitions?.Contains(partition) is not false)
+                        .Select(partition => new Source(topic.Name, partition, 0, AddedAt(partition)))
+                ),
+        ];
 
-        Result<GroupImage> known = await membership.EnsureExistsAsync(request.Group, GroupType.Shared, request.Start, Assignor.Sticky, request.Order, cancellationToken);
-        return known.TryGet(out GroupImage? group, out Error error) ? new Sources(group, 0, partitions, membership.MaxInFlight, request.Visibility) { MayGrow = names.Any(TopicPattern.IsPattern) } : error;
+        Result<GroupImage> known = await membership.EnsureExistsAsync(
+            request.Group,
+            GroupType.Shared,
+            request.Start,
+            Assignor.Sticky,
+            request.Order,
+            cancellationToken
+        );
+        return known.TryGet(out GroupImage? group, out Error error)
+            ? new Sources(group, 0, partitions, membership.MaxInFlight, request.Visibility) { MayGrow = names.Any(TopicPattern.IsPattern) }
+            : error;
     }
 
     private async ValueTask<Result<Sources>> MemberSourcesAsync(string name, MemberIdentity identity, CancellationToken cancellationToken)
@@ -124,13 +166,34 @@ internal sealed partial class GroupRequests
 
         GroupImage group = known.Group;
         bool isExclusive = group.Type == GroupType.Exclusive;
-        Source[] partitions = [.. group.PartitionsOf(known.Member.Id.Number).Assigned.Select(partition => new Source(NameOf(partition.Topic), partition, isExclusive ? group.OwnerOf(partition).Epoch : 0, AddedAt(partition)))];
+        Source[] partitions =
+        [
+            .. group
+                .PartitionsOf(known.Member.Id.Number)
+                .Assigned.Select(partition => new Source(
+                    NameOf(partition.Topic),
+                    partition,
+                    isExclusive ? group.OwnerOf(partition).Epoch : 0,
+                    AddedAt(partition)
+                )),
+        ];
 
         // An exclusive member's leases last until reassignment, and it may commit by offset.
-        return new Sources(group, known.Member.Id.Number, partitions, isExclusive ? int.MaxValue : membership.MaxInFlight, isExclusive ? LeaseRequest.Forever : null);
+        return new Sources(
+            group,
+            known.Member.Id.Number,
+            partitions,
+            isExclusive ? int.MaxValue : membership.MaxInFlight,
+            isExclusive ? LeaseRequest.Forever : null
+        );
     }
 
-    private async ValueTask<Result<PollResult>> WalkAsync(PollRequest request, Sources sources, ConsumerLeaseLimit? limit, IReadOnlyList<Source> partitions)
+    private async ValueTask<Result<PollResult>> WalkAsync(
+        PollRequest request,
+        Sources sources,
+        ConsumerLeaseLimit? limit,
+        IReadOnlyList<Source> partitions
+    )
     {
         List<PolledPartition> found = [];
         int messages = 0;
@@ -146,13 +209,19 @@ internal sealed partial class GroupRequests
                 continue;
             }
 
-            LeaseRequest lease = sources.LeaseOf(source, request) with { MaxMessages = request.MaxMessages - messages, MaxBytes = (int)(request.MaxBytes - bytes) };
+            LeaseRequest lease = sources.LeaseOf(source, request) with
+            {
+                MaxMessages = request.MaxMessages - messages,
+                MaxBytes = (int)(request.MaxBytes - bytes),
+            };
             (OperationReply response, LeaseReply? leased) = await LeaseAsync(source.Partition, lease, limit);
             using OperationReply reply = response;
             if (leased is null)
             {
-                Error reason = reply.Error.Code != ErrorCode.None ? reply.Error : new Error(ErrorCode.Internal,
-                    $"the leader of {source.Partition} returned an unexpected response to a poll");
+                Error reason =
+                    reply.Error.Code != ErrorCode.None
+                        ? reply.Error
+                        : new Error(ErrorCode.Internal, $"the leader of {source.Partition} returned an unexpected response to a poll");
                 failure ??= reason;
                 if (MayHideLeases(reason, sources, request))
                 {
@@ -179,13 +248,18 @@ internal sealed partial class GroupRequests
         }
 
         // A leaderless partition does not block the others. Fail only if no partition responded.
-        return hasAnswer ? sources.ToResult(found, request.Received) : failure ?? new Error(ErrorCode.NotLeader,
-            $"none of the {partitions.Count} partitions has a reachable leader");
+        return hasAnswer
+            ? sources.ToResult(found, request.Received)
+            : failure ?? new Error(ErrorCode.NotLeader, $"none of the {partitions.Count} partitions has a reachable leader");
     }
 
     /// <summary>Leases from one partition. Not cancellable, because orphaned leases would block their messages until expiry.</summary>
     /// <returns>The response and its leases, which are null on error.</returns>
-    private async ValueTask<(OperationReply Reply, LeaseReply? Leased)> LeaseAsync(TopicPartition partition, LeaseRequest request, ConsumerLeaseLimit? limit)
+    private async ValueTask<(OperationReply Reply, LeaseReply? Leased)> LeaseAsync(
+        TopicPartition partition,
+        LeaseRequest request,
+        ConsumerLeaseLimit? limit
+    )
     {
         if (limit is null || LeaderOf(partition) is not { } leader)
         {
@@ -210,7 +284,8 @@ internal sealed partial class GroupRequests
         }
     }
 
-    private NodeId? LeaderOf(TopicPartition partition) => metadata.Image.TryGetPartition(partition, out PartitionImage? image) ? image.Leader : null;
+    private NodeId? LeaderOf(TopicPartition partition) =>
+        metadata.Image.TryGetPartition(partition, out PartitionImage? image) ? image.Leader : null;
 
     /// <summary>Orders partitions round-robin. For unordered groups, local leaders with urgent messages come first.</summary>
     private IReadOnlyList<Source> InOrder(PollRequest request, Sources sources, IReadOnlyList<Source> partitions)
@@ -222,15 +297,27 @@ internal sealed partial class GroupRequests
 
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         IEnumerable<Source> inTurn = Enumerable.Range(0, partitions.Count).Select(i => partitions[(first + i) % partitions.Count]);
-        return first % RoundRobinEvery == 0 || sources.LeaseOf(partitions[0], request).KeepsOrder ? [.. inTurn] : [.. inTurn.OrderBy(source => rankOf(source.Partition, sources.Group.Id))];
+        return first % RoundRobinEvery == 0 || sources.LeaseOf(partitions[0], request).KeepsOrder
+            ? [.. inTurn]
+            : [.. inTurn.OrderBy(source => rankOf(source.Partition, sources.Group.Id))];
     }
 
     /// <summary>Waits until a partition may have messages, the assignment changes or the timeout elapses.</summary>
     /// <returns>The partitions to poll, or null for all.</returns>
-    private async ValueTask<IReadOnlyList<Source>?> ListenAsync(PollRequest request, Sources sources, ConsumerLeaseLimit? limit, TimeSpan left, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<Source>?> ListenAsync(
+        PollRequest request,
+        Sources sources,
+        ConsumerLeaseLimit? limit,
+        TimeSpan left,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bool looksAgain = sources.MayGrow || limit is { IsFull: true } || sources.Partitions.Count > MaxListened || sources.Partitions.Any(source => unresponsive.Contains(source.Partition));
+        bool looksAgain =
+            sources.MayGrow
+            || limit is { IsFull: true }
+            || sources.Partitions.Count > MaxListened
+            || sources.Partitions.Any(source => unresponsive.Contains(source.Partition));
         TimeSpan wait = looksAgain && left > RecheckInterval ? RecheckInterval : left;
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         TaskCompletionSource any = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -240,7 +327,13 @@ internal sealed partial class GroupRequests
         {
             Source source = sources.Partitions[(first + i) % sources.Partitions.Count];
             LeaseRequest lease = sources.LeaseOf(source, request);
-            lease = limit is not null && LeaderOf(source.Partition) is { } leader ? lease with { MaxInFlight = limit.WakeThresholdFor(leader) } : lease;
+            lease =
+                limit is not null && LeaderOf(source.Partition) is { } leader
+                    ? lease with
+                    {
+                        MaxInFlight = limit.WakeThresholdFor(leader),
+                    }
+                    : lease;
             // waiting on a partition that polls skip would cause a busy loop
             if (lease.MaxInFlight > 0 && !unresponsive.Contains(source.Partition))
             {
@@ -259,7 +352,13 @@ internal sealed partial class GroupRequests
         return looksAgain || ready.Count == 0 ? null : ready;
     }
 
-    private async Task ListenAsync(Source source, PartitionOperation query, List<Source> ready, TaskCompletionSource any, CancellationToken cancellationToken)
+    private async Task ListenAsync(
+        Source source,
+        PartitionOperation query,
+        List<Source> ready,
+        TaskCompletionSource any,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -280,7 +379,10 @@ internal sealed partial class GroupRequests
         }
     }
 
-    private UnixMillis AddedAt(TopicPartition partition) => metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Origin is { } origin ? origin.AddedAt : UnixMillis.None;
+    private UnixMillis AddedAt(TopicPartition partition) =>
+        metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Origin is { } origin
+            ? origin.AddedAt
+            : UnixMillis.None;
 
     private string NameOf(TopicId topic) => metadata.Image.TryGetTopic(topic, out TopicImage? image) ? image.Name : topic.ToString();
 
@@ -315,21 +417,39 @@ internal sealed partial class GroupRequests
         /// <summary>Returns whether the caller's partitions and the pause state are unchanged.</summary>
         public bool AreStill(GroupImage now) =>
             now.Version == Group.Version
-            || (now.IsPaused == Group.IsPaused
-                && (Member == 0
-                    || (now.TryGetMember(Member, out _) && now.PartitionsOf(Member).Assigned.SequenceEqual(Partitions.Select(static source => source.Partition)))));
+            || (
+                now.IsPaused == Group.IsPaused
+                && (
+                    Member == 0
+                    || (
+                        now.TryGetMember(Member, out _)
+                        && now.PartitionsOf(Member).Assigned.SequenceEqual(Partitions.Select(static source => source.Partition))
+                    )
+                )
+            );
 
         public LeaseRequest LeaseOf(Source source, PollRequest request) =>
-            new(Group.Id, source.Epoch, GroupPosition.StartOf(Group, source.AddedAt), request.MaxMessages, request.MaxBytes, MaxInFlight,
-                IsExclusive ? Visibility : request.Visibility ?? Visibility, request.Consumer)
+            new(
+                Group.Id,
+                source.Epoch,
+                GroupPosition.StartOf(Group, source.AddedAt),
+                request.MaxMessages,
+                request.MaxBytes,
+                MaxInFlight,
+                IsExclusive ? Visibility : request.Visibility ?? Visibility,
+                request.Consumer
+            )
             {
                 Order = Group.Order,
                 Received = !IsExclusive ? null : request.Received?.Of(source.Partition) ?? (IsResumed ? 0 : null),
             };
 
-        public PollResult ToResult(List<PolledPartition> found, ReceivedDeliveries? before) => new(found)
-        {
-            Received = IsExclusive ? (before ?? ReceivedDeliveries.Nothing).With(found, Partitions.Select(static source => source.Partition)) : ReceivedDeliveries.Nothing,
-        };
+        public PollResult ToResult(List<PolledPartition> found, ReceivedDeliveries? before) =>
+            new(found)
+            {
+                Received = IsExclusive
+                    ? (before ?? ReceivedDeliveries.Nothing).With(found, Partitions.Select(static source => source.Partition))
+                    : ReceivedDeliveries.Nothing,
+            };
     }
 }

@@ -28,24 +28,36 @@ internal sealed partial class GroupRequests
             bool mayCommit = group.Type == GroupType.Shared || owner.Member == member;
             if (!mayCommit)
             {
-                return new Error(ErrorCode.FencedMember, owner.IsUnassigned
-                    ? $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} is not assigned to {request.Member?.Member ?? "a client outside the group"}"
-                    : $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} was reassigned to "
-                        + $"another member in epoch {owner.Epoch}");
+                return new Error(
+                    ErrorCode.FencedMember,
+                    owner.IsUnassigned
+                        ? $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} is not assigned to {request.Member?.Member ?? "a client outside the group"}"
+                        : $"partition {position.Partition.Partition} of topic {NameOf(position.Partition.Topic)} was reassigned to "
+                            + $"another member in epoch {owner.Epoch}"
+                );
             }
 
             int epoch = request.Member is null ? EpochOf(group) : owner.Epoch;
-            using OperationReply reply = await routes.OperateAsync(position.Partition, new PositionOperation(group.Id, epoch, position.Next, IsReset: false).ToOperation().In(request.Transaction), cancellationToken);
+            using OperationReply reply = await routes.OperateAsync(
+                position.Partition,
+                new PositionOperation(group.Id, epoch, position.Next, IsReset: false).ToOperation().In(request.Transaction),
+                cancellationToken
+            );
             if (reply.Error.Code != ErrorCode.None)
             {
                 return reply.Error;
             }
         }
 
-        return request.ConfirmsOwner ? await membership.ConfirmOwnersAsync(group, request.Positions.Select(static position => position.Partition), cancellationToken) : default;
+        return request.ConfirmsOwner
+            ? await membership.ConfirmOwnersAsync(group, request.Positions.Select(static position => position.Partition), cancellationToken)
+            : default;
     }
 
-    public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(ResetOffsetsRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
+        ResetOffsetsRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error))
         {
@@ -59,18 +71,26 @@ internal sealed partial class GroupRequests
 
         if (group.Members.Count > 0 && !request.IsDryRun && request.Planned is null)
         {
-            return new Error(ErrorCode.GroupNotEmpty,
+            return new Error(
+                ErrorCode.GroupNotEmpty,
                 $"group {group.Name} has {group.Members.Count} members: stop them first, or send the plan from a dry run to reset the "
-                + "offsets while they run");
+                    + "offsets while they run"
+            );
         }
 
         if (request.Planned is { } planned && !request.IsDryRun)
         {
-            return await WhilePausedAsync(group, () => ResetAsPlannedAsync(group, topic, planned, request.By, cancellationToken), cancellationToken);
+            return await WhilePausedAsync(
+                group,
+                () => ResetAsPlannedAsync(group, topic, planned, request.By, cancellationToken),
+                cancellationToken
+            );
         }
 
         List<(TopicPartition Partition, PositionChange Change)> changes = [];
-        foreach (TopicPartition partition in Partitions(topic).Where(one => request.Partition is null || one.Partition == request.Partition))
+        foreach (
+            TopicPartition partition in Partitions(topic).Where(one => request.Partition is null || one.Partition == request.Partition)
+        )
         {
             Result<GroupPartition> now = await DescribePartitionAsync(group, topic.Name, partition, cancellationToken);
             Result<Offset> to = now.IsOk ? await TargetAsync(request.Target, partition, now.Value, cancellationToken) : now.Error;
@@ -100,10 +120,17 @@ internal sealed partial class GroupRequests
             return error;
         }
 
-        return membership.Describe(image) with { Partitions = await PartitionsOfAsync(image, cancellationToken) };
+        return membership.Describe(image) with
+        {
+            Partitions = await PartitionsOfAsync(image, cancellationToken),
+        };
     }
 
-    public async ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
+    public async ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(
+        string group,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error))
         {
@@ -114,7 +141,11 @@ internal sealed partial class GroupRequests
         foreach (TopicPartition[] some in partitions.Chunk(MaxConcurrentQueries))
         {
             Result<GroupPartition>[] stands = new Result<GroupPartition>[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => stands[i] = await DescribePartitionAsync(image, string.Empty, partition, cancellationToken)));
+            await TaskWaiting.AllAsync(
+                some.Select(
+                    async (partition, i) => stands[i] = await DescribePartitionAsync(image, string.Empty, partition, cancellationToken)
+                )
+            );
             foreach (Result<GroupPartition> stand in stands)
             {
                 if (!stand.TryGet(out GroupPartition? known, out error))
@@ -122,7 +153,9 @@ internal sealed partial class GroupRequests
                     return error;
                 }
 
-                positions.Add(new CommittedPosition(known.Partition, known.Committed) { Done = known.Done, IsUndecided = known.IsUndecided });
+                positions.Add(
+                    new CommittedPosition(known.Partition, known.Committed) { Done = known.Done, IsUndecided = known.IsUndecided }
+                );
             }
         }
 
@@ -130,7 +163,12 @@ internal sealed partial class GroupRequests
     }
 
     /// <param name="group">Null describes a group that has consumed nothing.</param>
-    private async ValueTask<Result<GroupPartition>> DescribePartitionAsync(GroupImage? group, string topic, TopicPartition partition, CancellationToken cancellationToken)
+    private async ValueTask<Result<GroupPartition>> DescribePartitionAsync(
+        GroupImage? group,
+        string topic,
+        TopicPartition partition,
+        CancellationToken cancellationToken
+    )
     {
         using OperationReply reply = await routes.OperateAsync(partition, GroupQuery.Describe(group?.Id ?? default), cancellationToken);
         if (reply.Error.Code != ErrorCode.None)
@@ -140,8 +178,10 @@ internal sealed partial class GroupRequests
 
         if (PositionReply.Read(reply.Body.Span) is not { } stand)
         {
-            return new Error(ErrorCode.Internal,
-                $"the leader of {partition} returned an unexpected response to a request for group offsets");
+            return new Error(
+                ErrorCode.Internal,
+                $"the leader of {partition} returned an unexpected response to a request for group offsets"
+            );
         }
 
         bool startsAtEnd = group is not null && GroupPosition.StartOf(group, AddedAt(partition)) == GroupStart.Latest;
@@ -151,7 +191,17 @@ internal sealed partial class GroupRequests
         }
 
         long age = stand.OldestAt.IsNone ? 0 : Math.Max(0, UnixMillis.From(time).Value - stand.OldestAt.Value);
-        return new GroupPartition(topic, partition, group is null ? null : MemberOf(group, partition), stand.Committed, stand.End, stand.Lag, age, stand.InFlight, default)
+        return new GroupPartition(
+            topic,
+            partition,
+            group is null ? null : MemberOf(group, partition),
+            stand.Committed,
+            stand.End,
+            stand.Lag,
+            age,
+            stand.InFlight,
+            default
+        )
         {
             DeadLetterError = stand.DeadLetterError.Length > 0 ? stand.DeadLetterError : null,
             IsUndecided = stand.IsUndecided,
@@ -159,7 +209,12 @@ internal sealed partial class GroupRequests
         };
     }
 
-    private async ValueTask<Result<Offset>> TargetAsync(ResetTarget target, TopicPartition partition, GroupPartition now, CancellationToken cancellationToken)
+    private async ValueTask<Result<Offset>> TargetAsync(
+        ResetTarget target,
+        TopicPartition partition,
+        GroupPartition now,
+        CancellationToken cancellationToken
+    )
     {
         Result<PartitionOffsets> range = await routes.OffsetsAsync(partition, cancellationToken);
         if (!range.TryGet(out PartitionOffsets offsets, out Error error))
@@ -178,10 +233,17 @@ internal sealed partial class GroupRequests
             case ResetTarget.ToOffset(Offset offset) when offset >= offsets.LogStart && offset <= offsets.HighWatermark:
                 return offset;
             case ResetTarget.ToOffset(Offset offset):
-                return new Error(ErrorCode.OffsetOutOfRange, $"offset {offset} of partition {partition.Partition} is outside [{offsets.LogStart}, {offsets.HighWatermark}]");
+                return new Error(
+                    ErrorCode.OffsetOutOfRange,
+                    $"offset {offset} of partition {partition.Partition} is outside [{offsets.LogStart}, {offsets.HighWatermark}]"
+                );
             case ResetTarget.ToTime(UnixMillis instant):
                 Result<Offset> found = await routes.OffsetForTimeAsync(partition, instant, cancellationToken);
-                return found.TryGet(out Offset at, out error) ? at.IsNone ? offsets.LastStable : at : error;
+                return found.TryGet(out Offset at, out error)
+                    ? at.IsNone
+                        ? offsets.LastStable
+                        : at
+                    : error;
             default:
                 throw new InvariantViolationException($"reset target {target.GetType().Name} has no rule for {now.Partition}");
         }
@@ -194,7 +256,10 @@ internal sealed partial class GroupRequests
     {
         if (request.Member is { } member)
         {
-            return (await membership.FindMemberAsync(request.Group, member, cancellationToken)).TryGet(out GroupMember found, out Error unknown)
+            return (await membership.FindMemberAsync(request.Group, member, cancellationToken)).TryGet(
+                out GroupMember found,
+                out Error unknown
+            )
                 ? new Committer(found.Group, found.Member.Id.Number)
                 : unknown;
         }
@@ -207,7 +272,14 @@ internal sealed partial class GroupRequests
                 return wrong; // do not create a group for a mistyped offset
             }
 
-            known = await membership.EnsureExistsAsync(request.Group, request.Type, GroupStart.Earliest, Assignor.Sticky, null, cancellationToken);
+            known = await membership.EnsureExistsAsync(
+                request.Group,
+                request.Type,
+                GroupStart.Earliest,
+                Assignor.Sticky,
+                null,
+                cancellationToken
+            );
         }
 
         if (!known.TryGet(out GroupImage? group, out Error error))
@@ -247,7 +319,9 @@ internal sealed partial class GroupRequests
     private static int EpochOf(GroupImage group) => group.Type == GroupType.Shared ? 0 : group.Epoch;
 
     private static string? MemberOf(GroupImage group, TopicPartition partition) =>
-        group.OwnerOf(partition) is { IsUnassigned: false } owner && group.TryGetMember(owner.Member, out MemberImage? member) ? member.Id.ToString() : null;
+        group.OwnerOf(partition) is { IsUnassigned: false } owner && group.TryGetMember(owner.Member, out MemberImage? member)
+            ? member.Id.ToString()
+            : null;
 
     /// <param name="Member">0 for a non-member committing to an empty group.</param>
     private readonly record struct Committer(GroupImage Group, int Member);

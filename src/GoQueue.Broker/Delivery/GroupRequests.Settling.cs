@@ -24,8 +24,10 @@ internal sealed partial class GroupRequests
         {
             if (request.Receipts[i] is not { } receipt)
             {
-                outcomes[i] = new SettleOutcome(new Error(ErrorCode.UnknownReceipt,
-                    "the receipt is malformed: send the receipt from the poll response unchanged"), UnixMillis.None);
+                outcomes[i] = new SettleOutcome(
+                    new Error(ErrorCode.UnknownReceipt, "the receipt is malformed: send the receipt from the poll response unchanged"),
+                    UnixMillis.None
+                );
                 continue;
             }
 
@@ -41,26 +43,49 @@ internal sealed partial class GroupRequests
         return outcomes;
     }
 
-    private async Task SettleAsync(SettleRequest request, GroupImage group, TopicPartition partition, List<int> places, SettleOutcome[] outcomes)
+    private async Task SettleAsync(
+        SettleRequest request,
+        GroupImage group,
+        TopicPartition partition,
+        List<int> places,
+        SettleOutcome[] outcomes
+    )
     {
-        SettleOperation operation = new(group.Id, group.Name, request.Settlement, request.Delay, request.Reason, places.ConvertAll(i => request.Receipts[i]!.Value));
+        SettleOperation operation = new(
+            group.Id,
+            group.Name,
+            request.Settlement,
+            request.Delay,
+            request.Reason,
+            places.ConvertAll(i => request.Receipts[i]!.Value)
+        );
 
         // Not cancellable: the caller would not know the outcome.
-        using OperationReply reply = await routes.OperateAsync(partition, operation.ToOperation().In(request.Transaction), CancellationToken.None);
+        using OperationReply reply = await routes.OperateAsync(
+            partition,
+            operation.ToOperation().In(request.Transaction),
+            CancellationToken.None
+        );
         SettleOutcome[]? settled = reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span) : null;
         for (int i = 0; i < places.Count; i++)
         {
-            outcomes[places[i]] = settled?.Length == places.Count ? settled[i] : new SettleOutcome(ToSettleError(reply.Error, partition), UnixMillis.None);
+            outcomes[places[i]] =
+                settled?.Length == places.Count ? settled[i] : new SettleOutcome(ToSettleError(reply.Error, partition), UnixMillis.None);
         }
     }
 
     /// <summary>Maps a leader's error for the caller. A receipt for a missing topic or partition becomes UnknownReceipt.</summary>
-    private static Error ToSettleError(Error error, TopicPartition partition) => error.Code switch
-    {
-        ErrorCode.None => new Error(ErrorCode.Internal,
-            $"the leader of {partition} returned an unexpected response to a request to settle messages"),
-        ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(ErrorCode.UnknownReceipt,
-            $"the receipt refers to messages that were never delivered to this group: {error.Detail}"),
-        _ => error,
-    };
+    private static Error ToSettleError(Error error, TopicPartition partition) =>
+        error.Code switch
+        {
+            ErrorCode.None => new Error(
+                ErrorCode.Internal,
+                $"the leader of {partition} returned an unexpected response to a request to settle messages"
+            ),
+            ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(
+                ErrorCode.UnknownReceipt,
+                $"the receipt refers to messages that were never delivered to this group: {error.Detail}"
+            ),
+            _ => error,
+        };
 }

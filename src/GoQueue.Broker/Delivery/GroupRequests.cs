@@ -18,22 +18,39 @@ namespace GoQueue.Broker.Delivery;
 /// </summary>
 /// <param name="traces">Null if tracing is disabled.</param>
 /// <param name="rankOf">Ranks partitions; polls visit lower ranks first.</param>
-internal sealed partial class GroupRequests(GroupMembership membership, IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TraceBuffer? traces, Func<TopicPartition, GroupId, int> rankOf) : IGroupRequests
+internal sealed partial class GroupRequests(
+    GroupMembership membership,
+    IPartitionRoutes routes,
+    IMetadataLog metadata,
+    TimeProvider time,
+    TraceBuffer? traces,
+    Func<TopicPartition, GroupId, int> rankOf
+) : IGroupRequests
 {
     /// <summary>Maximum concurrent queries when querying all partitions.</summary>
     private const int MaxConcurrentQueries = 64;
 
-    public ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken) => membership.JoinAsync(request, cancellationToken);
+    public ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken) =>
+        membership.JoinAsync(request, cancellationToken);
 
-    public ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken) => membership.HeartbeatAsync(request, cancellationToken);
+    public ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken) =>
+        membership.HeartbeatAsync(request, cancellationToken);
 
-    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => membership.StepAsync(group, member, roundStep, cancellationToken);
+    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(
+        string group,
+        string member,
+        RoundStep roundStep,
+        CancellationToken cancellationToken
+    ) => membership.StepAsync(group, member, roundStep, cancellationToken);
 
-    public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) => membership.LeaveAsync(group, member, cancellationToken);
+    public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) =>
+        membership.LeaveAsync(group, member, cancellationToken);
 
-    public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) => new(membership.List().ToArray());
+    public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) =>
+        new(membership.List().ToArray());
 
-    public ValueTask<Error> PauseAsync(string group, bool isPaused, CancellationToken cancellationToken) => membership.PauseAsync(group, isPaused, cancellationToken);
+    public ValueTask<Error> PauseAsync(string group, bool isPaused, CancellationToken cancellationToken) =>
+        membership.PauseAsync(group, isPaused, cancellationToken);
 
     public async ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken)
     {
@@ -65,7 +82,9 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
         foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(MaxConcurrentQueries))
         {
             bool[] repeats = new bool[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) => repeats[i] = await WouldRedeliverAsync(group.Id, partition, cancellationToken)));
+            await TaskWaiting.AllAsync(
+                some.Select(async (partition, i) => repeats[i] = await WouldRedeliverAsync(group.Id, partition, cancellationToken))
+            );
             if (repeats.Contains(true))
             {
                 return true;
@@ -103,13 +122,20 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
         foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : MaxConcurrentQueries))
         {
             GroupPartition[] stands = new GroupPartition[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) =>
-            {
-                string topic = NameOf(partition.Topic);
-                stands[i] = (await DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(out GroupPartition? known, out Error reason)
-                    ? known
-                    : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, reason);
-            }));
+            await TaskWaiting.AllAsync(
+                some.Select(
+                    async (partition, i) =>
+                    {
+                        string topic = NameOf(partition.Topic);
+                        stands[i] = (await DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(
+                            out GroupPartition? known,
+                            out Error reason
+                        )
+                            ? known
+                            : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, reason);
+                    }
+                )
+            );
             all.AddRange(stands);
         }
 
@@ -121,8 +147,11 @@ internal sealed partial class GroupRequests(GroupMembership membership, IPartiti
     /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>
     private static bool MayRead(GroupImage group, IGrouping<string, GroupPartition> topic) =>
         topic.Any(static one => !one.Committed.IsNone)
-        || (TenantName.Of(topic.Key) == TenantName.Of(group.Name)
-            && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)));
+        || (
+            TenantName.Of(topic.Key) == TenantName.Of(group.Name)
+            && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
+        );
 
-    private static IEnumerable<TopicPartition> Partitions(TopicImage topic) => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index));
+    private static IEnumerable<TopicPartition> Partitions(TopicImage topic) =>
+        topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index));
 }

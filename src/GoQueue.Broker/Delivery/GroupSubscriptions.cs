@@ -43,11 +43,16 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
         Prune();
         foreach ((TopicPartition Partition, LeaseRequest Lease)[] some in missing.Chunk(MaxConcurrentOpens))
         {
-            await TaskWaiting.AllAsync(some.Select(async one =>
-            {
-                using OperationReply reply =
-                    await routes.OperateAsync(one.Partition, one.Lease.ToWait(TimeSpan.Zero), CancellationToken.None);
-            }));
+            await TaskWaiting.AllAsync(
+                some.Select(async one =>
+                {
+                    using OperationReply reply = await routes.OperateAsync(
+                        one.Partition,
+                        one.Lease.ToWait(TimeSpan.Zero),
+                        CancellationToken.None
+                    );
+                })
+            );
         }
     }
 

@@ -23,7 +23,9 @@ internal static class LaneTable
     public static int RankOf(ILeaderPartition partition, Func<PriorityLane, Offset> nextOf)
     {
         Offset end = partition.StableEnd;
-        int urgent = partition.Lanes.IsUsed ? Array.FindIndex(LaneShares.Order, 0, UsualRank, lane => partition.Lanes.NextOf(lane, nextOf(lane), end) < end) : UsualRank;
+        int urgent = partition.Lanes.IsUsed
+            ? Array.FindIndex(LaneShares.Order, 0, UsualRank, lane => partition.Lanes.NextOf(lane, nextOf(lane), end) < end)
+            : UsualRank;
         return urgent < 0 ? UsualRank : urgent;
     }
 
@@ -32,8 +34,11 @@ internal static class LaneTable
     {
         Offset start = partition.LogStart;
         Offset end = partition.StableEnd;
-        Result<(GroupId Group, GroupCursor Cursor, long[] Unsettled)[]> seen = await partition.InspectAsync(state => state.Cursors.All
-            .Select(one => (one.Key, one.Value, Count(state, new OffsetRange(Offset.Max(start, one.Value.Start), end)))).ToArray());
+        Result<(GroupId Group, GroupCursor Cursor, long[] Unsettled)[]> seen = await partition.InspectAsync(state =>
+            state
+                .Cursors.All.Select(one => (one.Key, one.Value, Count(state, new OffsetRange(Offset.Max(start, one.Value.Start), end))))
+                .ToArray()
+        );
         if (!seen.TryGet(out (GroupId Group, GroupCursor Cursor, long[] Unsettled)[]? groups, out Error failed))
         {
             return OperationReply.Refused(failed);
@@ -44,7 +49,10 @@ internal static class LaneTable
         {
             foreach (OffsetRange[] some in cursor.Settled.Where(range => range.End > start && range.First < end).Chunk(RangesInTurn))
             {
-                Result<long[][]> settled = await partition.InspectAsync(state => some.Select(range => Count(state, new OffsetRange(Offset.Max(start, range.First), Offset.Min(end, range.End)))).ToArray());
+                Result<long[][]> settled = await partition.InspectAsync(state =>
+                    some.Select(range => Count(state, new OffsetRange(Offset.Max(start, range.First), Offset.Min(end, range.End))))
+                        .ToArray()
+                );
                 if (!settled.IsOk)
                 {
                     return OperationReply.Refused(settled.Error);
@@ -57,7 +65,14 @@ internal static class LaneTable
             }
 
             GroupDelivery? delivery = deliveryOf(group);
-            stats.Add((group, Array.ConvertAll(LaneShares.Order, lane => delivery?.StatsOf(lane, unsettled[(int)lane]) ?? new LaneStats(lane, Math.Max(0, unsettled[(int)lane]), 0, 0))));
+            stats.Add(
+                (
+                    group,
+                    Array.ConvertAll(LaneShares.Order, lane =>
+                        delivery?.StatsOf(lane, unsettled[(int)lane]) ?? new LaneStats(lane, Math.Max(0, unsettled[(int)lane]), 0, 0)
+                    )
+                )
+            );
         }
 
         if (stats.Count == 0)
@@ -78,7 +93,9 @@ internal static class LaneTable
     private static long[] Count(PartitionState state, OffsetRange range)
     {
         long[] messages = new long[5];
-        Array.ForEach(LaneShares.Order, lane => messages[(int)lane] = state.Lanes.Count(lane, range.First, range.End, state.Cursors.CountMessages));
+        Array.ForEach(LaneShares.Order, lane =>
+            messages[(int)lane] = state.Lanes.Count(lane, range.First, range.End, state.Cursors.CountMessages)
+        );
         return messages;
     }
 }

@@ -15,7 +15,12 @@ internal static class ResetTraceEvents
     /// <param name="by">The user or address that requested the reset.</param>
     public static void Reset(this TraceBuffer traces, GroupId group, TopicPartition partition, GroupMessages before, Offset to, string? by)
     {
-        PendingTraceEvent pendingTraceEvent = new(TraceStep.Skipped, partition, default, 0, traces.Now) { IsForced = true, Group = group, By = by is { Length: > MaxNameLength } ? by[..MaxNameLength] : by };
+        PendingTraceEvent pendingTraceEvent = new(TraceStep.Skipped, partition, default, 0, traces.Now)
+        {
+            IsForced = true,
+            Group = group,
+            By = by is { Length: > MaxNameLength } ? by[..MaxNameLength] : by,
+        };
         Offset from = Offset.Max(before.Start, default);
         if (to < from)
         {

@@ -13,13 +13,15 @@ internal static class RetryBackoff
     private const int MaxDoublings = 20;
 
     /// <param name="failures">1 or more.</param>
-    public static TimeSpan After(TopicSettings topic, int failures, Offset message) => After(topic, topic.RetryBackoffMillis, failures, message);
+    public static TimeSpan After(TopicSettings topic, int failures, Offset message) =>
+        After(topic, topic.RetryBackoffMillis, failures, message);
 
     /// <summary>
     /// Returns the backoff for a message that could not be dead-lettered. Enforces a minimum, to avoid a redelivery loop on topics without
     /// backoff.
     /// </summary>
-    public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) => After(topic, Math.Max(topic.RetryBackoffMillis, MinFinalBackoffMillis), failures, message);
+    public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) =>
+        After(topic, Math.Max(topic.RetryBackoffMillis, MinFinalBackoffMillis), failures, message);
 
     private static TimeSpan After(TopicSettings topic, double first, int failures, Offset message)
     {

@@ -23,7 +23,8 @@ internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes>
                 return false;
             }
 
-            using OperationReply reply = await routes().OperateAsync(partition, new UnsettledQuery(group, origin.End).ToOperation(), CancellationToken.None);
+            using OperationReply reply = await routes()
+                .OperateAsync(partition, new UnsettledQuery(group, origin.End).ToOperation(), CancellationToken.None);
             if (reply.Error.Code != ErrorCode.None || UnsettledQuery.ReadReply(reply.Body.Span) != 0)
             {
                 return false;

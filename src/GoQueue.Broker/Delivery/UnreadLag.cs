@@ -23,12 +23,18 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
 
     /// <param name="read">The partitions led by this node in which a group has a committed offset.</param>
     public async Task<List<(string Group, string Topic, long Messages)>> CountAsync(
-        MetadataImage image, List<(GroupId Group, TopicPartition Partition)> read, CancellationToken cancellationToken)
+        MetadataImage image,
+        List<(GroupId Group, TopicPartition Partition)> read,
+        CancellationToken cancellationToken
+    )
     {
-        ILookup<(GroupId Group, TopicId Topic), PartitionIndex> local =
-            read.ToLookup(static one => (one.Group, one.Partition.Topic), static one => one.Partition.Partition);
-        IEnumerable<(GroupId Group, TopicId Topic)> subscribed =
-            image.Groups.SelectMany(static group => group.Topics.Select(topic => (group.Id, topic.Id)));
+        ILookup<(GroupId Group, TopicId Topic), PartitionIndex> local = read.ToLookup(
+            static one => (one.Group, one.Partition.Topic),
+            static one => one.Partition.Partition
+        );
+        IEnumerable<(GroupId Group, TopicId Topic)> subscribed = image.Groups.SelectMany(static group =>
+            group.Topics.Select(topic => (group.Id, topic.Id))
+        );
         List<(string, string, long)> lags = [];
         HashSet<(GroupId, TopicId, int)> stillComplete = [];
         foreach ((GroupId groupId, TopicId topicId) in subscribed.Union(local.Select(static one => one.Key)))
@@ -59,7 +65,11 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
 
     /// <summary>The count is null when another node reports it.</summary>
     private async Task<(long? Messages, bool IsComplete)> CountAsync(
-        GroupImage group, TopicImage topic, HashSet<PartitionIndex> local, CancellationToken cancellationToken)
+        GroupImage group,
+        TopicImage topic,
+        HashSet<PartitionIndex> local,
+        CancellationToken cancellationToken
+    )
     {
         bool isSubscribed = group.Topics.Any(one => one.Id == topic.Id);
         if (isSubscribed && !routes.LeadsHere(new TopicPartition(topic.Id, new PartitionIndex(0))))
@@ -74,12 +84,16 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
         foreach (PartitionImage[] some in others.Chunk(MaxConcurrentQueries))
         {
             PositionReply?[] replies = new PositionReply?[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (partition, i) =>
-            {
-                TopicPartition id = new(topic.Id, partition.Index);
-                using OperationReply reply = await routes.OperateAsync(id, GroupQuery.Describe(group.Id), cancellationToken);
-                replies[i] = reply.Error.Code == ErrorCode.None ? PositionReply.Read(reply.Body.Span) : null;
-            }));
+            await TaskWaiting.AllAsync(
+                some.Select(
+                    async (partition, i) =>
+                    {
+                        TopicPartition id = new(topic.Id, partition.Index);
+                        using OperationReply reply = await routes.OperateAsync(id, GroupQuery.Describe(group.Id), cancellationToken);
+                        replies[i] = reply.Error.Code == ErrorCode.None ? PositionReply.Read(reply.Body.Span) : null;
+                    }
+                )
+            );
             foreach ((PartitionImage partition, PositionReply? reply) in some.Zip(replies))
             {
                 if (reply is { Committed.IsNone: false })

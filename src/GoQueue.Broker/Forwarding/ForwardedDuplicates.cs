@@ -44,7 +44,10 @@ internal static class ForwardedDuplicates
         {
             ReadOnlySpan<byte> one = from.Slice(i * Size, Size);
             repeats[i] = new DeduplicatedMessage(
-                BinaryPrimitives.ReadInt32LittleEndian(one), new Offset(BinaryPrimitives.ReadInt64LittleEndian(one[4..])), new UnixMillis(BinaryPrimitives.ReadInt64LittleEndian(one[12..])));
+                BinaryPrimitives.ReadInt32LittleEndian(one),
+                new Offset(BinaryPrimitives.ReadInt64LittleEndian(one[4..])),
+                new UnixMillis(BinaryPrimitives.ReadInt64LittleEndian(one[12..]))
+            );
         }
 
         return repeats;

@@ -28,7 +28,16 @@ internal enum ForwardedCall : byte
 /// <param name="WaitMillis">The long-poll time of a fetch or an operation.</param>
 /// <param name="LastEpoch">For a fetch, the leader epoch that the reader saw for the preceding record; -1 if not given.</param>
 internal readonly record struct ForwardedMessage(
-    ForwardedCall Call, TopicPartition Partition, long MetadataVersion, string TraceParent, Acks Acks = Acks.All, long Position = 0, int MaxBytes = 0, int WaitMillis = 0, int LastEpoch = -1)
+    ForwardedCall Call,
+    TopicPartition Partition,
+    long MetadataVersion,
+    string TraceParent,
+    Acks Acks = Acks.All,
+    long Position = 0,
+    int MaxBytes = 0,
+    int WaitMillis = 0,
+    int LastEpoch = -1
+)
 {
     private const byte Version = 1;
     private const byte FetchVersion = 2; // version 1 has no epochs
@@ -75,7 +84,10 @@ internal readonly record struct ForwardedMessage(
         headBytes = 0;
         if (from.Length > 0 && from[0] is not (Version or FetchVersion))
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"a forwarded request has version {from[0]}; this node supports {Version} and {FetchVersion}");
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
+                $"a forwarded request has version {from[0]}; this node supports {Version} and {FetchVersion}"
+            );
         }
 
         bool hasEpoch = from.Length > 0 && from[0] == FetchVersion;
@@ -95,8 +107,15 @@ internal readonly record struct ForwardedMessage(
             BinaryPrimitives.ReadInt64LittleEndian(from[31..]),
             BinaryPrimitives.ReadInt32LittleEndian(from[39..]),
             BinaryPrimitives.ReadInt32LittleEndian(from[43..]),
-            hasEpoch ? BinaryPrimitives.ReadInt32LittleEndian(from[FixedSize..]) : -1);
-        bool fits = Enum.IsDefined(read.Call) && Enum.IsDefined(read.Acks) && read.Position >= 0 && read.MaxBytes >= 0 && read.WaitMillis >= 0 && read.LastEpoch >= -1
+            hasEpoch ? BinaryPrimitives.ReadInt32LittleEndian(from[FixedSize..]) : -1
+        );
+        bool fits =
+            Enum.IsDefined(read.Call)
+            && Enum.IsDefined(read.Acks)
+            && read.Position >= 0
+            && read.MaxBytes >= 0
+            && read.WaitMillis >= 0
+            && read.LastEpoch >= -1
             && (!hasEpoch || read.Call == ForwardedCall.Fetch);
         return fits ? read : new Error(ErrorCode.MalformedRequest, $"a forwarded request has fields that are out of range: {read}");
     }

@@ -12,7 +12,15 @@ namespace GoQueue.Broker.Forwarding;
 /// <param name="Second">The timestamp for a publish, otherwise the high watermark.</param>
 /// <param name="Third">For a fetch, the log start offset. For an offsets request, the high watermark minus the last stable offset.</param>
 /// <param name="LastEpoch">For a fetch, the leader epoch of the record before the next offset; -1 if unknown.</param>
-internal readonly record struct ForwardedReply(Error Error, long First, long Second, long Third, int Replicas, bool Flushed, int LastEpoch = -1)
+internal readonly record struct ForwardedReply(
+    Error Error,
+    long First,
+    long Second,
+    long Third,
+    int Replicas,
+    bool Flushed,
+    int LastEpoch = -1
+)
 {
     private const byte Version = 1;
     private const byte FetchVersion = 2; // stores the epoch in the replica count field
@@ -23,10 +31,20 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
         new(receipt.Error, receipt.BaseOffset.Value, receipt.Timestamp.Value, 0, receipt.Replicas, receipt.Flushed);
 
     public static ForwardedReply Of(FetchResult result) =>
-        new(result.Error, result.NextOffset.Value, result.HighWatermark.Value, result.LogStartOffset.Value, 0, false, result.LastEpoch.Value);
+        new(
+            result.Error,
+            result.NextOffset.Value,
+            result.HighWatermark.Value,
+            result.LogStartOffset.Value,
+            0,
+            false,
+            result.LastEpoch.Value
+        );
 
     public static ForwardedReply Of(Result<PartitionOffsets> result) =>
-        result.TryGet(out PartitionOffsets offsets, out Error error) ? new(default, offsets.LogStart.Value, offsets.HighWatermark.Value, offsets.HighWatermark - offsets.LastStable, 0, false) : Refused(error);
+        result.TryGet(out PartitionOffsets offsets, out Error error)
+            ? new(default, offsets.LogStart.Value, offsets.HighWatermark.Value, offsets.HighWatermark - offsets.LastStable, 0, false)
+            : Refused(error);
 
     public static ForwardedReply Of(Result<Offset> result) =>
         result.TryGet(out Offset offset, out Error error) ? new(default, offset.Value, 0, 0, 0, false) : Refused(error);
@@ -62,9 +80,16 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
     public static Result<ForwardedReply> Read(ReadOnlySpan<byte> from, out int headBytes)
     {
         headBytes = 0;
-        if (from.Length < FixedSize || from[0] is not (Version or FetchVersion) || from.Length < FixedSize + BinaryPrimitives.ReadUInt16LittleEndian(from[34..]))
+        if (
+            from.Length < FixedSize
+            || from[0] is not (Version or FetchVersion)
+            || from.Length < FixedSize + BinaryPrimitives.ReadUInt16LittleEndian(from[34..])
+        )
         {
-            return new Error(ErrorCode.Internal, $"the response to a forwarded request is malformed: {from.Length} bytes, version {(from.IsEmpty ? 0 : from[0])}");
+            return new Error(
+                ErrorCode.Internal,
+                $"the response to a forwarded request is malformed: {from.Length} bytes, version {(from.IsEmpty ? 0 : from[0])}"
+            );
         }
 
         headBytes = FixedSize + BinaryPrimitives.ReadUInt16LittleEndian(from[34..]);
@@ -82,6 +107,7 @@ internal readonly record struct ForwardedReply(Error Error, long First, long Sec
             BinaryPrimitives.ReadInt64LittleEndian(from[21..]),
             from[0] == Version ? BinaryPrimitives.ReadInt32LittleEndian(from[29..]) : 0,
             from[33] != 0,
-            from[0] == FetchVersion ? BinaryPrimitives.ReadInt32LittleEndian(from[29..]) : -1);
+            from[0] == FetchVersion ? BinaryPrimitives.ReadInt32LittleEndian(from[29..]) : -1
+        );
     }
 }

@@ -21,7 +21,13 @@ internal sealed class ForwardedRequests
     private readonly ForwardingMetrics metrics;
     private readonly InFlightLimiter inFlight;
 
-    private ForwardedRequests(IPartitionRequests here, IMetadataLog metadata, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
+    private ForwardedRequests(
+        IPartitionRequests here,
+        IMetadataLog metadata,
+        ForwardingOptions options,
+        TimeProvider time,
+        ForwardingMetrics metrics
+    )
     {
         this.here = here;
         this.metadata = metadata;
@@ -31,7 +37,14 @@ internal sealed class ForwardedRequests
     }
 
     /// <summary>Starts accepting forwarded requests.</summary>
-    public static void Serve(IPeerTransport peers, IPartitionRequests here, IMetadataLog metadata, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
+    public static void Serve(
+        IPeerTransport peers,
+        IPartitionRequests here,
+        IMetadataLog metadata,
+        ForwardingOptions options,
+        TimeProvider time,
+        ForwardingMetrics metrics
+    )
     {
         ForwardedRequests requests = new(here, metadata, options, time, metrics);
         peers.OnCall(PeerMessageKind.ForwardedPublish, requests.HandleAsync);
@@ -67,7 +80,12 @@ internal sealed class ForwardedRequests
         }
     }
 
-    private async ValueTask<(ForwardedReply Reply, IReadOnlyList<BufferSlice>? Body)> ServeAsync(ForwardedMessage message, SharedBuffer payload, int head, CancellationToken cancellationToken)
+    private async ValueTask<(ForwardedReply Reply, IReadOnlyList<BufferSlice>? Body)> ServeAsync(
+        ForwardedMessage message,
+        SharedBuffer payload,
+        int head,
+        CancellationToken cancellationToken
+    )
     {
         long known = metadata.Image.Version; // read before the attempt, so that a concurrent update triggers a retry
         switch (message.Call)
@@ -86,7 +104,12 @@ internal sealed class ForwardedRequests
                 }
 
             case ForwardedCall.Fetch:
-                FetchRequest request = new(message.Partition, new Offset(message.Position), message.MaxBytes, Bounded(TimeSpan.FromMilliseconds(message.WaitMillis)))
+                FetchRequest request = new(
+                    message.Partition,
+                    new Offset(message.Position),
+                    message.MaxBytes,
+                    Bounded(TimeSpan.FromMilliseconds(message.WaitMillis))
+                )
                 {
                     LastEpoch = message.LastEpoch >= 0 ? new LeaderEpoch(message.LastEpoch) : null,
                     MayReadUncommitted = message.Acks == Acks.None,
@@ -101,7 +124,10 @@ internal sealed class ForwardedRequests
                 return (ForwardedReply.Of(result), result.Slices); // its references go to the transport
 
             case ForwardedCall.Operation:
-                PartitionOperation operation = new((OperationKind)message.Position, payload.Memory[head..]) { MaxWait = Bounded(TimeSpan.FromMilliseconds(message.WaitMillis)) };
+                PartitionOperation operation = new((OperationKind)message.Position, payload.Memory[head..])
+                {
+                    MaxWait = Bounded(TimeSpan.FromMilliseconds(message.WaitMillis)),
+                };
                 OperationReply response = await here.OperateAsync(message.Partition, operation, cancellationToken);
                 if (await CatchUpForRetryAsync(message, known, response.Error.Code, cancellationToken))
                 {
@@ -132,15 +158,21 @@ internal sealed class ForwardedRequests
         }
     }
 
-    private ValueTask<Result<Offset>> FindAsync(in ForwardedMessage message, CancellationToken cancellationToken) => message.Call == ForwardedCall.LogStart
-        ? here.LogStartAsync(message.Partition, cancellationToken)
-        : here.OffsetForTimeAsync(message.Partition, new UnixMillis(message.Position), cancellationToken);
+    private ValueTask<Result<Offset>> FindAsync(in ForwardedMessage message, CancellationToken cancellationToken) =>
+        message.Call == ForwardedCall.LogStart
+            ? here.LogStartAsync(message.Partition, cancellationToken)
+            : here.OffsetForTimeAsync(message.Partition, new UnixMillis(message.Position), cancellationToken);
 
     /// <summary>
     /// After an error that stale metadata could cause, waits for the sender's metadata version. Returns true if the request should be
     /// retried.
     /// </summary>
-    private async ValueTask<bool> CatchUpForRetryAsync(ForwardedMessage message, long known, ErrorCode code, CancellationToken cancellationToken)
+    private async ValueTask<bool> CatchUpForRetryAsync(
+        ForwardedMessage message,
+        long known,
+        ErrorCode code,
+        CancellationToken cancellationToken
+    )
     {
         if (code is not (ErrorCode.NotLeader or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition) || known >= message.MetadataVersion)
         {
@@ -158,7 +190,8 @@ internal sealed class ForwardedRequests
 
             return true;
         }
-        catch (Exception late) when (late is ObjectDisposedException || (late is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception late)
+            when (late is ObjectDisposedException || (late is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return false;
         }

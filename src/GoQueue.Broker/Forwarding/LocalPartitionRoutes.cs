@@ -14,15 +14,21 @@ public sealed class LocalPartitionRoutes(IPartitionRequests here) : IPartitionRo
 
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request) => here.PublishAsync(request);
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => here.FetchAsync(request, cancellationToken);
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        here.FetchAsync(request, cancellationToken);
 
-    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) => here.OffsetsAsync(partition, cancellationToken);
+    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        here.OffsetsAsync(partition, cancellationToken);
 
-    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) => here.LogStartAsync(partition, cancellationToken);
+    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        here.LogStartAsync(partition, cancellationToken);
 
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
         here.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        here.OperateAsync(partition, operation, cancellationToken);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => here.OperateAsync(partition, operation, cancellationToken);
 }

@@ -35,12 +35,20 @@ public sealed class OrderedPublisher(IPartitionRoutes routes)
 
     /// <summary>The outer task completes when the batch is submitted, the inner task when its response arrives.</summary>
     private async Task<Task<PublishReceipt>> SubmitAsync(
-        Run run, Task<Task<PublishReceipt>>? previous, PublishRequest request, bool mustDrain)
+        Run run,
+        Task<Task<PublishReceipt>>? previous,
+        PublishRequest request,
+        bool mustDrain
+    )
     {
         Task<PublishReceipt>? earlier = previous is null ? null : await previous;
         run.IsLocal &= routes.LeadsHere(request.Partition);
-        if (earlier is not null && (mustDrain || !run.IsLocal || earlier.IsCompleted)
-            && await earlier is { IsOk: false } failed && ErrorCodes.IsRetriable(failed.Error.Code))
+        if (
+            earlier is not null
+            && (mustDrain || !run.IsLocal || earlier.IsCompleted)
+            && await earlier is { IsOk: false } failed
+            && ErrorCodes.IsRetriable(failed.Error.Code)
+        )
         {
             request.Batch.Release(); // storing this batch would put it ahead of the client's retry of the earlier one
             return earlier;

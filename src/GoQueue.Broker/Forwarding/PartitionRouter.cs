@@ -19,7 +19,8 @@ internal sealed class PartitionRouter(
     LeaderCalls calls,
     ForwardingOptions options,
     TimeProvider time,
-    ForwardingMetrics metrics) : IPartitionRoutes
+    ForwardingMetrics metrics
+) : IPartitionRoutes
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(400);
@@ -27,7 +28,12 @@ internal sealed class PartitionRouter(
     private readonly InFlightLimiter inFlight = new(options.MaxRequests, options.MaxBytes);
 
     /// <summary>Creates the router and starts serving forwarded requests. Without peers, returns local-only routes.</summary>
-    public static IPartitionRoutes Start(BrokerOptions options, BrokerEnvironment environment, IPartitionRequests here, IMetadataLog metadata)
+    public static IPartitionRoutes Start(
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        IPartitionRequests here,
+        IMetadataLog metadata
+    )
     {
         if (environment.Peers is not { } peers)
         {
@@ -36,7 +42,15 @@ internal sealed class PartitionRouter(
 
         ForwardingMetrics metrics = environment.Metrics.Forwarding;
         ForwardedRequests.Serve(peers, here, metadata, options.Forwarding, environment.Time, metrics);
-        return new PartitionRouter(options.Node, here, metadata, new LeaderCalls(peers, options.Forwarding, environment.Time, metrics), options.Forwarding, environment.Time, metrics);
+        return new PartitionRouter(
+            options.Node,
+            here,
+            metadata,
+            new LeaderCalls(peers, options.Forwarding, environment.Time, metrics),
+            options.Forwarding,
+            environment.Time,
+            metrics
+        );
     }
 
     public IPartitionRequests Local => here;
@@ -44,78 +58,97 @@ internal sealed class PartitionRouter(
     /// <summary>Whether the cluster has a single node, which needs no routing.</summary>
     private bool IsAlone => metadata.Image.Brokers.Count <= 1;
 
-    public bool LeadsHere(TopicPartition partition) => IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
+    public bool LeadsHere(TopicPartition partition) =>
+        IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
 
     public LeaderHint? LeaderOf(TopicPartition partition)
     {
         MetadataImage image = metadata.Image;
         return image.TryGetPartition(partition, out PartitionImage? found) && found.Leader is { } leader
-            ? new LeaderHint(leader, found.LeaderEpoch, image.TryGetBroker(leader, out BrokerImage? broker) && broker.Endpoints.Grpc.Port > 0 ? broker.Endpoints.Grpc : null)
+            ? new LeaderHint(
+                leader,
+                found.LeaderEpoch,
+                image.TryGetBroker(leader, out BrokerImage? broker) && broker.Endpoints.Grpc.Port > 0 ? broker.Endpoints.Grpc : null
+            )
             : null;
     }
 
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request) => IsAlone ? PublishHereAsync(request) : RouteAsync(request);
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => IsAlone
-        ? here.FetchAsync(request, cancellationToken)
-        : RouteAsync(
-            request.Partition,
-            size: 0,
-            mayRepeatUnknown: true,
-            () => here.FetchAsync(request, cancellationToken),
-            (leader, version) => calls.FetchAsync(leader, request, version, cancellationToken),
-            static result => result.Error,
-            error => LeaderCalls.FailedFetch(error, request.From),
-            cancellationToken);
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        IsAlone
+            ? here.FetchAsync(request, cancellationToken)
+            : RouteAsync(
+                request.Partition,
+                size: 0,
+                mayRepeatUnknown: true,
+                () => here.FetchAsync(request, cancellationToken),
+                (leader, version) => calls.FetchAsync(leader, request, version, cancellationToken),
+                static result => result.Error,
+                error => LeaderCalls.FailedFetch(error, request.From),
+                cancellationToken
+            );
 
-    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) => IsAlone
-        ? here.OffsetsAsync(partition, cancellationToken)
-        : RouteAsync(
-            partition,
-            size: 0,
-            mayRepeatUnknown: true,
-            () => here.OffsetsAsync(partition, cancellationToken),
-            (leader, version) => calls.OffsetsAsync(leader, partition, version, cancellationToken),
-            static result => result.Error,
-            static error => error,
-            cancellationToken);
+    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        IsAlone
+            ? here.OffsetsAsync(partition, cancellationToken)
+            : RouteAsync(
+                partition,
+                size: 0,
+                mayRepeatUnknown: true,
+                () => here.OffsetsAsync(partition, cancellationToken),
+                (leader, version) => calls.OffsetsAsync(leader, partition, version, cancellationToken),
+                static result => result.Error,
+                static error => error,
+                cancellationToken
+            );
 
-    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) => IsAlone
-        ? here.LogStartAsync(partition, cancellationToken)
-        : RouteAsync(
-            partition,
-            size: 0,
-            mayRepeatUnknown: true,
-            () => here.LogStartAsync(partition, cancellationToken),
-            (leader, version) => calls.LogStartAsync(leader, partition, version, cancellationToken),
-            static result => result.Error,
-            static error => error,
-            cancellationToken);
+    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        IsAlone
+            ? here.LogStartAsync(partition, cancellationToken)
+            : RouteAsync(
+                partition,
+                size: 0,
+                mayRepeatUnknown: true,
+                () => here.LogStartAsync(partition, cancellationToken),
+                (leader, version) => calls.LogStartAsync(leader, partition, version, cancellationToken),
+                static result => result.Error,
+                static error => error,
+                cancellationToken
+            );
 
-    public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) => IsAlone
-        ? here.OffsetForTimeAsync(partition, time, cancellationToken)
-        : RouteAsync(
-            partition,
-            size: 0,
-            mayRepeatUnknown: true,
-            () => here.OffsetForTimeAsync(partition, time, cancellationToken),
-            (leader, version) => calls.OffsetForTimeAsync(leader, partition, time, version, cancellationToken),
-            static result => result.Error,
-            static error => error,
-            cancellationToken);
+    public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
+        IsAlone
+            ? here.OffsetForTimeAsync(partition, time, cancellationToken)
+            : RouteAsync(
+                partition,
+                size: 0,
+                mayRepeatUnknown: true,
+                () => here.OffsetForTimeAsync(partition, time, cancellationToken),
+                (leader, version) => calls.OffsetForTimeAsync(leader, partition, time, version, cancellationToken),
+                static result => result.Error,
+                static error => error,
+                cancellationToken
+            );
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) => IsAlone
-        ? here.OperateAsync(partition, operation, cancellationToken)
-        : RouteAsync(
-            partition,
-            operation.Body.Length,
-            operation.IsIdempotent,
-            () => here.OperateAsync(partition, operation, cancellationToken),
-            (leader, version) => calls.OperateAsync(leader, partition, operation, version, cancellationToken),
-            static reply => reply.Error,
-            static error => OperationReply.Refused(error),
-            cancellationToken,
-            operation.Timeout is null ? null : TimeSpan.Zero);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) =>
+        IsAlone
+            ? here.OperateAsync(partition, operation, cancellationToken)
+            : RouteAsync(
+                partition,
+                operation.Body.Length,
+                operation.IsIdempotent,
+                () => here.OperateAsync(partition, operation, cancellationToken),
+                (leader, version) => calls.OperateAsync(leader, partition, operation, version, cancellationToken),
+                static reply => reply.Error,
+                static error => OperationReply.Refused(error),
+                cancellationToken,
+                operation.Timeout is null ? null : TimeSpan.Zero
+            );
 
     /// <summary>Publishes on a single-node cluster. Retries only if the partition is still opening.</summary>
     private ValueTask<PublishReceipt> PublishHereAsync(in PublishRequest request)
@@ -148,7 +181,8 @@ internal sealed class PartitionRouter(
             (leader, version) => calls.PublishAsync(leader, request, version),
             static receipt => receipt.Error,
             static error => PublishReceipt.Refused(error.Code, error.Detail),
-            CancellationToken.None);
+            CancellationToken.None
+        );
     }
 
     private async ValueTask<T> RouteAsync<T>(
@@ -160,7 +194,8 @@ internal sealed class PartitionRouter(
         Func<T, Error> errorOf,
         Func<Error, T> refuse,
         CancellationToken cancellationToken,
-        TimeSpan? leaderWait = null)
+        TimeSpan? leaderWait = null
+    )
     {
         long started = time.GetTimestamp();
         TimeSpan pause = InitialBackoff;
@@ -174,18 +209,31 @@ internal sealed class PartitionRouter(
                 bool isHere = !isKnown || partition!.Leader == self; // the local broker produces the error for an unknown partition
                 if (!isHere && !isCounted && !(isCounted = inFlight.TryEnter(size)))
                 {
-                    return refuse(new Error(ErrorCode.Overloaded,
-                        $"the limit of {options.MaxRequests} forwarded requests or {options.MaxBytes} forwarded bytes in flight is "
-                        + "reached (forwarding.*)"));
+                    return refuse(
+                        new Error(
+                            ErrorCode.Overloaded,
+                            $"the limit of {options.MaxRequests} forwarded requests or {options.MaxBytes} forwarded bytes in flight is "
+                                + "reached (forwarding.*)"
+                        )
+                    );
                 }
 
-                T result = isHere ? await serve()
+                T result =
+                    isHere ? await serve()
                     : partition!.Leader is { } leader ? await ask(leader, image.Version)
-                    : refuse(new Error(ErrorCode.NotLeader,
-                        $"partition {id.Partition} has no leader: none of its replicas {partition.Replicas} is both available and "
-                        + "known to have every committed record"));
-                if (!isKnown || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown) || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
-                    || (!isCounted && !(isCounted = inFlight.TryEnter(size))))
+                    : refuse(
+                        new Error(
+                            ErrorCode.NotLeader,
+                            $"partition {id.Partition} has no leader: none of its replicas {partition.Replicas} is both available and "
+                                + "known to have every committed record"
+                        )
+                    );
+                if (
+                    !isKnown
+                    || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown)
+                    || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
+                    || (!isCounted && !(isCounted = inFlight.TryEnter(size)))
+                )
                 {
                     return result;
                 }
@@ -210,19 +258,26 @@ internal sealed class PartitionRouter(
     }
 
     /// <summary>Returns whether the request is safe to retry and may succeed later or on another node.</summary>
-    private static bool CanRetry(ErrorCode code, bool isHere, bool mayRepeatUnknown) => code switch
-    {
-        ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch => true,
-        ErrorCode.OffsetNotAvailable => true, // a new leader whose followers have not fetched yet
+    private static bool CanRetry(ErrorCode code, bool isHere, bool mayRepeatUnknown) =>
+        code switch
+        {
+            ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch => true,
+            ErrorCode.OffsetNotAvailable => true, // a new leader whose followers have not fetched yet
 
-        // The remote node is stopping, or does not know a new topic yet.
-        ErrorCode.ShuttingDown or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition => !isHere,
-        ErrorCode.OutcomeUnknown => mayRepeatUnknown && !isHere,
-        _ => false,
-    };
+            // The remote node is stopping, or does not know a new topic yet.
+            ErrorCode.ShuttingDown or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition => !isHere,
+            ErrorCode.OutcomeUnknown => mayRepeatUnknown && !isHere,
+            _ => false,
+        };
 
     /// <summary>Waits for a leader change or the end of the backoff. Returns false if this node is closing.</summary>
-    private async ValueTask<bool> WaitForOtherLeaderAsync(TopicPartition id, MetadataImage seen, PartitionImage before, TimeSpan pause, CancellationToken cancellationToken)
+    private async ValueTask<bool> WaitForOtherLeaderAsync(
+        TopicPartition id,
+        MetadataImage seen,
+        PartitionImage before,
+        TimeSpan pause,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource timeout = new(pause, time);
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);

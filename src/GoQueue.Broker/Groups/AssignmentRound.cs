@@ -67,13 +67,14 @@ internal sealed class AssignmentRound(GroupId group)
     }
 
     /// <summary>Handles a member's rebalance step. Errors: GroupTypeMismatch, MessageTooLarge; the member must then leave.</summary>
-    public Result<AssignmentRoundResponse> Take(int member, RoundStep step, TimeSpan time) => step switch
-    {
-        RoundStep.Offer offer => Take(member, offer, time),
-        RoundStep.Sync sync when IsCurrent(sync.Generation) => Take(member, sync),
-        RoundStep.Check check when IsCurrent(check.Generation) => new AssignmentRoundResponse(RoundOutcome.Done),
-        _ => Outdated,
-    };
+    public Result<AssignmentRoundResponse> Take(int member, RoundStep step, TimeSpan time) =>
+        step switch
+        {
+            RoundStep.Offer offer => Take(member, offer, time),
+            RoundStep.Sync sync when IsCurrent(sync.Generation) => Take(member, sync),
+            RoundStep.Check check when IsCurrent(check.Generation) => new AssignmentRoundResponse(RoundOutcome.Done),
+            _ => Outdated,
+        };
 
     /// <summary>Completes the source when the phase changes.</summary>
     public void Listen(TaskCompletionSource changed)
@@ -115,7 +116,8 @@ internal sealed class AssignmentRound(GroupId group)
 
     /// <summary>Returns the members that have exceeded the rebalance timeout.</summary>
     public IEnumerable<int> Late(TimeSpan time) =>
-        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.RebalanceTimeout) ? []
+        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.RebalanceTimeout)
+            ? []
         : phase == Phase.Gathering ? members.Except(gathered)
         : [Leader];
 
@@ -126,28 +128,46 @@ internal sealed class AssignmentRound(GroupId group)
     {
         if (gathered.Contains(member) && offers[member].Ticket == offer.Ticket)
         {
-            return phase == Phase.Gathering ? Waiting : new AssignmentRoundResponse(RoundOutcome.Done)
-            {
-                Generation = generation,
-                Protocol = protocol,
-                Leader = IdOf(Leader),
-                Parts = member == Leader ? [.. offers.Select(one => new RoundPart(IdOf(one.Key), one.Value.Protocols.First(part => part.Name == protocol).Data))] : [],
-            };
+            return phase == Phase.Gathering
+                ? Waiting
+                : new AssignmentRoundResponse(RoundOutcome.Done)
+                {
+                    Generation = generation,
+                    Protocol = protocol,
+                    Leader = IdOf(Leader),
+                    Parts =
+                        member == Leader
+                            ?
+                            [
+                                .. offers.Select(one => new RoundPart(
+                                    IdOf(one.Key),
+                                    one.Value.Protocols.First(part => part.Name == protocol).Data
+                                )),
+                            ]
+                            : [],
+                };
         }
 
         RoundStep.Offer[] all = [.. offers.Where(one => one.Key != member).Select(static one => one.Value), offer];
         if (all[0].Family != offer.Family || Common(all).Count == 0)
         {
-            return new Error(ErrorCode.GroupTypeMismatch,
+            return new Error(
+                ErrorCode.GroupTypeMismatch,
                 $"member {IdOf(member)} supports no protocol that all other members support; the protocol type of the group is "
-                + $"'{all[0].Family}'");
+                    + $"'{all[0].Family}'"
+            );
         }
 
-        if (all.Length > RoundStep.MaxParts || all.Sum(static one => one.Protocols.Sum(static part => (long)part.Bytes)) > RoundStep.MaxBytes)
+        if (
+            all.Length > RoundStep.MaxParts
+            || all.Sum(static one => one.Protocols.Sum(static part => (long)part.Bytes)) > RoundStep.MaxBytes
+        )
         {
-            return new Error(ErrorCode.MessageTooLarge,
+            return new Error(
+                ErrorCode.MessageTooLarge,
                 $"a group with client-side assignment is limited to {RoundStep.MaxParts} members and {RoundStep.MaxBytes} bytes of "
-                + "protocol metadata in total");
+                    + "protocol metadata in total"
+            );
         }
 
         Restart();
@@ -171,7 +191,9 @@ internal sealed class AssignmentRound(GroupId group)
             }
         }
 
-        return phase != Phase.Stable ? Waiting : new AssignmentRoundResponse(RoundOutcome.Done) { Parts = shares!.TryGetValue(member, out RoundPart? own) ? [own] : [] };
+        return phase != Phase.Stable
+            ? Waiting
+            : new AssignmentRoundResponse(RoundOutcome.Done) { Parts = shares!.TryGetValue(member, out RoundPart? own) ? [own] : [] };
     }
 
     private bool IsCurrent(int named) => phase != Phase.Gathering && named == generation;
@@ -201,7 +223,10 @@ internal sealed class AssignmentRound(GroupId group)
     private string Vote()
     {
         HashSet<string> common = Common([.. offers.Values]);
-        return offers.Values.CountBy(offer => offer.Protocols.First(part => common.Contains(part.Name)).Name).MaxBy(static votes => votes.Value).Key;
+        return offers
+            .Values.CountBy(offer => offer.Protocols.First(part => common.Contains(part.Name)).Name)
+            .MaxBy(static votes => votes.Value)
+            .Key;
     }
 
     private static HashSet<string> Common(RoundStep.Offer[] all)

@@ -50,8 +50,15 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     public bool IsDue { get; set; } = true;
 
     /// <summary>Nothing is proposed before this time, because more members may come.</summary>
-    public TimeSpan GathersUntil => joins.Count == 0 ? TimeSpan.Zero
-        : TimeSpan.FromTicks(Math.Min((joins[^1].Arrived + options.QuietBeforeJoin).Ticks, (joins[0].Arrived + (LongestGathering * options.QuietBeforeJoin)).Ticks));
+    public TimeSpan GathersUntil =>
+        joins.Count == 0
+            ? TimeSpan.Zero
+            : TimeSpan.FromTicks(
+                Math.Min(
+                    (joins[^1].Arrived + options.QuietBeforeJoin).Ticks,
+                    (joins[0].Arrived + (LongestGathering * options.QuietBeforeJoin)).Ticks
+                )
+            );
 
     /// <summary>Whether the group has no members and no pending joins.</summary>
     public bool IsIdle => Image.Members.Count == 0 && joins.Count == 0;
@@ -129,9 +136,11 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         if (beat.Epoch > Image.Epoch)
         {
-            return new Error(ErrorCode.FencedMember,
+            return new Error(
+                ErrorCode.FencedMember,
                 $"member {new MemberId(Image.Id, beat.Member)} sent epoch {beat.Epoch}, but group {Image.Name} is at epoch "
-                + $"{Image.Epoch}; join again");
+                    + $"{Image.Epoch}; join again"
+            );
         }
 
         Session session = sessions[beat.Member];
@@ -153,7 +162,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// <param name="changed">Completed when the member can proceed; null if the caller does not wait.</param>
     public Result<GroupCallResponse> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
     {
-        if (HandleHeartbeat(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is { Code: not ErrorCode.None } gone)
+        if (
+            HandleHeartbeat(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is
+            { Code: not ErrorCode.None } gone
+        )
         {
             return gone;
         }
@@ -217,8 +229,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         foreach (MemberImage member in Image.Members)
         {
             Session session = sessions[member.Id.Number];
-            string? reason = time - session.LastHeartbeat >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
-                : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout ? $"did not release its revoked partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
+            string? reason =
+                time - session.LastHeartbeat >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
+                : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout
+                    ? $"did not release its revoked partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
                 : null;
             if (reason is not null && leaving.TryAdd(member.Id.Number, reason))
             {
@@ -272,9 +286,11 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
                 continue;
             }
 
-            bytes += 64 + join.Member.ClientHost.Length + (join.Member.InstanceId?.Length ?? 0) + join.Member.Topics.Sum(topic => topic.Length);
+            bytes +=
+                64 + join.Member.ClientHost.Length + (join.Member.InstanceId?.Length ?? 0) + join.Member.Topics.Sum(topic => topic.Length);
             bool isFull = taken.Count > 0 && (bytes > MaxJoinBytes || taken.Count == RebalanceGroupCommand.MaxItems);
-            MemberImage? before = join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? former) ? former : null;
+            MemberImage? before =
+                join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? former) ? former : null;
             bool isTaken = before is not null && before != same && !left.ContainsKey(before.Id.Number) && !IsGone(before, time);
             if (isFull || isTaken || (join.Member.InstanceId is { } own && !instances.Add(own)))
             {
@@ -300,7 +316,13 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         joins = staying;
-        MembershipChange change = new() { Left = left, Joined = joined, Successors = successors, Released = new HashSet<TopicPartition>(released) };
+        MembershipChange change = new()
+        {
+            Left = left,
+            Joined = joined,
+            Successors = successors,
+            Released = new HashSet<TopicPartition>(released),
+        };
         return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // a paused group's offsets may be being reset
             ? new GroupProposal(Image, change with { Owners = round.Owners() }, taken) { Round = (round, round.Number) }
             : new GroupProposal(Image, change, taken);
@@ -353,27 +375,46 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         join.Complete(response);
     }
 
-    private Error AssignedOtherwise() => new(ErrorCode.GroupTypeMismatch,
-        $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign partitions" : "the broker assigns partitions")}; "
-        + "stop its members first, or use another group name");
+    private Error AssignedOtherwise() =>
+        new(
+            ErrorCode.GroupTypeMismatch,
+            $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign partitions" : "the broker assigns partitions")}; "
+                + "stop its members first, or use another group name"
+        );
 
     /// <summary>Returns whether a static member may be replaced by a new member with the same instance id.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
         sessions.TryGetValue(member.Id.Number, out Session? session)
-        && (session.HasLeft || leaving.ContainsKey(member.Id.Number) || time - session.LastHeartbeat >= options.HeartbeatInterval * SilentBeats);
+        && (
+            session.HasLeft
+            || leaving.ContainsKey(member.Id.Number)
+            || time - session.LastHeartbeat >= options.HeartbeatInterval * SilentBeats
+        );
 
     /// <summary>Returns the error with which a pending join must fail, or None.</summary>
     private Error CheckJoin(WaitingJoin join, TimeSpan time)
     {
-        MemberImage? rival = join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? other) && other.JoinId != join.Member.JoinId ? other : null;
+        MemberImage? rival =
+            join.Member.InstanceId is { } instance
+            && Image.TryGetInstance(instance, out MemberImage? other)
+            && other.JoinId != join.Member.JoinId
+                ? other
+                : null;
         return join.Cancelled.IsCancellationRequested || time - join.Arrived >= options.CoordinatorWait
-                ? new Error(ErrorCode.MetadataUnavailable,
+                ? new Error(
+                    ErrorCode.MetadataUnavailable,
                     $"the request to join group {Image.Name} timed out after {options.CoordinatorWait.TotalSeconds:0.#} s and had no "
-                    + "effect")
-            : rival is not null && sessions.TryGetValue(rival.Id.Number, out Session? session) && session.LastHeartbeat > join.Arrived && !session.HasLeft
-                ? new Error(ErrorCode.DuplicateInstance,
+                        + "effect"
+                )
+            : rival is not null
+            && sessions.TryGetValue(rival.Id.Number, out Session? session)
+            && session.LastHeartbeat > join.Arrived
+            && !session.HasLeft
+                ? new Error(
+                    ErrorCode.DuplicateInstance,
                     $"active member {rival.Id} of group {Image.Name} at {rival.ClientHost} already uses the instance id "
-                    + $"{rival.InstanceId}; stop that member or use another id")
+                        + $"{rival.InstanceId}; stop that member or use another id"
+                )
             : default;
     }
 }

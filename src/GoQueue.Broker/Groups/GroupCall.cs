@@ -26,7 +26,8 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
 
     /// <param name="Epoch">The latest group epoch that the member has received.</param>
     /// <param name="Released">The partitions that the member releases, sorted.</param>
-    public sealed record Heartbeat(GroupId Group, long MetadataVersion, int Member, int Epoch, IReadOnlyList<TopicPartition> Released) : GroupCall(Group, MetadataVersion);
+    public sealed record Heartbeat(GroupId Group, long MetadataVersion, int Member, int Epoch, IReadOnlyList<TopicPartition> Released)
+        : GroupCall(Group, MetadataVersion);
 
     public sealed record Leave(GroupId Group, long MetadataVersion, int Member) : GroupCall(Group, MetadataVersion);
 
@@ -36,7 +37,17 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteByte(Version);
-        to.WriteByte((byte)(this switch { Join => Kind.Join, Heartbeat => Kind.Heartbeat, Leave => Kind.Leave, _ => Kind.Round }));
+        to.WriteByte(
+            (byte)(
+                this switch
+                {
+                    Join => Kind.Join,
+                    Heartbeat => Kind.Heartbeat,
+                    Leave => Kind.Leave,
+                    _ => Kind.Round,
+                }
+            )
+        );
         to.WriteInt64(MetadataVersion);
         to.WriteGuid(Group.Value);
         switch (this)
@@ -75,7 +86,10 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
     {
         if (bytes.Length > 0 && bytes[0] != Version)
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"a group coordinator request has version {bytes[0]}; this node supports {Version}");
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
+                $"a group coordinator request has version {bytes[0]}; this node supports {Version}"
+            );
         }
 
         FieldReader from = new(bytes);
@@ -91,7 +105,9 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
             Kind.Round => (from.ReadInt32(), from.ReadStep()) is (int member, { } step) ? new Round(group, version, member, step) : null,
             _ => null,
         };
-        return call is not null && from.IsAtEnd ? call : new Error(ErrorCode.MalformedRequest, $"a group coordinator request of {bytes.Length} bytes is malformed");
+        return call is not null && from.IsAtEnd
+            ? call
+            : new Error(ErrorCode.MalformedRequest, $"a group coordinator request of {bytes.Length} bytes is malformed");
     }
 
     private static Join ReadJoin(ref FieldReader from, GroupId group, long version)
@@ -106,7 +122,15 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
             topics[i] = from.ReadName(TopicName.MaxLength);
         }
 
-        MemberImage member = new() { Id = new MemberId(group, 0), JoinId = joinId, InstanceId = instance.Length > 0 ? instance : null, ClientHost = host, SessionTimeout = timeout, Topics = topics };
+        MemberImage member = new()
+        {
+            Id = new MemberId(group, 0),
+            JoinId = joinId,
+            InstanceId = instance.Length > 0 ? instance : null,
+            ClientHost = host,
+            SessionTimeout = timeout,
+            Topics = topics,
+        };
         if (member.Validate() is not null)
         {
             from.Break();
@@ -144,6 +168,8 @@ internal readonly record struct GroupCallResponse(int Member, long MetadataVersi
     {
         FieldReader from = new(bytes);
         GroupCallResponse response = new(from.ReadInt32(), from.ReadNumber()) { Round = from.IsAtEnd ? null : from.ReadRoundResponse() };
-        return from.IsAtEnd ? response : new Error(ErrorCode.Internal, $"a group coordinator response of {bytes.Length} bytes is malformed");
+        return from.IsAtEnd
+            ? response
+            : new Error(ErrorCode.Internal, $"a group coordinator response of {bytes.Length} bytes is malformed");
     }
 }

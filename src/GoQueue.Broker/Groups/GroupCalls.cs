@@ -20,7 +20,14 @@ internal sealed class GroupCalls
     private readonly SemaphoreSlim inFlightSlots;
     private int waiting;
 
-    public GroupCalls(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators, GroupCoordinator here)
+    public GroupCalls(
+        NodeId self,
+        GroupOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        Coordinators coordinators,
+        GroupCoordinator here
+    )
     {
         this.self = self;
         this.options = options;
@@ -43,11 +50,16 @@ internal sealed class GroupCalls
         {
             MetadataImage image = metadata.Image;
             NodeId coordinator = coordinators.Of(image, group);
-            Result<GroupCallResponse> response = coordinator == self
-                ? await here.HandleAsync(call, cancellationToken)
-                : await SendAsync(coordinator, call, cancellationToken);
-            if (response.IsOk || !CanRetry(response.Error.Code) || environment.Time.GetElapsedTime(started) >= options.CoordinatorWait
-                || !await metadata.TryReachAsync(image.Version + 1, options.RetryInterval, environment.Time, cancellationToken))
+            Result<GroupCallResponse> response =
+                coordinator == self
+                    ? await here.HandleAsync(call, cancellationToken)
+                    : await SendAsync(coordinator, call, cancellationToken);
+            if (
+                response.IsOk
+                || !CanRetry(response.Error.Code)
+                || environment.Time.GetElapsedTime(started) >= options.CoordinatorWait
+                || !await metadata.TryReachAsync(image.Version + 1, options.RetryInterval, environment.Time, cancellationToken)
+            )
             {
                 return response;
             }
@@ -56,7 +68,13 @@ internal sealed class GroupCalls
 
     /// <summary>Returns whether to retry. All requests are idempotent: joins have an id, and the others report state.</summary>
     private static bool CanRetry(ErrorCode code) =>
-        code is ErrorCode.NotLeader or ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout or ErrorCode.ShuttingDown;
+        code
+            is ErrorCode.NotLeader
+                or ErrorCode.Unreachable
+                or ErrorCode.Overloaded
+                or ErrorCode.OutcomeUnknown
+                or ErrorCode.Timeout
+                or ErrorCode.ShuttingDown;
 
     private async ValueTask<Result<GroupCallResponse>> SendAsync(NodeId coordinator, GroupCall call, CancellationToken cancellationToken)
     {
@@ -77,7 +95,13 @@ internal sealed class GroupCalls
             try
             {
                 Result<SharedBuffer> reply = await peers.CallAsync(
-                    coordinator, PeerMessageKind.GroupCall, PeerChannel.Request, call.Encode(), options.CoordinatorWait * 2, cancellationToken);
+                    coordinator,
+                    PeerMessageKind.GroupCall,
+                    PeerChannel.Request,
+                    call.Encode(),
+                    options.CoordinatorWait * 2,
+                    cancellationToken
+                );
                 if (!reply.TryGet(out SharedBuffer? bytes, out Error error))
                 {
                     return error;

@@ -20,7 +20,15 @@ namespace GoQueue.Broker.Groups;
 /// Requests arrive on any thread and only record state under one lock. A single loop watches metadata and timeouts, plans and proposes.
 /// Each command carries its base version, so two competing coordinators cannot both change a group.
 /// </remarks>
-internal sealed class GroupCoordinator(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators, GroupWatches watches, ReplicaOptions replica)
+internal sealed class GroupCoordinator(
+    NodeId self,
+    GroupOptions options,
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    Coordinators coordinators,
+    GroupWatches watches,
+    ReplicaOptions replica
+)
 {
     /// <summary>How long a step of a round waits for the other members: below the shortest session.</summary>
     private static readonly TimeSpan LongestStep = MemberImage.MinSessionTimeout / 2;
@@ -213,7 +221,10 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         }
 
         HashSet<TopicId> deleted = [.. image.TopicsDeletedSince(seen.Version)];
-        List<string> changed = [.. image.TopicsChangedSince(seen.Version).Where(topic => topic.Version > seen.Version).Select(topic => topic.Name)];
+        List<string> changed =
+        [
+            .. image.TopicsChangedSince(seen.Version).Where(topic => topic.Version > seen.Version).Select(topic => topic.Name),
+        ];
         foreach (CoordinatedGroup group in groups.Values)
         {
             if (deleted.Count + changed.Count == 0)
@@ -221,13 +232,19 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
                 break;
             }
 
-            group.IsDue |= group.Image.Topics.Any(topic => deleted.Contains(topic.Id)) || MemberImage.SubscriptionsOf(group.Image.Members).Any(read => changed.Exists(topic => TopicPattern.Selects(read, topic)));
+            group.IsDue |=
+                group.Image.Topics.Any(topic => deleted.Contains(topic.Id))
+                || MemberImage.SubscriptionsOf(group.Image.Members).Any(read => changed.Exists(topic => TopicPattern.Selects(read, topic)));
         }
 
         seen = image;
     }
 
-    private async Task ProposeAsync(MetadataImage image, List<(CoordinatedGroup Group, GroupProposal Proposal)> due, CancellationToken cancellationToken)
+    private async Task ProposeAsync(
+        MetadataImage image,
+        List<(CoordinatedGroup Group, GroupProposal Proposal)> due,
+        CancellationToken cancellationToken
+    )
     {
         UnixMillis at = UnixMillis.From(environment.Time);
         List<(CoordinatedGroup Group, GroupProposal Proposal, Task<Result<MetadataOutcome>> Decision)> proposals = [];
@@ -261,10 +278,13 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
         woken.Set();
     }
 
-    private MembershipChange ChangeOf(GroupProposal proposal) => !replica.Has(DeliberateBugs.GrantBeforeRevoked) ? proposal.Change : proposal.Change with
-    {
-        Released = proposal.Group.Members.SelectMany(member => proposal.Group.PartitionsOf(member.Id.Number).Revoked).ToHashSet(),
-    };
+    private MembershipChange ChangeOf(GroupProposal proposal) =>
+        !replica.Has(DeliberateBugs.GrantBeforeRevoked)
+            ? proposal.Change
+            : proposal.Change with
+            {
+                Released = proposal.Group.Members.SelectMany(member => proposal.Group.PartitionsOf(member.Id.Number).Revoked).ToHashSet(),
+            };
 
     private async Task<bool> SettleAsync(CoordinatedGroup group, GroupProposal proposal, Task<Result<MetadataOutcome>> decision)
     {
@@ -284,7 +304,13 @@ internal sealed class GroupCoordinator(NodeId self, GroupOptions options, Broker
             if (outcome is MetadataOutcome.GroupChanged changed)
             {
                 group.Decided(proposal, changed.Group, Now);
-                Log.GroupRebalanced(environment.Logger, changed.Group.Name, changed.Group.Epoch, changed.Group.Members.Count, changed.Group.LastRebalance ?? "it begins");
+                Log.GroupRebalanced(
+                    environment.Logger,
+                    changed.Group.Name,
+                    changed.Group.Epoch,
+                    changed.Group.Members.Count,
+                    changed.Group.LastRebalance ?? "it begins"
+                );
                 hasLoggedFailure = false;
                 return true;
             }

@@ -6,26 +6,39 @@ namespace GoQueue.Broker.Groups;
 public sealed partial class GroupMembership
 {
     /// <summary>Lists the groups in the local metadata, in ordinal name order.</summary>
-    public IReadOnlyList<GroupSummary> List() => [.. metadata.Image.Groups.Select(group => new GroupSummary(group.Name, group.Type, StateOf(group), group.Members.Count))];
+    public IReadOnlyList<GroupSummary> List() =>
+        [.. metadata.Image.Groups.Select(group => new GroupSummary(group.Name, group.Type, StateOf(group), group.Members.Count))];
 
     /// <summary>Describes a group without its offsets, which the partition leaders hold.</summary>
-    public GroupDescription Describe(GroupImage group) => new(
-        group.Name,
-        group.Type,
-        StateOf(group),
-        group.Epoch,
-        group.Assignor,
-        group.Order,
-        coordinators.Of(metadata.Image, group.Name),
-        group.LastRebalance,
-        group.LastRebalanceAt,
-        [.. group.Members.Select(member => Describe(group, member))],
-        []);
+    public GroupDescription Describe(GroupImage group) =>
+        new(
+            group.Name,
+            group.Type,
+            StateOf(group),
+            group.Epoch,
+            group.Assignor,
+            group.Order,
+            coordinators.Of(metadata.Image, group.Name),
+            group.LastRebalance,
+            group.LastRebalanceAt,
+            [.. group.Members.Select(member => Describe(group, member))],
+            []
+        );
 
     private static MemberDescription Describe(GroupImage group, MemberImage member)
     {
         (string host, string? client) = MemberOrigin.Split(member.ClientHost);
-        return new MemberDescription(member.Id.ToString(), member.InstanceId, host, member.Epoch, member.Topics, group.PartitionsOf(member.Id.Number).Assigned) { Client = client };
+        return new MemberDescription(
+            member.Id.ToString(),
+            member.InstanceId,
+            host,
+            member.Epoch,
+            member.Topics,
+            group.PartitionsOf(member.Id.Number).Assigned
+        )
+        {
+            Client = client,
+        };
     }
 
     private static GroupState StateOf(GroupImage group) =>

@@ -8,23 +8,37 @@ namespace GoQueue.Broker.Groups;
 public sealed partial class GroupMembership
 {
     /// <summary>As <see cref="IGroupRequests.StepAsync"/>.</summary>
-    public async ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep step, CancellationToken cancellationToken)
+    public async ValueTask<Result<AssignmentRoundResponse>> StepAsync(
+        string group,
+        string member,
+        RoundStep step,
+        CancellationToken cancellationToken
+    )
     {
         if (Validate(step) is { } wrong)
         {
             return wrong;
         }
 
-        if (!(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
-            || !(await calls.SendAsync(group, new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step), cancellationToken)).TryGet(out GroupCallResponse response, out error))
+        if (
+            !(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
+            || !(
+                await calls.SendAsync(
+                    group,
+                    new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step),
+                    cancellationToken
+                )
+            ).TryGet(out GroupCallResponse response, out error)
+        )
         {
             return error;
         }
 
         // so that the member's commits on this node see its assignment
         await metadata.ReachAsync(response.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
-        return response.Round is { } assignmentRoundResponse ? assignmentRoundResponse : new Error(ErrorCode.Internal,
-            $"the coordinator of group {group} returned an unexpected response to a rebalance request");
+        return response.Round is { } assignmentRoundResponse
+            ? assignmentRoundResponse
+            : new Error(ErrorCode.Internal, $"the coordinator of group {group} returned an unexpected response to a rebalance request");
     }
 
     private static Error? Validate(RoundStep step)
@@ -35,13 +49,22 @@ public sealed partial class GroupMembership
             RoundStep.Sync sync => (string.Empty, sync.Shares),
             _ => (string.Empty, []),
         };
-        return !parts.Select(static part => part.Name).Append(family).All(static name => name.Length <= RoundStep.MaxNameLength && Ascii.IsValid(name))
-                ? new Error(ErrorCode.GroupTypeMismatch,
-                    $"protocol and member names are limited to {RoundStep.MaxNameLength} ASCII characters")
-            : parts.Count > RoundStep.MaxParts || parts.Sum(static part => (long)part.Partitions.Count) > RoundStep.MaxParts || parts.Sum(static part => (long)part.Bytes) > RoundStep.MaxBytes
-                ? new Error(ErrorCode.MessageTooLarge,
+        return !parts
+                .Select(static part => part.Name)
+                .Append(family)
+                .All(static name => name.Length <= RoundStep.MaxNameLength && Ascii.IsValid(name))
+                ? new Error(
+                    ErrorCode.GroupTypeMismatch,
+                    $"protocol and member names are limited to {RoundStep.MaxNameLength} ASCII characters"
+                )
+            : parts.Count > RoundStep.MaxParts
+            || parts.Sum(static part => (long)part.Partitions.Count) > RoundStep.MaxParts
+            || parts.Sum(static part => (long)part.Bytes) > RoundStep.MaxBytes
+                ? new Error(
+                    ErrorCode.MessageTooLarge,
                     $"protocol metadata and assignments are limited to {RoundStep.MaxBytes} bytes and {RoundStep.MaxParts} members and "
-                    + "partitions")
+                        + "partitions"
+                )
             : null;
     }
 }

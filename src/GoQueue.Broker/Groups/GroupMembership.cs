@@ -56,15 +56,23 @@ public sealed partial class GroupMembership
 
     /// <summary>Starts coordinating this node's groups and serving requests from other nodes.</summary>
     /// <param name="replica">For the bugs that tests plant.</param>
-    public static GroupMembership Start(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, ReplicaOptions replica) =>
-        new(self, options, environment, metadata, replica);
+    public static GroupMembership Start(
+        NodeId self,
+        GroupOptions options,
+        BrokerEnvironment environment,
+        IMetadataLog metadata,
+        ReplicaOptions replica
+    ) => new(self, options, environment, metadata, replica);
 
     internal int MaxInFlight => options.MaxInFlight;
 
     /// <summary>Sets the callbacks that inspect and delete an idle group's offsets.</summary>
     /// <param name="wouldRepeat">Whether a consumer that comes back would get messages again if the group were deleted.</param>
     /// <param name="deleted">Removes a deleted group's offsets from the partitions.</param>
-    public void OnIdleGroup(Func<GroupImage, CancellationToken, Task<bool>> wouldRepeat, Func<GroupImage, CancellationToken, Task> deleted) => (idle.WouldRedeliver, idle.Deleted) = (wouldRepeat, deleted);
+    public void OnIdleGroup(
+        Func<GroupImage, CancellationToken, Task<bool>> wouldRepeat,
+        Func<GroupImage, CancellationToken, Task> deleted
+    ) => (idle.WouldRedeliver, idle.Deleted) = (wouldRepeat, deleted);
 
     /// <summary>
     /// Joins a group, creating it if needed. Errors: InvalidGroupName, InvalidArgument, UnknownTopic, GroupTypeMismatch, DuplicateInstance,
@@ -79,12 +87,18 @@ public sealed partial class GroupMembership
 
         if (request.JoinId is { Length: 0 or > JoinId.MaxLength })
         {
-            return new Error(ErrorCode.InvalidArgument, $"the join id must have 1 to {JoinId.MaxLength} characters, not {request.JoinId.Length}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the join id must have 1 to {JoinId.MaxLength} characters, not {request.JoinId.Length}"
+            );
         }
 
         if (request.Topics.Count == 0 != request.IsAssignedByMembers)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a member must subscribe to 1 to {MemberImage.MaxTopics} topics, not {request.Topics.Count}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"a member must subscribe to 1 to {MemberImage.MaxTopics} topics, not {request.Topics.Count}"
+            );
         }
 
         MemberImage member = new()
@@ -96,12 +110,23 @@ public sealed partial class GroupMembership
             Topics = [.. request.Topics.Distinct().Order(StringComparer.Ordinal)],
             SessionTimeout = TimeSpan.FromMilliseconds(Math.Floor((request.SessionTimeout ?? options.SessionTimeout).TotalMilliseconds)),
         };
-        if ((member.Validate() ?? member.Topics.Select(metadata.Image.ValidateTopicPattern).FirstOrDefault(static wrong => wrong is not null) ?? await FindUnknownTopicAsync(member.Topics, cancellationToken)) is { } refused)
+        if (
+            (
+                member.Validate()
+                ?? member.Topics.Select(metadata.Image.ValidateTopicPattern).FirstOrDefault(static wrong => wrong is not null)
+                ?? await FindUnknownTopicAsync(member.Topics, cancellationToken)
+            ) is
+            { } refused
+        )
         {
             return refused;
         }
 
-        if (!(await EnsureExistsAsync(request.Group, request.Type, request.Start, request.Assignor, request.Order, cancellationToken)).TryGet(out GroupImage? group, out Error error))
+        if (
+            !(
+                await EnsureExistsAsync(request.Group, request.Type, request.Start, request.Assignor, request.Order, cancellationToken)
+            ).TryGet(out GroupImage? group, out Error error)
+        )
         {
             return error;
         }
@@ -112,16 +137,33 @@ public sealed partial class GroupMembership
             return error;
         }
 
-        MetadataImage image = await metadata.ReachAsync(response.MetadataVersion, options.CoordinatorWait, environment.Time, cancellationToken);
+        MetadataImage image = await metadata.ReachAsync(
+            response.MetadataVersion,
+            options.CoordinatorWait,
+            environment.Time,
+            cancellationToken
+        );
         return image.TryGetGroup(group.Id, out GroupImage? joined) && joined.TryGetMember(response.Member, out _)
-            ? new Membership(new MemberId(group.Id, response.Member).ToString(), joined.Epoch, IntervalOf(member.SessionTimeout), joined.PartitionsOf(response.Member).Assigned)
-            : new Error(ErrorCode.MetadataUnavailable, $"this node has not yet learned that the member joined group {group.Name}; join again");
+            ? new Membership(
+                new MemberId(group.Id, response.Member).ToString(),
+                joined.Epoch,
+                IntervalOf(member.SessionTimeout),
+                joined.PartitionsOf(response.Member).Assigned
+            )
+            : new Error(
+                ErrorCode.MetadataUnavailable,
+                $"this node has not yet learned that the member joined group {group.Name}; join again"
+            );
     }
 
     /// <summary>Errors: InvalidGroupName, UnknownGroup, UnknownMember, FencedMember, MetadataUnavailable.</summary>
     public async ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken)
     {
-        Result<GroupMember> found = await FindMemberAsync(request.Group, new MemberIdentity(request.Member, request.Epoch), cancellationToken);
+        Result<GroupMember> found = await FindMemberAsync(
+            request.Group,
+            new MemberIdentity(request.Member, request.Epoch),
+            cancellationToken
+        );
         if (!found.TryGet(out GroupMember known, out Error error))
         {
             return error;
@@ -130,7 +172,9 @@ public sealed partial class GroupMembership
         GroupImage group = known.Group;
         int number = known.Member.Id.Number;
         TopicPartition[]? owned = request.Owned is null ? null : [.. request.Owned.Distinct().Order()];
-        TopicPartition[] released = owned is null ? [] : [.. group.PartitionsOf(number).Revoked.Where(partition => Array.BinarySearch(owned, partition) < 0)];
+        TopicPartition[] released = owned is null
+            ? []
+            : [.. group.PartitionsOf(number).Revoked.Where(partition => Array.BinarySearch(owned, partition) < 0)];
         GroupCall.Heartbeat beat = new(group.Id, metadata.Image.Version, number, request.Epoch, released);
         if (!(await calls.SendAsync(group.Name, beat, cancellationToken)).TryGet(out GroupCallResponse response, out error))
         {
@@ -143,7 +187,11 @@ public sealed partial class GroupMembership
             TimeSpan interval = IntervalOf(known.Member.SessionTimeout);
             TimeSpan atMost = request.MaxWait < interval ? request.MaxWait : interval;
             TaskCompletionSource woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            using IDisposable watch = Watch(group.Id, now => !now.TryGetMember(number, out _) || !now.PartitionsOf(number).Assigned.SequenceEqual(owned), woken);
+            using IDisposable watch = Watch(
+                group.Id,
+                now => !now.TryGetMember(number, out _) || !now.PartitionsOf(number).Assigned.SequenceEqual(owned),
+                woken
+            );
             await woken.CompletedAsync(atMost, environment.Time, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
         }
@@ -160,7 +208,8 @@ public sealed partial class GroupMembership
     }
 
     /// <summary>Completes the source when the group matches the predicate or is deleted. Dispose the result to stop watching.</summary>
-    internal IDisposable Watch(GroupId group, Func<GroupImage, bool> hasNews, TaskCompletionSource woken) => watches.Begin(metadata, group, hasNews, woken);
+    internal IDisposable Watch(GroupId group, Func<GroupImage, bool> hasNews, TaskCompletionSource woken) =>
+        watches.Begin(metadata, group, hasNews, woken);
 
     /// <summary>
     /// Leaves a group; returns None on success. A static member keeps its partitions until its session expires. Errors: InvalidGroupName,
@@ -168,12 +217,20 @@ public sealed partial class GroupMembership
     /// </summary>
     public async ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken)
     {
-        if (!(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error))
+        if (
+            !(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
+        )
         {
             return error;
         }
 
-        error = (await calls.SendAsync(group, new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number), cancellationToken)).Error;
+        error = (
+            await calls.SendAsync(
+                group,
+                new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number),
+                cancellationToken
+            )
+        ).Error;
         if (error.Code == ErrorCode.None && known.Member.InstanceId is null)
         {
             await WaitUntilLeftAsync(known, cancellationToken);
@@ -186,7 +243,14 @@ public sealed partial class GroupMembership
     /// Gets or creates a group. Non-members call this on each use, which keeps the group from expiring as idle. Errors: InvalidGroupName,
     /// GroupTypeMismatch, MetadataUnavailable.
     /// </summary>
-    public async ValueTask<Result<GroupImage>> EnsureExistsAsync(string name, GroupType type, GroupStart start, Assignor assignor, GroupOrder? order, CancellationToken cancellationToken)
+    public async ValueTask<Result<GroupImage>> EnsureExistsAsync(
+        string name,
+        GroupType type,
+        GroupStart start,
+        Assignor assignor,
+        GroupOrder? order,
+        CancellationToken cancellationToken
+    )
     {
         if (!metadata.Image.FindGroup(name).TryGet(out GroupImage? group, out Error error))
         {
@@ -195,7 +259,17 @@ public sealed partial class GroupMembership
                 return error;
             }
 
-            CreateGroupCommand create = new(new GroupId(environment.NewId()), name, type, assignor, start, UnixMillis.From(environment.Time)) { Order = order ?? GroupOrder.None };
+            CreateGroupCommand create = new(
+                new GroupId(environment.NewId()),
+                name,
+                type,
+                assignor,
+                start,
+                UnixMillis.From(environment.Time)
+            )
+            {
+                Order = order ?? GroupOrder.None,
+            };
             Result<MetadataOutcome> made = await creations.CreateAsync(create, cancellationToken);
             if (!made.IsOk && made.Error.Code != ErrorCode.PreconditionFailed)
             {
@@ -259,9 +333,15 @@ public sealed partial class GroupMembership
     /// Confirms by a quorum read that the partitions' owners are unchanged, so that any later owner sees earlier writes. Errors:
     /// FencedMember, MetadataUnavailable.
     /// </summary>
-    public async ValueTask<Error> ConfirmOwnersAsync(GroupImage before, IEnumerable<TopicPartition> partitions, CancellationToken cancellationToken) =>
+    public async ValueTask<Error> ConfirmOwnersAsync(
+        GroupImage before,
+        IEnumerable<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    ) =>
         await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure
-        : metadata.Image.TryGetGroup(before.Id, out GroupImage? now) && partitions.All(partition => now.OwnerOf(partition).Member == before.OwnerOf(partition).Member) ? default
+        : metadata.Image.TryGetGroup(before.Id, out GroupImage? now)
+        && partitions.All(partition => now.OwnerOf(partition).Member == before.OwnerOf(partition).Member)
+            ? default
         : new Error(ErrorCode.FencedMember, $"a partition of group {before.Name} was concurrently reassigned to another member");
 
     /// <summary>Pauses or resumes a group; returns None on success. Errors: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
@@ -273,7 +353,9 @@ public sealed partial class GroupMembership
         }
 
         GroupChange change = isPaused ? GroupChange.Pause : GroupChange.Resume;
-        return (await metadata.DecideAsync(new AlterGroupCommand(group.Id, change, UnixMillis.From(environment.Time)), cancellationToken)).Error;
+        return (
+            await metadata.DecideAsync(new AlterGroupCommand(group.Id, change, UnixMillis.From(environment.Time)), cancellationToken)
+        ).Error;
     }
 
     /// <summary>
@@ -283,7 +365,7 @@ public sealed partial class GroupMembership
     /// </summary>
     public async ValueTask<Result<GroupImage>> ReleaseAsync(GroupId id, TopicImage topic, CancellationToken cancellationToken)
     {
-        for (int rejections = 0; ;)
+        for (int rejections = 0; ; )
         {
             MetadataImage image = metadata.Image;
             if (!image.TryGetGroup(id, out GroupImage? group))
@@ -291,9 +373,18 @@ public sealed partial class GroupMembership
                 return new Error(ErrorCode.UnknownGroup, $"no group has the id {id}");
             }
 
-            Dictionary<int, string> owners = topic.Partitions.Select(partition => group.OwnerOf(new TopicPartition(topic.Id, partition.Index)))
-                .Where(static owner => !owner.IsUnassigned).Select(static owner => owner.Member).Distinct().Take(RebalanceGroupCommand.MaxItems).ToDictionary(static member => member, _ => $"released {topic.Name} for an offset reset");
-            if (owners.Count == 0 || RebalancePlan.Next(image, group, new MembershipChange { Left = owners }, UnixMillis.From(environment.Time)) is not { } command)
+            Dictionary<int, string> owners = topic
+                .Partitions.Select(partition => group.OwnerOf(new TopicPartition(topic.Id, partition.Index)))
+                .Where(static owner => !owner.IsUnassigned)
+                .Select(static owner => owner.Member)
+                .Distinct()
+                .Take(RebalanceGroupCommand.MaxItems)
+                .ToDictionary(static member => member, _ => $"released {topic.Name} for an offset reset");
+            if (
+                owners.Count == 0
+                || RebalancePlan.Next(image, group, new MembershipChange { Left = owners }, UnixMillis.From(environment.Time))
+                    is not { } command
+            )
             {
                 return group;
             }
@@ -332,16 +423,21 @@ public sealed partial class GroupMembership
     /// <summary>Returns an error if the caller requires a type, assignor or ordering that the group was not created with.</summary>
     private static Error? Validate(GroupImage group, GroupType type, Assignor assignor, GroupOrder? order)
     {
-        string? wrong = group.Type != type ? $"is {group.Type}, not {type}; use its type or another name"
-            : assignor == Assignor.Single && group.Assignor != Assignor.Single ? $"distributes partitions among all members ({group.Assignor}) and has no single active consumer; the assignor is fixed when a group is created"
-            : order == GroupOrder.Key && group.Order != GroupOrder.Key ? "does not use key ordering; the ordering is fixed when a group is created"
-            : order == GroupOrder.None && group.Order != GroupOrder.None ? "uses key ordering, but the request specifies none; the ordering is fixed when a group is created"
+        string? wrong =
+            group.Type != type ? $"is {group.Type}, not {type}; use its type or another name"
+            : assignor == Assignor.Single && group.Assignor != Assignor.Single
+                ? $"distributes partitions among all members ({group.Assignor}) and has no single active consumer; the assignor is fixed when a group is created"
+            : order == GroupOrder.Key && group.Order != GroupOrder.Key
+                ? "does not use key ordering; the ordering is fixed when a group is created"
+            : order == GroupOrder.None && group.Order != GroupOrder.None
+                ? "uses key ordering, but the request specifies none; the ordering is fixed when a group is created"
             : null;
         return wrong is null ? null : new Error(ErrorCode.GroupTypeMismatch, $"group {group.Name} {wrong}");
     }
 
     /// <summary>Returns a heartbeat interval short enough for the session to survive one lost heartbeat.</summary>
-    private TimeSpan IntervalOf(TimeSpan session) => session / BeatsPerSession < options.HeartbeatInterval ? session / BeatsPerSession : options.HeartbeatInterval;
+    private TimeSpan IntervalOf(TimeSpan session) =>
+        session / BeatsPerSession < options.HeartbeatInterval ? session / BeatsPerSession : options.HeartbeatInterval;
 
     /// <summary>
     /// Waits until local metadata shows that the member has left, so that a following request, such as deleting the group, sees it.
@@ -350,9 +446,12 @@ public sealed partial class GroupMembership
     {
         long started = environment.Time.GetTimestamp();
         MetadataImage image = metadata.Image;
-        while (image.TryGetGroup(member.Group.Id, out GroupImage? group) && group.TryGetMember(member.Member.Id.Number, out _)
+        while (
+            image.TryGetGroup(member.Group.Id, out GroupImage? group)
+            && group.TryGetMember(member.Member.Id.Number, out _)
             && options.CoordinatorWait - environment.Time.GetElapsedTime(started) is { Ticks: > 0 } left
-            && await metadata.TryReachAsync(image.Version + 1, left, environment.Time, cancellationToken))
+            && await metadata.TryReachAsync(image.Version + 1, left, environment.Time, cancellationToken)
+        )
         {
             image = metadata.Image;
         }
@@ -360,14 +459,20 @@ public sealed partial class GroupMembership
 
     private Result<GroupMember> Find(string name, MemberIdentity identity)
     {
-        if (!metadata.Image.FindGroup(name).TryGet(out GroupImage? group, out Error error) || !group.FindMember(identity.Member).TryGet(out MemberImage? member, out error))
+        if (
+            !metadata.Image.FindGroup(name).TryGet(out GroupImage? group, out Error error)
+            || !group.FindMember(identity.Member).TryGet(out MemberImage? member, out error)
+        )
         {
             return error;
         }
 
         return identity.Epoch <= group.Epoch
             ? new GroupMember(group, member)
-            : new Error(ErrorCode.FencedMember, $"member {identity.Member} sent epoch {identity.Epoch}, but group {name} is at epoch {group.Epoch}; join again");
+            : new Error(
+                ErrorCode.FencedMember,
+                $"member {identity.Member} sent epoch {identity.Epoch}, but group {name} is at epoch {group.Epoch}; join again"
+            );
     }
 
     private async ValueTask<Error?> FindUnknownTopicAsync(IReadOnlyList<string> topics, CancellationToken cancellationToken)
@@ -382,7 +487,9 @@ public sealed partial class GroupMembership
             return unsure;
         }
 
-        return topics.FirstOrDefault(topic => !IsKnownTopicOrPattern(topic)) is { } unknown ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist") : null;
+        return topics.FirstOrDefault(topic => !IsKnownTopicOrPattern(topic)) is { } unknown
+            ? new Error(ErrorCode.UnknownTopic, $"topic '{unknown}' does not exist")
+            : null;
     }
 
     /// <summary>Returns whether a subscription is valid. A pattern need not match a topic yet.</summary>

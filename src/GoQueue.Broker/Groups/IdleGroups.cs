@@ -10,7 +10,13 @@ namespace GoQueue.Broker.Groups;
 /// Deletes the groups coordinated by this node that have been unused for the retention time. A group is kept while messages that it settled
 /// are retained, because a returning consumer would receive them again.
 /// </summary>
-internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnvironment environment, IMetadataLog metadata, Coordinators coordinators)
+internal sealed class IdleGroups(
+    NodeId self,
+    GroupOptions options,
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    Coordinators coordinators
+)
 {
     /// <summary>Checks per retention period. Deletion is late by at most one check interval.</summary>
     private const int ChecksPerRetention = 100;
@@ -29,7 +35,11 @@ internal sealed class IdleGroups(NodeId self, GroupOptions options, BrokerEnviro
         {
             MetadataImage image = metadata.Image;
             long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
-            foreach (GroupImage group in image.Groups.Where(group => group.Members.Count == 0 && group.LastUsed.Value < oldest && coordinators.Of(image, group.Name) == self))
+            foreach (
+                GroupImage group in image.Groups.Where(group =>
+                    group.Members.Count == 0 && group.LastUsed.Value < oldest && coordinators.Of(image, group.Name) == self
+                )
+            )
             {
                 if (WouldRedeliver is null || !await WouldRedeliver(group, cancellationToken))
                 {

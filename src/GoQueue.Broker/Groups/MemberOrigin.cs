@@ -24,5 +24,7 @@ internal static class MemberOrigin
 
     /// <summary>Splits the string into host and client. The client is null if it was not reported.</summary>
     public static (string Host, string? Client) Split(string origin) =>
-        origin.IndexOf(Between, StringComparison.Ordinal) is >= 0 and int at && origin.EndsWith(')') ? (origin[..at], origin[(at + Between.Length)..^1]) : (origin, null);
+        origin.IndexOf(Between, StringComparison.Ordinal) is >= 0 and int at && origin.EndsWith(')')
+            ? (origin[..at], origin[(at + Between.Length)..^1])
+            : (origin, null);
 }

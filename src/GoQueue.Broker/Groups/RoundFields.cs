@@ -37,13 +37,19 @@ internal static class RoundFields
     }
 
     /// <summary>Parses a step. Returns null for an unknown kind.</summary>
-    public static RoundStep? ReadStep(this ref FieldReader from) => from.ReadByte() switch
-    {
-        Offer => new RoundStep.Offer(from.ReadGuid(), from.ReadName(RoundStep.MaxNameLength), ReadParts(ref from), TimeSpan.FromMilliseconds(from.ReadInt32())),
-        Sync => new RoundStep.Sync(from.ReadInt32(), ReadParts(ref from)),
-        Check => new RoundStep.Check(from.ReadInt32()),
-        _ => null,
-    };
+    public static RoundStep? ReadStep(this ref FieldReader from) =>
+        from.ReadByte() switch
+        {
+            Offer => new RoundStep.Offer(
+                from.ReadGuid(),
+                from.ReadName(RoundStep.MaxNameLength),
+                ReadParts(ref from),
+                TimeSpan.FromMilliseconds(from.ReadInt32())
+            ),
+            Sync => new RoundStep.Sync(from.ReadInt32(), ReadParts(ref from)),
+            Check => new RoundStep.Check(from.ReadInt32()),
+            _ => null,
+        };
 
     public static void WriteRoundResponse(this IBufferWriter<byte> to, AssignmentRoundResponse response)
     {
@@ -108,7 +114,10 @@ internal static class RoundFields
         RoundPart[] parts = new RoundPart[from.ReadCount(SmallestPart, RoundStep.MaxParts)];
         for (int i = 0; i < parts.Length; i++)
         {
-            parts[i] = new RoundPart(from.ReadName(RoundStep.MaxNameLength), from.ReadBlob(RoundStep.MaxBytes).ToArray()) { Partitions = from.ReadPartitions(RoundStep.MaxParts) };
+            parts[i] = new RoundPart(from.ReadName(RoundStep.MaxNameLength), from.ReadBlob(RoundStep.MaxBytes).ToArray())
+            {
+                Partitions = from.ReadPartitions(RoundStep.MaxParts),
+            };
         }
 
         return parts;

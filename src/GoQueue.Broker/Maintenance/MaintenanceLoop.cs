@@ -24,7 +24,11 @@ internal sealed class MaintenanceLoop(BrokerOptions options, BrokerEnvironment e
                 foreach (PartitionLoop[] some in partitions.InOrder().Chunk(ChunkSize))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    await TaskWaiting.AllAsync(await (environment.Openers ?? environment.Readers).RunAsync(() => Array.ConvertAll(some, static loop => loop.MaintainAsync(TurnsHere.Instance))));
+                    await TaskWaiting.AllAsync(
+                        await (environment.Openers ?? environment.Readers).RunAsync(() =>
+                            Array.ConvertAll(some, static loop => loop.MaintainAsync(TurnsHere.Instance))
+                        )
+                    );
                     foreach (PartitionLoop loop in some.Where(static loop => loop.Topic.CleanupPolicy == CleanupPolicy.Compact))
                     {
                         await CompactAsync(loop, cancellationToken);

@@ -29,7 +29,8 @@ public interface IPartitionRequests
     /// Like <see cref="OffsetsAsync"/>, but the end offsets exclude trailing state records. For readers that never see state records and
     /// would otherwise never reach the end. The default implementation returns the whole range.
     /// </summary>
-    ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken) => OffsetsAsync(partition, cancellationToken);
+    ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        OffsetsAsync(partition, cancellationToken);
 
     /// <summary>
     /// Waits until there may be a message at or after the offset. Also returns on timeout, cancellation or loss of leadership, so the

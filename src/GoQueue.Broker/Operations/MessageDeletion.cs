@@ -18,11 +18,20 @@ public static class MessageDeletion
     /// (the deletion will take effect, but not all in-sync replicas have confirmed it), and those of
     /// <see cref="IPartitionRequests.OperateAsync"/>.
     /// </returns>
-    public static async ValueTask<Result<Offset>> DeleteMessagesAsync(this IPartitionRequests partitions, TopicPartition partition, Offset before, CancellationToken cancellationToken)
+    public static async ValueTask<Result<Offset>> DeleteMessagesAsync(
+        this IPartitionRequests partitions,
+        TopicPartition partition,
+        Offset before,
+        CancellationToken cancellationToken
+    )
     {
         ArrayBufferWriter<byte> body = new(sizeof(long));
         body.WriteInt64(before.Value);
-        PartitionOperation operation = new(OperationKind.DeleteMessages, body.WrittenMemory) { IsIdempotent = !before.IsNone, MaxWait = OperationTimeout };
+        PartitionOperation operation = new(OperationKind.DeleteMessages, body.WrittenMemory)
+        {
+            IsIdempotent = !before.IsNone,
+            MaxWait = OperationTimeout,
+        };
         using OperationReply reply = await partitions.OperateAsync(partition, operation, cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : ReadOffset(reply.Body.Span) is { } start ? start
@@ -32,10 +41,16 @@ public static class MessageDeletion
     /// <summary>Validates a new log start offset. Returns null, PreconditionFailed or OffsetOutOfRange.</summary>
     /// <param name="end">The partition's high watermark.</param>
     public static Error? Check(CleanupPolicy policy, PartitionIndex partition, Offset before, Offset end) =>
-        policy == CleanupPolicy.Compact ? new Error(ErrorCode.PreconditionFailed,
-            "a compacted topic retains the latest message of each key: to delete a key, publish a tombstone (the key without a value)")
-        : before > end ? new Error(ErrorCode.OffsetOutOfRange,
-            $"partition {partition} ends at offset {end}; cannot delete up to offset {before}, which is beyond the end")
+        policy == CleanupPolicy.Compact
+            ? new Error(
+                ErrorCode.PreconditionFailed,
+                "a compacted topic retains the latest message of each key: to delete a key, publish a tombstone (the key without a value)"
+            )
+        : before > end
+            ? new Error(
+                ErrorCode.OffsetOutOfRange,
+                $"partition {partition} ends at offset {end}; cannot delete up to offset {before}, which is beyond the end"
+            )
         : null;
 
     /// <summary>Parses the offset in a request or response.</summary>

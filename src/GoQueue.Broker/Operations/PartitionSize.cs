@@ -8,9 +8,17 @@ namespace GoQueue.Broker.Operations;
 public static class PartitionSize
 {
     /// <summary>Bytes on the disk of the leader. Errors: those of <see cref="IPartitionRequests.OperateAsync"/>.</summary>
-    public static async ValueTask<Result<long>> SizeAsync(this IPartitionRequests partitions, TopicPartition partition, CancellationToken cancellationToken)
+    public static async ValueTask<Result<long>> SizeAsync(
+        this IPartitionRequests partitions,
+        TopicPartition partition,
+        CancellationToken cancellationToken
+    )
     {
-        using OperationReply reply = await partitions.OperateAsync(partition, new PartitionOperation(OperationKind.MeasureLog, default) { IsIdempotent = true }, cancellationToken);
+        using OperationReply reply = await partitions.OperateAsync(
+            partition,
+            new PartitionOperation(OperationKind.MeasureLog, default) { IsIdempotent = true },
+            cancellationToken
+        );
         return reply.Error.Code != ErrorCode.None ? reply.Error : new FieldReader(reply.Body.Span).ReadInt64();
     }
 

@@ -39,5 +39,6 @@ public readonly record struct PublishReceipt(Error Error, Offset BaseOffset, Uni
         return new StoredMessage(BaseOffset.IsNone ? Offset.None : BaseOffset + index, Timestamp, IsDuplicate: false);
     }
 
-    public static PublishReceipt Refused(ErrorCode code, string detail) => new(new Error(code, detail), Offset.None, UnixMillis.None, 0, false);
+    public static PublishReceipt Refused(ErrorCode code, string detail) =>
+        new(new Error(code, detail), Offset.None, UnixMillis.None, 0, false);
 }

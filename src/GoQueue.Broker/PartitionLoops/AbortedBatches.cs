@@ -15,7 +15,12 @@ internal static class AbortedBatches
     /// The whole batches of <c>[from, next)</c>; ownership is transferred. Returned unchanged if none was aborted.
     /// </param>
     /// <param name="aborted">Sorted by marker offset.</param>
-    public static IReadOnlyList<BufferSlice> Hide(IReadOnlyList<BufferSlice> slices, ImmutableList<AbortedTransaction> aborted, Offset from, Offset next)
+    public static IReadOnlyList<BufferSlice> Hide(
+        IReadOnlyList<BufferSlice> slices,
+        ImmutableList<AbortedTransaction> aborted,
+        Offset from,
+        Offset next
+    )
     {
         AbortedTransaction[] here = aborted.IsEmpty ? [] : Between(aborted, from, next);
         if (here.Length == 0)
@@ -28,7 +33,7 @@ internal static class AbortedBatches
         foreach (BufferSlice slice in slices)
         {
             int shownTo = 0;
-            for (int at = 0; at < slice.Length;)
+            for (int at = 0; at < slice.Length; )
             {
                 RecordBatchHeader header = new(slice.Span[at..]);
                 int size = (int)header.TotalSize;
@@ -69,7 +74,7 @@ internal static class AbortedBatches
     public static AbortedTransaction[] Between(ImmutableList<AbortedTransaction> aborted, Offset from, Offset next)
     {
         int low = 0;
-        for (int high = aborted.Count; low < high;)
+        for (int high = aborted.Count; low < high; )
         {
             int middle = (low + high) / 2;
             (low, high) = aborted[middle].Marker > from ? (low, middle) : (middle + 1, high);
@@ -94,8 +99,9 @@ internal static class AbortedBatches
         return [.. found];
     }
 
-    private static readonly Comparer<AbortedTransaction> ByProducer = Comparer<AbortedTransaction>.Create(static (one, other) =>
-        one.Producer != other.Producer ? one.Producer.CompareTo(other.Producer) : one.First.CompareTo(other.First));
+    private static readonly Comparer<AbortedTransaction> ByProducer = Comparer<AbortedTransaction>.Create(
+        static (one, other) => one.Producer != other.Producer ? one.Producer.CompareTo(other.Producer) : one.First.CompareTo(other.First)
+    );
 
     private static void Show(List<BufferSlice> shown, in BufferSlice slice, int from, int to)
     {

@@ -19,7 +19,9 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
     /// <summary>Maximum unwritten seals in memory. Beyond this, the partition loop waits for the disk.</summary>
     private const int MaxWaiting = 4;
 
-    private readonly SortedDictionary<short, PendingFiles> byPart = new(new PartitionState().Pending.ToDictionary(static part => part.Part, part => log.OpenPending(part.Part, part.Entries.IsSearched)));
+    private readonly SortedDictionary<short, PendingFiles> byPart = new(
+        new PartitionState().Pending.ToDictionary(static part => part.Part, part => log.OpenPending(part.Part, part.Entries.IsSearched))
+    );
     private readonly Dictionary<short, long> taken = []; // each part's last seal queued for writing
     private readonly Queue<(PendingFiles Files, SealedEntries Entries)> waiting = []; // also its own lock
     private readonly Lock writing = new(); // held while a file is written

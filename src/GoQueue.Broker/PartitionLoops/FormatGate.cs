@@ -13,16 +13,22 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
 {
     /// <summary>Returns null if every replica can read the batch, otherwise InvalidArgument.</summary>
-    public Error? Check(ReadOnlySpan<byte> batch) => metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch)) ? UnsupportedFormat() : null;
+    public Error? Check(ReadOnlySpan<byte> batch) =>
+        metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch))
+            ? UnsupportedFormat()
+            : null;
 
     /// <summary>Returns null if every replica can read the records that the operation writes.</summary>
     public Error? Check(OperationKind operation) =>
-        operation is OperationKind.ScheduleMessages or OperationKind.CreateSchedule && metadata.Image.Level == FormatLevel.First ? UnsupportedFormat() : null;
+        operation is OperationKind.ScheduleMessages or OperationKind.CreateSchedule && metadata.Image.Level == FormatLevel.First
+            ? UnsupportedFormat()
+            : null;
 
     /// <summary>Returns an error (InvalidArgument) if the cluster has not reached the format level.</summary>
     public Error? Require(byte level) => metadata.Image.Level < level ? UnsupportedFormat() : null;
 
-    private static bool IsNew(in RecordBatchHeader header) => header.Compression > CompressionCodec.Snappy || header.HasMessageIds || header.HasFairnessKeys;
+    private static bool IsNew(in RecordBatchHeader header) =>
+        header.Compression > CompressionCodec.Snappy || header.HasMessageIds || header.HasFairnessKeys;
 
     private Error UnsupportedFormat() => CommandLevel.UpgradeRequired(metadata.Image, node => peers?.LevelOf(node));
 }

@@ -34,7 +34,11 @@ internal sealed partial class LogMaintenance
                 }
 
                 at = step.Rest;
-                await Task.Delay(TimeSpan.FromSeconds((double)Math.Max(step.Bytes, 1) / bytesPerSecond), environment.Time, cancellationToken);
+                await Task.Delay(
+                    TimeSpan.FromSeconds((double)Math.Max(step.Bytes, 1) / bytesPerSecond),
+                    environment.Time,
+                    cancellationToken
+                );
             }
         }
     }

@@ -11,7 +11,14 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Compacts and scrubs one partition's log in rate-limited background steps. Only the swap of a finished segment runs on the partition
 /// loop.
 /// </summary>
-internal sealed partial class LogMaintenance(TopicPartition partition, PartitionLog log, PartitionFold fold, SynchronizedReplica replica, PartitionInbox inbox, BrokerEnvironment environment)
+internal sealed partial class LogMaintenance(
+    TopicPartition partition,
+    PartitionLog log,
+    PartitionFold fold,
+    SynchronizedReplica replica,
+    PartitionInbox inbox,
+    BrokerEnvironment environment
+)
 {
     /// <summary>Bytes read or rewritten per step.</summary>
     private const int StepBytes = 1 << 20;
@@ -72,7 +79,9 @@ internal sealed partial class LogMaintenance(TopicPartition partition, Partition
         UnixMillis now = UnixMillis.From(environment.Time);
         Offset stable = replica.Status.StableEnd; // must be read before the aborted transactions
         AbortedTransaction[] aborted = AbortedBatches.Between(fold.Transactions.Aborted, Offset.Zero, stable);
-        CleanerStatus status = await environment.Readers.RunAsync(() => cleaner.TryBegin(WithoutIds(stable), now, (in batch) => AbortedBatches.Contains(aborted, batch)));
+        CleanerStatus status = await environment.Readers.RunAsync(() =>
+            cleaner.TryBegin(WithoutIds(stable), now, (in batch) => AbortedBatches.Contains(aborted, batch))
+        );
         while (!inbox.IsClosed && status is CleanerStatus.Working or CleanerStatus.ReadyToSwap)
         {
             cancellationToken.ThrowIfCancellationRequested();

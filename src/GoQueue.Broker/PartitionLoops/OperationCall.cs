@@ -12,6 +12,11 @@ internal readonly record struct OperationCall(PartitionLoop Partition, Partition
     public ReadOnlySpan<byte> Body => Operation.Body.Span;
 
     /// <summary>The response to an unknown operation or a malformed body.</summary>
-    public ValueTask<OperationReply> RejectAsync() => new(OperationReply.Refused(
-        ErrorCode.MalformedRequest, $"operation {Operation.Kind} with {Operation.Body.Length} bytes is not supported by this node"));
+    public ValueTask<OperationReply> RejectAsync() =>
+        new(
+            OperationReply.Refused(
+                ErrorCode.MalformedRequest,
+                $"operation {Operation.Kind} with {Operation.Body.Length} bytes is not supported by this node"
+            )
+        );
 }

@@ -89,7 +89,11 @@ internal sealed class PartitionFold
         savedRecords = 0;
         Offset from = partitionLog.StartOffset;
         bool hasSaved = partitionLog.TryLoadState(out Offset at, out byte[]? saved);
-        if (partitionLog.TryLoadIncomingState(out Offset incoming, out byte[] sent) && incoming <= partitionLog.EndOffset && (!hasSaved || at < incoming))
+        if (
+            partitionLog.TryLoadIncomingState(out Offset incoming, out byte[] sent)
+            && incoming <= partitionLog.EndOffset
+            && (!hasSaved || at < incoming)
+        )
         {
             (hasSaved, at, saved) = (true, incoming, sent);
         }
@@ -335,7 +339,8 @@ internal sealed class PartitionFold
                 buffer.ResetWrittenCount();
                 return Write(snapshot, buffer); // stored before this thread reuses the buffer
             },
-            committed);
+            committed
+        );
         Saved();
     }
 

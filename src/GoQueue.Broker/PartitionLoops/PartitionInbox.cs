@@ -43,8 +43,10 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
 
             if (pendingBytes + size > options.MaxPendingBytes || publishes.Count >= options.MaxPendingBatches)
             {
-                return new Error(ErrorCode.Overloaded,
-                    $"the write queue of partition {partition} is full: {pendingBytes} bytes in {publishes.Count} batches are pending");
+                return new Error(
+                    ErrorCode.Overloaded,
+                    $"the write queue of partition {partition} is full: {pendingBytes} bytes in {publishes.Count} batches are pending"
+                );
             }
 
             publishes.Add(operation);
@@ -99,17 +101,20 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
     public Task PostAsync(Action command, ITurnScheduler? on = null)
     {
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(() =>
-        {
-            try
+        Post(
+            () =>
             {
-                command();
-            }
-            finally
-            {
-                done.TrySetResult();
-            }
-        }, on);
+                try
+                {
+                    command();
+                }
+                finally
+                {
+                    done.TrySetResult();
+                }
+            },
+            on
+        );
         return done.Task;
     }
 

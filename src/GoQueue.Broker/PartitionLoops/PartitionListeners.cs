@@ -115,7 +115,14 @@ internal sealed class PartitionListeners
     /// it checks for waiters.
     /// Never throws, because polls cancel all but one of their waits thousands of times a second.
     /// </remarks>
-    public async ValueTask WaitAsync(Offset position, bool isStable, Func<Offset> current, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    public async ValueTask WaitAsync(
+        Offset position,
+        bool isStable,
+        Func<Offset> current,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         TaskCompletionSource source = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)

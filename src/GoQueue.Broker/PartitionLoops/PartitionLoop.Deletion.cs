@@ -13,12 +13,18 @@ internal sealed partial class PartitionLoop
     /// Handles a <see cref="MessageDeletion"/> request. Responds once every in-sync replica has promised the new start, so that no future
     /// leader reports an earlier one.
     /// </summary>
-    public async ValueTask<OperationReply> DeleteMessagesAsync(ReadOnlyMemory<byte> body, TimeSpan atMost, CancellationToken cancellationToken)
+    public async ValueTask<OperationReply> DeleteMessagesAsync(
+        ReadOnlyMemory<byte> body,
+        TimeSpan atMost,
+        CancellationToken cancellationToken
+    )
     {
         if (MessageDeletion.ReadOffset(body.Span) is not { } before)
         {
-            return OperationReply.Refused(ErrorCode.MalformedRequest,
-                $"a deletion request of {body.Length} bytes is not supported by this node");
+            return OperationReply.Refused(
+                ErrorCode.MalformedRequest,
+                $"a deletion request of {body.Length} bytes is not supported by this node"
+            );
         }
 
         LeaderEpoch epoch = Status.LeadingEpoch;
@@ -41,8 +47,10 @@ internal sealed partial class PartitionLoop
             TaskCompletionSource moved = watch.Next;
             if (Status.LeadingEpoch != epoch)
             {
-                return OperationReply.Refused(ErrorCode.NotLeader,
-                    $"the leader of partition {Partition} changed before the log start offset was advanced");
+                return OperationReply.Refused(
+                    ErrorCode.NotLeader,
+                    $"the leader of partition {Partition} changed before the log start offset was advanced"
+                );
             }
 
             if (Status.LogStart >= start)
@@ -54,9 +62,11 @@ internal sealed partial class PartitionLoop
             TimeSpan left = atMost - time.GetElapsedTime(began);
             if (left <= TimeSpan.Zero || cancellationToken.IsCancellationRequested)
             {
-                return OperationReply.Refused(ErrorCode.Timeout,
+                return OperationReply.Refused(
+                    ErrorCode.Timeout,
                     $"partition {Partition.Partition} will start at offset {start}, but not all in-sync replicas have confirmed this "
-                    + "yet; retry");
+                        + "yet; retry"
+                );
             }
 
             await moved.CompletedAsync(left, time, cancellationToken);
@@ -73,14 +83,17 @@ internal sealed partial class PartitionLoop
 
         if (Status.LeadingEpoch != epoch || Status.NotLeaderError.Code != ErrorCode.None)
         {
-            return Status.NotLeaderError.Code != ErrorCode.None ? Status.NotLeaderError : new Error(ErrorCode.NotLeader,
-                $"the leader epoch of partition {Partition} has changed");
+            return Status.NotLeaderError.Code != ErrorCode.None
+                ? Status.NotLeaderError
+                : new Error(ErrorCode.NotLeader, $"the leader epoch of partition {Partition} has changed");
         }
 
         if (!Status.KnowsStart || !Status.KnowsEnd)
         {
-            return new Error(ErrorCode.OffsetNotAvailable,
-                $"the new leader of partition {Partition} does not know its start and end offsets yet");
+            return new Error(
+                ErrorCode.OffsetNotAvailable,
+                $"the new leader of partition {Partition} does not know its start and end offsets yet"
+            );
         }
 
         Offset end = Status.HighWatermark;

@@ -40,11 +40,13 @@ internal sealed partial class PartitionLoop : ILeaderPartition
         return seen;
     }
 
-    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) => replication.Proofs.AreNeeded ? replication.Proofs.ConfirmAsync(Partition, epoch) : Task.FromResult(true);
+    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) =>
+        replication.Proofs.AreNeeded ? replication.Proofs.ConfirmAsync(Partition, epoch) : Task.FromResult(true);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) => Reader.OffsetsAsync(cancellationToken);
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => Reader.FetchAsync(request, cancellationToken);
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        Reader.FetchAsync(request, cancellationToken);
 
     public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         Reader.WaitForCommitAsync(position, timeout, cancellationToken);

@@ -1,7 +1,7 @@
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Replication;
@@ -21,10 +21,23 @@ internal sealed partial class PartitionLoop
     /// Opens and recovers the log, then restores the state from the newest snapshot and the records after it. The replica has no role until
     /// a view is applied. Performs blocking disk I/O.
     /// </summary>
-    public static PartitionLoop Open(TopicPartition partition, NodeId self, ILogDirectory directory, PartitionLoopOptions options, BrokerEnvironment environment, BrokerReplication replication)
+    public static PartitionLoop Open(
+        TopicPartition partition,
+        NodeId self,
+        ILogDirectory directory,
+        PartitionLoopOptions options,
+        BrokerEnvironment environment,
+        BrokerReplication replication
+    )
     {
         UnixMillis now = UnixMillis.From(environment.Time);
-        PartitionLog partitionLog = PartitionLog.Open(directory, LogIdentity.Of(partition), options.ToLogOptions(), now, hasMoreToRead: true);
+        PartitionLog partitionLog = PartitionLog.Open(
+            directory,
+            LogIdentity.Of(partition),
+            options.ToLogOptions(),
+            now,
+            hasMoreToRead: true
+        );
         try
         {
             if (!options.KnownDamage.IsNone)
@@ -37,7 +50,13 @@ internal sealed partial class PartitionLoop
             PartitionFold fold = new(partition, partitionLog, environment.Logger);
             partitionLog.Opened();
             PartitionReplica replica = new(self, options.Replica);
-            replica.Open(partitionLog.StartOffset, partitionLog.FlushedOffset, partitionLog.CommittedEnd, partitionLog.PromisedStart, partitionLog.ReportedStart);
+            replica.Open(
+                partitionLog.StartOffset,
+                partitionLog.FlushedOffset,
+                partitionLog.CommittedEnd,
+                partitionLog.PromisedStart,
+                partitionLog.ReportedStart
+            );
             return new PartitionLoop(partition, options, partitionLog, fold, replica, environment, replication);
         }
         catch
@@ -61,25 +80,28 @@ internal sealed partial class PartitionLoop
     /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
     public Task MaintainAsync(ITurnScheduler? on = null)
     {
-        return inbox.PostAsync(() =>
-        {
-            if (!HasEnded)
+        return inbox.PostAsync(
+            () =>
             {
-                if (deferredView is { } view)
+                if (!HasEnded)
                 {
-                    TakeViewOrDefer(view);
-                }
+                    if (deferredView is { } view)
+                    {
+                        TakeViewOrDefer(view);
+                    }
 
-                try
-                {
-                    Maintain();
+                    try
+                    {
+                        Maintain();
+                    }
+                    catch (DiskFullException full)
+                    {
+                        Log.DiskFull(log, full, Partition); // harmless; the next pass retries
+                    }
                 }
-                catch (DiskFullException full)
-                {
-                    Log.DiskFull(log, full, Partition); // harmless; the next pass retries
-                }
-            }
-        }, on);
+            },
+            on
+        );
     }
 
     private void UseOptions(PartitionLoopOptions changed)
@@ -102,7 +124,10 @@ internal sealed partial class PartitionLoop
         ApplyRetention(now);
         MarkProducers(now);
         ForgetIds(now);
-        if (Status is { Role: ReplicaRole.Leader, KnowsStart: true } && fold.State.Transactions.ForgetDue(now, Status.LogStart) is { } forgotten)
+        if (
+            Status is { Role: ReplicaRole.Leader, KnowsStart: true }
+            && fold.State.Transactions.ForgetDue(now, Status.LogStart) is { } forgotten
+        )
         {
             CommitInternalBatches(forgotten);
         }
@@ -112,8 +137,11 @@ internal sealed partial class PartitionLoop
             partitionLog.SealAged(now);
         }
 
-        if (Status.Role == ReplicaRole.Leader && options.Topic.CleanupPolicy == CleanupPolicy.Compact
-            && fold.State.SnapshotRecordDue(now, partitionLog.EndOffset, options.Topic.MaxMessageBytes) is { } snapshot)
+        if (
+            Status.Role == ReplicaRole.Leader
+            && options.Topic.CleanupPolicy == CleanupPolicy.Compact
+            && fold.State.SnapshotRecordDue(now, partitionLog.EndOffset, options.Topic.MaxMessageBytes) is { } snapshot
+        )
         {
             CommitInternalBatches(snapshot); // compaction drops the state records before it
         }
@@ -182,17 +210,19 @@ internal sealed partial class PartitionLoop
         }
 
         flushTimer = time.CreateTimer(
-            _ => inbox.Post(() =>
-            {
-                flushTimer?.Dispose();
-                flushTimer = null;
-                if (!HasEnded)
+            _ =>
+                inbox.Post(() =>
                 {
-                    partitionLog.Flush();
-                }
-            }),
+                    flushTimer?.Dispose();
+                    flushTimer = null;
+                    if (!HasEnded)
+                    {
+                        partitionLog.Flush();
+                    }
+                }),
             null,
             TimeSpan.FromMilliseconds(options.Topic.FlushIntervalMillis),
-            Timeout.InfiniteTimeSpan);
+            Timeout.InfiniteTimeSpan
+        );
     }
 }

@@ -22,10 +22,15 @@ internal sealed partial class PartitionLoop
         TopicSettings topic = options.Topic;
         promiseBlockedByDisk = false;
         now = options.Pause.TimeFor(now, topic.RetentionMillis);
-        if (Status.Role == ReplicaRole.Leader && topic.CleanupPolicy == CleanupPolicy.Delete
-            && partitionLog.FindExpired(topic.RetentionMillis, topic.RetentionBytes, Status.HighWatermark, now) > Status.PromisedStart)
+        if (
+            Status.Role == ReplicaRole.Leader
+            && topic.CleanupPolicy == CleanupPolicy.Delete
+            && partitionLog.FindExpired(topic.RetentionMillis, topic.RetentionBytes, Status.HighWatermark, now) > Status.PromisedStart
+        )
         {
-            Promise(partitionLog.SealExpired(topic.RetentionMillis, topic.RetentionBytes, fold.PrepareDeletableEnd(Status.HighWatermark), now));
+            Promise(
+                partitionLog.SealExpired(topic.RetentionMillis, topic.RetentionBytes, fold.PrepareDeletableEnd(Status.HighWatermark), now)
+            );
         }
         else if (KeepPromise())
         {

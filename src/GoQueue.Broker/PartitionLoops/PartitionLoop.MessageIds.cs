@@ -39,10 +39,13 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>Returns whether the batch needs a window or time bucket that is not yet recorded in the log.</summary>
-    private bool IsIdMarkDue(PublishOperation next) => NeedsDeduplication(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
+    private bool IsIdMarkDue(PublishOperation next) =>
+        NeedsDeduplication(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
 
     private bool NeedsDeduplication(PublishOperation operation) =>
-        operation.Ids is { HasAny: true } && Topic.DeduplicationWindowMillis > 0 && MessageIdPart.IsDeduplicated(new RecordBatchHeader(operation.Batch.Span));
+        operation.Ids is { HasAny: true }
+        && Topic.DeduplicationWindowMillis > 0
+        && MessageIdPart.IsDeduplicated(new RecordBatchHeader(operation.Batch.Span));
 
     /// <summary>
     /// Removes duplicates from a batch and records the remaining ids. Returns false if nothing is to be written; the publish is then
@@ -65,8 +68,9 @@ internal sealed partial class PartitionLoop
         if (ids.WindowMillis == 0)
         {
             metrics.PublishRejected(ErrorCode.DiskFull);
-            operation.Complete(PublishReceipt.Refused(ErrorCode.DiskFull,
-                $"not enough disk space to store the message ids of partition {Partition}"));
+            operation.Complete(
+                PublishReceipt.Refused(ErrorCode.DiskFull, $"not enough disk space to store the message ids of partition {Partition}")
+            );
             return false;
         }
 
@@ -89,7 +93,10 @@ internal sealed partial class PartitionLoop
             }
 
             bool goesWithNext = hashes[i] == IdHash.OfNext;
-            KnownMessage? known = goesWithNext ? Find(ids, files, hashes[i + 1], firstLive) : FindInMemory(ids, hashes[i], firstLive) ?? (isPerhapsInFiles[i % FilterBatchSize] ? FindInFiles(ids, files, hashes[i], firstLive) : null);
+            KnownMessage? known = goesWithNext
+                ? Find(ids, files, hashes[i + 1], firstLive)
+                : FindInMemory(ids, hashes[i], firstLive)
+                    ?? (isPerhapsInFiles[i % FilterBatchSize] ? FindInFiles(ids, files, hashes[i], firstLive) : null);
             if (known is { } first)
             {
                 duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
@@ -118,7 +125,16 @@ internal sealed partial class PartitionLoop
             return true;
         }
 
-        operation.Receipt = new PublishReceipt(default, duplicates[0].Offset, duplicates.Max(static repeat => repeat.Timestamp), 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = [.. duplicates] };
+        operation.Receipt = new PublishReceipt(
+            default,
+            duplicates[0].Offset,
+            duplicates.Max(static repeat => repeat.Timestamp),
+            0,
+            Topic.FlushMode == TopicFlushMode.Flush
+        )
+        {
+            Duplicates = [.. duplicates],
+        };
         operation.WaitsFor = duplicates.Max(static repeat => repeat.Offset).Next;
         ordered.Add(operation);
         return false;
@@ -131,7 +147,8 @@ internal sealed partial class PartitionLoop
     private void RejectUnlessDuplicate(PublishOperation operation, Error misplaced)
     {
         RecordBatchHeader header = new(operation.Batch.Span);
-        DeduplicatedMessage[]? stored = header.BaseSequence < 0 && !header.IsTransactional ? DuplicatesOf(operation, new Offset(long.MaxValue / 2)) : null;
+        DeduplicatedMessage[]? stored =
+            header.BaseSequence < 0 && !header.IsTransactional ? DuplicatesOf(operation, new Offset(long.MaxValue / 2)) : null;
         if (stored?.Length == header.RecordCount)
         {
             RemoveDuplicates(operation, stored.Length);
@@ -202,10 +219,14 @@ internal sealed partial class PartitionLoop
         }
     }
 
-    private KnownMessage? Find(MessageIdPart ids, PendingFiles files, IdHash id, int firstLive) => FindInMemory(ids, id, firstLive) ?? FindInFiles(ids, files, id, firstLive);
+    private KnownMessage? Find(MessageIdPart ids, PendingFiles files, IdHash id, int firstLive) =>
+        FindInMemory(ids, id, firstLive) ?? FindInFiles(ids, files, id, firstLive);
 
     private KnownMessage? FindInMemory(MessageIdPart ids, IdHash id, int firstLive) =>
-        ids.Find(id, firstLive) is { } known && !(options.Replica.Has(DeliberateBugs.ForgetMessageIds) && known.Offset < partitionLog.Epochs.Entries[^1].StartOffset) ? known : null;
+        ids.Find(id, firstLive) is { } known
+        && !(options.Replica.Has(DeliberateBugs.ForgetMessageIds) && known.Offset < partitionLog.Epochs.Entries[^1].StartOffset)
+            ? known
+            : null;
 
     private KnownMessage? FindInFiles(MessageIdPart ids, PendingFiles files, IdHash id, int firstLive)
     {

@@ -29,9 +29,20 @@ internal sealed partial class PartitionLoop
     /// </param>
     /// <param name="since">See <see cref="PublishRequest"/>.</param>
     /// <param name="knownPartitions">Partition count the sender used to route the batch; 0 skips the check.</param>
-    public ValueTask<PublishReceipt> Publish(SharedBuffer batch, Acks acks, LeaderEpoch? registeredIn = null, short since = -1, int knownPartitions = 0)
+    public ValueTask<PublishReceipt> Publish(
+        SharedBuffer batch,
+        Acks acks,
+        LeaderEpoch? registeredIn = null,
+        short since = -1,
+        int knownPartitions = 0
+    )
     {
-        Error? bad = ValidateAndConvert(ref batch, registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional, out BatchIds? ids) ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
+        Error? bad = ValidateAndConvert(
+            ref batch,
+            registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional,
+            out BatchIds? ids
+        )
+            ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
             ?? (acks == Acks.None ? CheckRouting(knownPartitions) : null); // other acks levels are checked on the partition loop
         if (bad is { } error)
         {
@@ -45,7 +56,8 @@ internal sealed partial class PartitionLoop
         TraceReceived(operation);
         operation.Since = since;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
-        ValueTask<PublishReceipt> response = acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
+        ValueTask<PublishReceipt> response =
+            acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
         Enqueue(operation, mayLinger: registeredIn is not null && Lingering.IsWorthwhile(fold.Transactions.OpenCount, isMachineBusy));
         return response;
     }
@@ -54,7 +66,8 @@ internal sealed partial class PartitionLoop
     /// Appends state records and completes on commit. Takes ownership of one batch reference. Fails if the leader epoch has changed, even
     /// if this node leads again, because the records may be based on stale state.
     /// </summary>
-    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) => AppendStateAsync(batch, decidedIn, null);
+    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
+        AppendStateAsync(batch, decidedIn, null);
 
     /// <summary>Appends state records that contain messages, and completes on commit.</summary>
     /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
@@ -121,7 +134,13 @@ internal sealed partial class PartitionLoop
 
         ids = new RecordBatchHeader(batch).HasMessageIds ? new BatchIds() : null;
         bool isAnyTimeFine = topic.TimestampDifferenceMillis < 0 || topic.TimestampType == TimestampType.Append;
-        return RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default, isAnyTimeFine ? UnixMillis.None : UnixMillis.From(time), topic.TimestampDifferenceMillis, ids);
+        return RecordBatchValidator.ValidateRecords(
+            batch,
+            RecordReadLimits.Default,
+            isAnyTimeFine ? UnixMillis.None : UnixMillis.From(time),
+            topic.TimestampDifferenceMillis,
+            ids
+        );
     }
 
     private void RunPublishes()
@@ -161,7 +180,11 @@ internal sealed partial class PartitionLoop
         LeaderEpoch epoch = Status.Epoch;
         int first = takenNext;
         hasTransactionIds = false;
-        while (takenNext < taken.Count && bytes < options.MaxGroupBytes && (takenNext == first || (!IsIdMarkDue(taken[takenNext]) && !MustBeginGroup(taken[takenNext]))))
+        while (
+            takenNext < taken.Count
+            && bytes < options.MaxGroupBytes
+            && (takenNext == first || (!IsIdMarkDue(taken[takenNext]) && !MustBeginGroup(taken[takenNext])))
+        )
         {
             PublishOperation operation = taken[takenNext++];
             if (Decide(operation, epoch, ref end))
@@ -235,8 +258,12 @@ internal sealed partial class PartitionLoop
     {
         if (operation.DecidedIn != LeaderEpoch.None && operation.DecidedIn != epoch)
         {
-            operation.Complete(PublishReceipt.Refused(ErrorCode.NotLeader,
-                $"partition {Partition} is at leader epoch {epoch}, but the request was prepared in epoch {operation.DecidedIn}"));
+            operation.Complete(
+                PublishReceipt.Refused(
+                    ErrorCode.NotLeader,
+                    $"partition {Partition} is at leader epoch {epoch}, but the request was prepared in epoch {operation.DecidedIn}"
+                )
+            );
             return false;
         }
 
@@ -273,7 +300,10 @@ internal sealed partial class PartitionLoop
 
                 RecordBatchHeader.Stamp(batch, end, epoch);
                 fold.State.ApplyAhead(header);
-                operation.Receipt = new PublishReceipt(default, end, header.MaxTimestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = TakeDuplicates(end, header.MaxTimestamp) };
+                operation.Receipt = new PublishReceipt(default, end, header.MaxTimestamp, 0, Topic.FlushMode == TopicFlushMode.Flush)
+                {
+                    Duplicates = TakeDuplicates(end, header.MaxTimestamp),
+                };
                 end = header.NextOffset;
                 operation.WaitsFor = end;
                 operation.IsNew = true;
@@ -282,7 +312,16 @@ internal sealed partial class PartitionLoop
 
             case ProducerVerdict.Duplicate:
                 metrics.DuplicateRecognised();
-                operation.Receipt = new PublishReceipt(default, decision.BaseOffset, decision.Timestamp, 0, Topic.FlushMode == TopicFlushMode.Flush) { Duplicates = DuplicatesOf(operation, decision.BaseOffset) };
+                operation.Receipt = new PublishReceipt(
+                    default,
+                    decision.BaseOffset,
+                    decision.Timestamp,
+                    0,
+                    Topic.FlushMode == TopicFlushMode.Flush
+                )
+                {
+                    Duplicates = DuplicatesOf(operation, decision.BaseOffset),
+                };
                 operation.WaitsFor = decision.LastOffset.Next;
                 ordered.Add(operation);
                 return false;
@@ -389,5 +428,6 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>Returns the end of the data that satisfies the topic's flush mode.</summary>
-    private Offset DurableEnd() => Topic.FlushMode == TopicFlushMode.Flush ? Offset.Max(partitionLog.FlushedOffset, Status.DurableEnd) : partitionLog.EndOffset;
+    private Offset DurableEnd() =>
+        Topic.FlushMode == TopicFlushMode.Flush ? Offset.Max(partitionLog.FlushedOffset, Status.DurableEnd) : partitionLog.EndOffset;
 }

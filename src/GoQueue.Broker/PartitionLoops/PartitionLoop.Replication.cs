@@ -32,7 +32,8 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// Whether the partition needs periodic ticks. Thread-safe. Code that makes this true must then call <see cref="WatchIfNeeded"/>.
     /// </summary>
-    public bool MustBeWatched => !closed && (failed || !Synchronized.IsSettled || ScheduledCount > 0 || deferredView is not null || IsDamaged);
+    public bool MustBeWatched =>
+        !closed && (failed || !Synchronized.IsSettled || ScheduledCount > 0 || deferredView is not null || IsDamaged);
 
     /// <summary>Owned by <see cref="WatchedPartitions"/>.</summary>
     public bool IsWatched;
@@ -44,7 +45,8 @@ internal sealed partial class PartitionLoop
         ApplyEffects(Synchronized.Tick(Now));
     }
 
-    public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) => ApplyEffects(Synchronized.ProposalEnded(proposal, outcome, Now));
+    public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) =>
+        ApplyEffects(Synchronized.ProposalEnded(proposal, outcome, Now));
 
     /// <summary>
     /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.

@@ -14,15 +14,16 @@ internal sealed partial class PartitionLoop
     /// <summary>Queues a metadata update and completes once this replica has processed it.</summary>
     /// <param name="view">The partition's metadata. Ignored if older than the current view.</param>
     /// <param name="changed">The new options; null keeps the current ones.</param>
-    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) => inbox.PostAsync(() =>
-    {
-        if (changed is not null && changed != options)
+    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) =>
+        inbox.PostAsync(() =>
         {
-            UseOptions(changed);
-        }
+            if (changed is not null && changed != options)
+            {
+                UseOptions(changed);
+            }
 
-        TakeViewOrDefer(view);
-    });
+            TakeViewOrDefer(view);
+        });
 
     /// <summary>
     /// Applies a view. A new leader epoch must be persisted, so on a full disk the replica stays inactive and retries later instead of

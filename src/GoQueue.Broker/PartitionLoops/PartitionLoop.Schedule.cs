@@ -38,7 +38,10 @@ internal sealed partial class PartitionLoop
 
             isTaken = true;
             CommitInternalBatches(batches);
-            outcome = fold.State.Schedule.Delivered >= last ? partitionLog.EndOffset : new Error(ErrorCode.DiskFull, $"not enough disk space for partition {Partition}");
+            outcome =
+                fold.State.Schedule.Delivered >= last
+                    ? partitionLog.EndOffset
+                    : new Error(ErrorCode.DiskFull, $"not enough disk space for partition {Partition}");
         });
         foreach (SharedBuffer batch in isTaken ? [] : batches)
         {
@@ -50,10 +53,10 @@ internal sealed partial class PartitionLoop
 
     private Error CheckDeliverable(PendingKey last, LeaderEpoch decidedIn) =>
         HasEnded ? new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped")
-        : Status.LeadingEpoch != decidedIn ? new Error(ErrorCode.NotLeader,
-            $"this node is no longer the leader of partition {Partition} in epoch {decidedIn}")
+        : Status.LeadingEpoch != decidedIn
+            ? new Error(ErrorCode.NotLeader, $"this node is no longer the leader of partition {Partition} in epoch {decidedIn}")
         : Synchronized.CheckEnoughReplicas(Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
-        : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last ? new Error(ErrorCode.PreconditionFailed,
-            $"the delayed messages of partition {Partition} have changed")
+        : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last
+            ? new Error(ErrorCode.PreconditionFailed, $"the delayed messages of partition {Partition} have changed")
         : default;
 }

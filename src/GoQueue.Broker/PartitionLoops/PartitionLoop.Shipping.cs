@@ -56,8 +56,10 @@ internal sealed partial class PartitionLoop
     {
         if (HasEnded || !Synchronized.MayAdopt(epoch, incoming.Described.BaseOffset))
         {
-            return new Error(ErrorCode.PreconditionFailed,
-                $"partition {Partition} no longer ends at offset {incoming.Described.BaseOffset} in epoch {epoch}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"partition {Partition} no longer ends at offset {incoming.Described.BaseOffset} in epoch {epoch}"
+            );
         }
 
         UnixMillis now = UnixMillis.From(time);

@@ -18,14 +18,19 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// Rejects publishes that have waited too long for the parent's split offset, so that producers can retry. Thread-safe.
     /// </summary>
-    public void RejectEarly(TimeSpan timeout) => inbox.Post(() =>
-    {
-        if (early.Count > 0 && Now - earlySince >= timeout)
+    public void RejectEarly(TimeSpan timeout) =>
+        inbox.Post(() =>
         {
-            RejectEarly(new Error(ErrorCode.NotLeader,
-                $"partition {Partition} was just added and accepts messages once its parent partition has recorded the split offset"));
-        }
-    });
+            if (early.Count > 0 && Now - earlySince >= timeout)
+            {
+                RejectEarly(
+                    new Error(
+                        ErrorCode.NotLeader,
+                        $"partition {Partition} was just added and accepts messages once its parent partition has recorded the split offset"
+                    )
+                );
+            }
+        });
 
     private void RejectEarly(Error reason)
     {
@@ -78,14 +83,21 @@ internal sealed partial class PartitionLoop
         taken.RemoveRange(kept, taken.Count - kept);
         if (early.Count > options.MaxPendingBatches || earlyBytes > options.MaxPendingBytes)
         {
-            RejectEarly(new Error(ErrorCode.Overloaded,
-                $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {Partition} to accept messages"));
+            RejectEarly(
+                new Error(
+                    ErrorCode.Overloaded,
+                    $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {Partition} to accept messages"
+                )
+            );
         }
     }
 
-    private Error? CheckRouting(int knownPartitions) => knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
-        ? new Error(ErrorCode.PreconditionFailed,
-            $"the messages were routed to partition {Partition} when the topic had {knownPartitions} partitions; some keys moved to "
-            + $"other partitions when the topic grew to {options.LeastKnownPartitions}")
-        : null;
+    private Error? CheckRouting(int knownPartitions) =>
+        knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
+            ? new Error(
+                ErrorCode.PreconditionFailed,
+                $"the messages were routed to partition {Partition} when the topic had {knownPartitions} partitions; some keys moved to "
+                    + $"other partitions when the topic grew to {options.LeastKnownPartitions}"
+            )
+            : null;
 }

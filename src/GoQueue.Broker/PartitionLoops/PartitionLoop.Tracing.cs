@@ -18,7 +18,10 @@ internal sealed partial class PartitionLoop
         if (traces is not null && Topic.Tracing.IsOn)
         {
             operation.ReceivedAt = traces.Now;
-            operation.Places = new RecordBatchHeader(operation.Batch.Span).Compression == CompressionCodec.None ? RecordPlaces.Of(operation.Batch.Span) : default;
+            operation.Places =
+                new RecordBatchHeader(operation.Batch.Span).Compression == CompressionCodec.None
+                    ? RecordPlaces.Of(operation.Batch.Span)
+                    : default;
         }
     }
 

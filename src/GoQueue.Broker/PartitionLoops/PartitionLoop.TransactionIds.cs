@@ -16,12 +16,16 @@ internal sealed partial class PartitionLoop
     private bool hasTransactionIds; // the current group has ids that the state sees only after the append
 
     /// <summary>Returns whether the batch must start a new group commit, so that the ids of earlier batches are applied first.</summary>
-    private bool MustBeginGroup(PublishOperation next) => hasTransactionIds && next.Ids is { HasAny: true } && new RecordBatchHeader(next.Batch.Span).IsTransactional;
+    private bool MustBeginGroup(PublishOperation next) =>
+        hasTransactionIds && next.Ids is { HasAny: true } && new RecordBatchHeader(next.Batch.Span).IsTransactional;
 
     private bool TakeTransactionIds(PublishOperation operation, Offset end)
     {
         RecordBatchHeader header = new(operation.Batch.Span);
-        IReadOnlyDictionary<IdHash, KnownMessage>? known = fold.State.Transactions.TryGet(header.ProducerId, out OpenTransaction transaction) && transaction.Epoch == header.ProducerEpoch ? transaction.Ids : null;
+        IReadOnlyDictionary<IdHash, KnownMessage>? known =
+            fold.State.Transactions.TryGet(header.ProducerId, out OpenTransaction transaction) && transaction.Epoch == header.ProducerEpoch
+                ? transaction.Ids
+                : null;
         ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
         idsOfBatch.Clear();
         for (int i = 0; i < hashes.Length; i++)

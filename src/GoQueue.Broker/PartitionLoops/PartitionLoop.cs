@@ -2,8 +2,8 @@ using System.Runtime.ExceptionServices;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Replication;
-using GoQueue.Core.Scheduling;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Replication;
@@ -63,7 +63,15 @@ internal sealed partial class PartitionLoop : ITurn
     private List<Action> takenCommands = [];
     private volatile PartitionLoopOptions options; // changed in a turn, read anywhere
 
-    private PartitionLoop(TopicPartition partition, PartitionLoopOptions options, PartitionLog partitionLog, PartitionFold fold, PartitionReplica replica, BrokerEnvironment environment, BrokerReplication replication)
+    private PartitionLoop(
+        TopicPartition partition,
+        PartitionLoopOptions options,
+        PartitionLog partitionLog,
+        PartitionFold fold,
+        PartitionReplica replica,
+        BrokerEnvironment environment,
+        BrokerReplication replication
+    )
     {
         Partition = partition;
         this.replication = replication;
@@ -144,8 +152,12 @@ internal sealed partial class PartitionLoop : ITurn
     /// <summary>Stops the partition after a disk failure or an invariant violation. The log serves no further requests.</summary>
     private void Fail(Exception failure)
     {
-        ErrorCode code = failure is InvariantViolationException ? ErrorCode.Internal : failure is OutOfMemoryException ? ErrorCode.Overloaded : ErrorCode.StorageFailure;
-        mustReopen = failure is DamagedLogException or OutOfMemoryException or OutOfHandlesException or { InnerException: OutOfHandlesException };
+        ErrorCode code =
+            failure is InvariantViolationException ? ErrorCode.Internal
+            : failure is OutOfMemoryException ? ErrorCode.Overloaded
+            : ErrorCode.StorageFailure;
+        mustReopen =
+            failure is DamagedLogException or OutOfMemoryException or OutOfHandlesException or { InnerException: OutOfHandlesException };
         if (failure is DamagedLogException)
         {
             Log.CutShort(log, failure, Partition);
@@ -161,7 +173,10 @@ internal sealed partial class PartitionLoop : ITurn
 
         metrics.PartitionFailed();
         failed = true;
-        Error reason = new(code, $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}");
+        Error reason = new(
+            code,
+            $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}"
+        );
         inbox.Close(reason);
         flushTimer?.Dispose();
 

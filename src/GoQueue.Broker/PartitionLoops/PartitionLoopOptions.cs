@@ -73,7 +73,11 @@ internal sealed record PartitionLoopOptions
         }
 
         bool awaits = false;
-        for (PartitionImage at = topic.Partitions[partition.Value]; !awaits && at.Origin is { } origin; at = topic.Partitions[origin.Parent.Value])
+        for (
+            PartitionImage at = topic.Partitions[partition.Value];
+            !awaits && at.Origin is { } origin;
+            at = topic.Partitions[origin.Parent.Value]
+        )
         {
             awaits = origin.End.IsNone;
         }
@@ -81,17 +85,20 @@ internal sealed record PartitionLoopOptions
         return least > 0 || awaits ? this with { LeastKnownPartitions = least, AwaitsParent = awaits } : this;
     }
 
-    public PartitionLogOptions ToLogOptions() => new()
-    {
-        FirstOffset = FirstOffset,
-        SegmentBytes = (int)Math.Min(PerSegment(Topic.SegmentBytes, Topic.RetentionBytes, SmallestSegmentBytes), MaxSegmentBytes),
-        SegmentMillis = PerSegment(Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
-        TailCacheBytes = TailCacheBytes,
-        Memory = Memory,
-        WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
-    };
+    public PartitionLogOptions ToLogOptions() =>
+        new()
+        {
+            FirstOffset = FirstOffset,
+            SegmentBytes = (int)Math.Min(PerSegment(Topic.SegmentBytes, Topic.RetentionBytes, SmallestSegmentBytes), MaxSegmentBytes),
+            SegmentMillis = PerSegment(Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
+            TailCacheBytes = TailCacheBytes,
+            Memory = Memory,
+            WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
+        };
 
     /// <summary>Caps a segment's size or age at a fraction of the retention limit, because retention deletes whole segments.</summary>
     private long PerSegment(long asked, long retention, long smallest) =>
-        retention < 0 || Topic.CleanupPolicy != CleanupPolicy.Delete ? asked : Math.Min(asked, Math.Max(retention / SegmentsPerRetention, smallest));
+        retention < 0 || Topic.CleanupPolicy != CleanupPolicy.Delete
+            ? asked
+            : Math.Min(asked, Math.Max(retention / SegmentsPerRetention, smallest));
 }

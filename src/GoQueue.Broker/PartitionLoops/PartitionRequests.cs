@@ -2,13 +2,21 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Transactions;
-using GoQueue.Core.Scheduling;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>Dispatches requests to the local partition loops.</summary>
-internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnvironment environment, OperationTable operations, TransactionTable transactions, SchemaGate schemas, OverQuotaTopics full, FormatGate formats) : IPartitionRequests
+internal sealed class PartitionRequests(
+    PartitionTable partitions,
+    BrokerEnvironment environment,
+    OperationTable operations,
+    TransactionTable transactions,
+    SchemaGate schemas,
+    OverQuotaTopics full,
+    FormatGate formats
+) : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
@@ -31,7 +39,9 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
     }
 
     private ValueTask<PublishReceipt> PublishAsync(PartitionLoop loop, in PublishRequest request) =>
-        TransactionTable.Concerns(request.Batch.Span) ? transactions.PublishAsync(loop, request) : loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions);
+        TransactionTable.Concerns(request.Batch.Span)
+            ? transactions.PublishAsync(loop, request)
+            : loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions);
 
     private async ValueTask<PublishReceipt> PublishCheckedAsync(PartitionLoop loop, PublishRequest request)
     {
@@ -51,14 +61,16 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
             return loop.Reader.FetchAsync(request, cancellationToken);
         }
 
-        return new(new FetchResult
-        {
-            Error = error,
-            Slices = [],
-            NextOffset = request.From,
-            HighWatermark = Offset.None,
-            LogStartOffset = Offset.None,
-        });
+        return new(
+            new FetchResult
+            {
+                Error = error,
+                Slices = [],
+                NextOffset = request.From,
+                HighWatermark = Offset.None,
+                LogStartOffset = Offset.None,
+            }
+        );
     }
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
@@ -66,24 +78,36 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
 
     public async ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
-        if (!partitions.TryGet(partition, out PartitionLoop? loop, out Error error) || !(await loop.Reader.OffsetsAsync(cancellationToken)).TryGet(out PartitionOffsets range, out error))
+        if (
+            !partitions.TryGet(partition, out PartitionLoop? loop, out Error error)
+            || !(await loop.Reader.OffsetsAsync(cancellationToken)).TryGet(out PartitionOffsets range, out error)
+        )
         {
             return error;
         }
 
-        return await loop.InspectAsync(state => new PartitionOffsets(range.LogStart, Offset.Max(range.LogStart, state.Cursors.EndOfMessages(range.HighWatermark)))
+        return await loop.InspectAsync(state => new PartitionOffsets(
+            range.LogStart,
+            Offset.Max(range.LogStart, state.Cursors.EndOfMessages(range.HighWatermark))
+        )
         {
             LastStable = Offset.Max(range.LogStart, state.Cursors.EndOfMessages(range.LastStable)),
         });
     }
 
     public ValueTask WaitForMessagesAsync(TopicPartition partition, Offset from, TimeSpan timeout, CancellationToken cancellationToken) =>
-        partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.Reader.WaitForMessagesAsync(from, timeout, cancellationToken) : default;
+        partitions.TryGet(partition, out PartitionLoop? loop, out _)
+            ? loop.Reader.WaitForMessagesAsync(from, timeout, cancellationToken)
+            : default;
 
     public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         new(partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? loop.Reader.FirstOffset() : error);
 
-    public async ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken)
+    public async ValueTask<Result<Offset>> OffsetForTimeAsync(
+        TopicPartition partition,
+        UnixMillis time,
+        CancellationToken cancellationToken
+    )
     {
         if (!partitions.TryGet(partition, out PartitionLoop? loop, out Error error))
         {
@@ -93,7 +117,11 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
         return await environment.Readers.RunAsync(() => loop.Reader.OffsetForTime(time)).UnlessCancelledAsync(cancellationToken);
     }
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) =>
         !partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? new(OperationReply.Refused(error))
         : formats.Check(operation.Kind) is { } tooNew ? new(OperationReply.Refused(tooNew))
         : operations.HandleAsync(new OperationCall(loop, operation, cancellationToken));
@@ -103,6 +131,7 @@ internal sealed class PartitionRequests(PartitionTable partitions, BrokerEnviron
     {
         table.Add(OperationKind.MeasureLog, static call => new(PartitionSize.Reply(call.Partition.SizeBytes)));
         table.Add(OperationKind.DeleteMessages, static call =>
-            call.Partition.DeleteMessagesAsync(call.Operation.Body, call.Operation.MaxWait, call.Cancellation));
+            call.Partition.DeleteMessagesAsync(call.Operation.Body, call.Operation.MaxWait, call.Cancellation)
+        );
     }
 }

@@ -16,8 +16,15 @@ internal sealed partial class PartitionTable
     {
         foreach (PartitionLoop loop in InOrder())
         {
-            bool isShown = image.TryGetTopic(loop.Partition.Topic, out TopicImage? topic) && before.TryGetTopic(topic.Id, out TopicImage? known) && ReferenceEquals(known, topic);
-            if (isShown && topic!.Partitions[loop.Partition.Partition.Value] is { Replicas.Count: > 1 } partition && partition.Leader == options.Node)
+            bool isShown =
+                image.TryGetTopic(loop.Partition.Topic, out TopicImage? topic)
+                && before.TryGetTopic(topic.Id, out TopicImage? known)
+                && ReferenceEquals(known, topic);
+            if (
+                isShown
+                && topic!.Partitions[loop.Partition.Partition.Value] is { Replicas.Count: > 1 } partition
+                && partition.Leader == options.Node
+            )
             {
                 work.Add(loop.ApplyAsync(PartitionViews.Of(image, topic, partition), null));
             }

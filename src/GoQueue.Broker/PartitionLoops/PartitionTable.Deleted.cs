@@ -28,7 +28,10 @@ internal sealed partial class PartitionTable
             return;
         }
 
-        TopicImage? topic = before.TryGetTopic(gone, out TopicImage? known) ? known : before.DeletedTopics.TryGet(gone, out deleted) ? deleted.Topic : null;
+        TopicImage? topic =
+            before.TryGetTopic(gone, out TopicImage? known) ? known
+            : before.DeletedTopics.TryGet(gone, out deleted) ? deleted.Topic
+            : null;
         if (topic is not null)
         {
             Log.TopicDeleted(environment.Logger, topic.Name, gone);
@@ -60,5 +63,6 @@ internal sealed partial class PartitionTable
         }
     }
 
-    private static long SizeOf(ILogDirectory directory) => directory.List().Sum(entry => entry.IsDirectory ? SizeOf(directory.Subdirectory(entry.Name)) : entry.Length);
+    private static long SizeOf(ILogDirectory directory) =>
+        directory.List().Sum(entry => entry.IsDirectory ? SizeOf(directory.Subdirectory(entry.Name)) : entry.Length);
 }

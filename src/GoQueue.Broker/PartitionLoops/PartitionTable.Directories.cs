@@ -25,7 +25,9 @@ internal sealed partial class PartitionTable
     private const string IncomingSuffix = ".incoming";
 
     private readonly ConcurrentQueue<TopicPartition> pendingRebuilds = new();
-    private readonly PrunedMap<TopicPartition, TimeSpan> reported = new((_, at) => environment.Time.GetElapsedTime(0) - at >= reportInterval);
+    private readonly PrunedMap<TopicPartition, TimeSpan> reported = new(
+        (_, at) => environment.Time.GetElapsedTime(0) - at >= reportInterval
+    );
     private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // value: when first seen
     private readonly Lock reportGate = new();
     private TimeSpan starvedAt;
@@ -39,7 +41,11 @@ internal sealed partial class PartitionTable
     public IReadOnlyList<TopicPartition> TakeUnusableToReport()
     {
         MetadataImage image = metadata.Image;
-        List<TopicPartition> unusable = [.. unopenable.Keys, .. Watched.Where(loop => loop.HasFailed || loop.IsDamaged).Select(loop => loop.Partition)];
+        List<TopicPartition> unusable =
+        [
+            .. unopenable.Keys,
+            .. Watched.Where(loop => loop.HasFailed || loop.IsDamaged).Select(loop => loop.Partition),
+        ];
         if (unusable.Count == 0 || !IsRegisteredIn(image))
         {
             return [];
@@ -50,7 +56,9 @@ internal sealed partial class PartitionTable
         {
             foreach (TopicPartition id in unusable.Order())
             {
-                bool counts = image.TryGetPartition(id, out PartitionImage? partition) && (partition.Leader == options.Node || partition.InSync.Contains(options.Node));
+                bool counts =
+                    image.TryGetPartition(id, out PartitionImage? partition)
+                    && (partition.Leader == options.Node || partition.InSync.Contains(options.Node));
                 bool isDue = !reported.TryGetValue(id, out TimeSpan last) || Now - last >= reportInterval;
                 if (counts && isDue)
                 {
@@ -125,14 +133,26 @@ internal sealed partial class PartitionTable
         {
             TopicPartition id = stopped.Partition;
             MetadataImage image = metadata.Image;
-            if (!image.TryGetTopic(id.Topic, out TopicImage? topic) || !image.TryGetPartition(id, out PartitionImage? partition) || !partition.Replicas.Contains(options.Node))
+            if (
+                !image.TryGetTopic(id.Topic, out TopicImage? topic)
+                || !image.TryGetPartition(id, out PartitionImage? partition)
+                || !partition.Replicas.Contains(options.Node)
+            )
             {
                 continue; // the next image removes it
             }
 
             TryRemove(id, out _);
             await stopped.CloseAsync();
-            await OpenOrApplyAsync(id, PartitionViews.Of(image, topic, partition), OptionsFor(topic).For(topic, id.Partition) with { KnownDamage = stopped.DamagedAt }, environment.Readers);
+            await OpenOrApplyAsync(
+                id,
+                PartitionViews.Of(image, topic, partition),
+                OptionsFor(topic).For(topic, id.Partition) with
+                {
+                    KnownDamage = stopped.DamagedAt,
+                },
+                environment.Readers
+            );
         }
     }
 
@@ -151,7 +171,12 @@ internal sealed partial class PartitionTable
         // Use the latest image, not the last applied one, which could make this node the leader with an empty log.
         MetadataImage image = metadata.Image;
         bool isLeft = DamagedReplicas.CanRebuild(image, id, options.Node, out PartitionImage? partition);
-        if (!isLeft || !image.TryGetTopic(id.Topic, out TopicImage? topic) || !loops.TryGetValue(id, out PartitionLoop? loop) || !loop.IsDamaged)
+        if (
+            !isLeft
+            || !image.TryGetTopic(id.Topic, out TopicImage? topic)
+            || !loops.TryGetValue(id, out PartitionLoop? loop)
+            || !loop.IsDamaged
+        )
         {
             return;
         }
@@ -207,7 +232,9 @@ internal sealed partial class PartitionTable
             strays.Remove(gone); // assigned here again, or already removed
         }
 
-        foreach (TopicPartition due in strays.Where(stray => Now - stray.Value >= options.StrayReplicaDelay).Select(stray => stray.Key).ToList())
+        foreach (
+            TopicPartition due in strays.Where(stray => Now - stray.Value >= options.StrayReplicaDelay).Select(stray => stray.Key).ToList()
+        )
         {
             strays.Remove(due);
             Log.StrayRemoved(environment.Logger, due);
@@ -216,7 +243,9 @@ internal sealed partial class PartitionTable
     }
 
     private bool IsRegisteredIn(MetadataImage image) =>
-        !environment.Registration.Value.IsNone && image.TryGetBroker(options.Node, out BrokerImage? self) && self.Epoch == environment.Registration.Value;
+        !environment.Registration.Value.IsNone
+        && image.TryGetBroker(options.Node, out BrokerImage? self)
+        && self.Epoch == environment.Registration.Value;
 
     private bool IsElsewhere(MetadataImage image, TopicPartition id)
     {
@@ -228,7 +257,10 @@ internal sealed partial class PartitionTable
 
         PartitionImage partition = topic!.Partitions[id.Partition.Value];
         int wanted = Math.Min(topic.Settings.MinInSyncReplicas, partition.Replicas.Count);
-        return !partition.Replicas.Contains(options.Node) && !partition.Adding.Contains(options.Node) && partition.Leader is not null && partition.InSync.Count >= wanted;
+        return !partition.Replicas.Contains(options.Node)
+            && !partition.Adding.Contains(options.Node)
+            && partition.Leader is not null
+            && partition.InSync.Count >= wanted;
     }
 
     /// <summary>Opens the staging directory for files copied from the leader to rebuild a log (<see cref="StartOver"/>).</summary>

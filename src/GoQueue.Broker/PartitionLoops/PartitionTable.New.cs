@@ -17,8 +17,16 @@ internal sealed partial class PartitionTable
     /// </summary>
     private async Task CreateInBulkAsync(IEnumerable<TopicImage> topics)
     {
-        TopicPartition[] coming = [.. topics.SelectMany(topic => topic.Partitions.Where(partition => partition.Replicas.Contains(options.Node)).Select(partition => new TopicPartition(topic.Id, partition.Index)))
-            .Where(id => !loops.ContainsKey(id) && !unopenable.ContainsKey(id))];
+        TopicPartition[] coming =
+        [
+            .. topics
+                .SelectMany(topic =>
+                    topic
+                        .Partitions.Where(partition => partition.Replicas.Contains(options.Node))
+                        .Select(partition => new TopicPartition(topic.Id, partition.Index))
+                )
+                .Where(id => !loops.ContainsKey(id) && !unopenable.ContainsKey(id)),
+        ];
         if (coming.Length < MinBulkCreate || !directory.CanSyncTree)
         {
             return;
@@ -29,7 +37,10 @@ internal sealed partial class PartitionTable
             await (environment.Openers ?? environment.Committers).RunAsync(() =>
             {
                 HashSet<string> there = [.. directory.List().Select(static entry => entry.Name)];
-                (string, LogIdentity)[] missing = [.. coming.Where(id => !there.Contains(id.ToString())).Select(static id => (id.ToString(), LogIdentity.Of(id)))];
+                (string, LogIdentity)[] missing =
+                [
+                    .. coming.Where(id => !there.Contains(id.ToString())).Select(static id => (id.ToString(), LogIdentity.Of(id))),
+                ];
                 if (missing.Length >= MinBulkCreate)
                 {
                     EmptyLogs.Make(directory, missing, IncomingSuffix);

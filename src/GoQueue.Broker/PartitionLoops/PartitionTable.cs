@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Replication;
-using GoQueue.Core.Scheduling;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
@@ -20,7 +20,13 @@ namespace GoQueue.Broker.PartitionLoops;
 /// current image assigns the partition elsewhere (<see cref="RemoveStraysAsync"/>). Absence from the metadata is never enough, because a
 /// node with stale metadata would delete data that is still needed.
 /// </remarks>
-internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnvironment environment, ILogDirectory directory, IMetadataLog metadata, BrokerReplication replication)
+internal sealed partial class PartitionTable(
+    BrokerOptions options,
+    BrokerEnvironment environment,
+    ILogDirectory directory,
+    IMetadataLog metadata,
+    BrokerReplication replication
+)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionLoop> loops = new();
     private readonly ConcurrentDictionary<TopicPartition, Error> unopenable = new();
@@ -37,7 +43,11 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     public int Count => loops.Count;
 
     /// <summary>Gets a partition's loop, or the error that explains its absence.</summary>
-    public bool TryGet(TopicPartition partition, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionLoop? loop, out Error error)
+    public bool TryGet(
+        TopicPartition partition,
+        [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionLoop? loop,
+        out Error error
+    )
     {
         if (loops.TryGetValue(partition, out loop))
         {
@@ -186,8 +196,14 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
 
     private async Task StartOverAsync(TopicPartition id, LeaderSnapshot snapshot)
     {
-        bool isFollowed = loops.TryGetValue(id, out PartitionLoop? loop) && loop.Status.Role == ReplicaRole.Follower && loop.EndOffset < snapshot.At;
-        if (!isFollowed || applied is null || !applied.TryGetTopic(id.Topic, out TopicImage? topic) || !applied.TryGetPartition(id, out PartitionImage? partition))
+        bool isFollowed =
+            loops.TryGetValue(id, out PartitionLoop? loop) && loop.Status.Role == ReplicaRole.Follower && loop.EndOffset < snapshot.At;
+        if (
+            !isFollowed
+            || applied is null
+            || !applied.TryGetTopic(id.Topic, out TopicImage? topic)
+            || !applied.TryGetPartition(id, out PartitionImage? partition)
+        )
         {
             if (loop is not null)
             {
@@ -223,12 +239,21 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
             first = Offset.Zero; // Without the snapshot, starting at the leader's log start would lose the state of deleted records.
         }
 
-        await OpenOrApplyAsync(id, PartitionViews.Of(applied, topic, partition), OptionsFor(topic).For(topic, partition.Index) with { FirstOffset = first });
+        await OpenOrApplyAsync(
+            id,
+            PartitionViews.Of(applied, topic, partition),
+            OptionsFor(topic).For(topic, partition.Index) with
+            {
+                FirstOffset = first,
+            }
+        );
     }
 
     private void Publish(MetadataImage image)
     {
-        replication.Throttle.Change(image.ReassignmentBytesPerSecond is > 0 and long rate ? rate : options.Replication.ReassignmentBytesPerSecond);
+        replication.Throttle.Change(
+            image.ReassignmentBytesPerSecond is > 0 and long rate ? rate : options.Replication.ReassignmentBytesPerSecond
+        );
         List<TaskCompletionSource> reached;
         lock (versionGate)
         {
@@ -244,7 +269,12 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
     }
 
     /// <param name="on">The scheduler on which to open the partition; null uses the default.</param>
-    private async Task OpenOrApplyAsync(TopicPartition partition, PartitionView view, PartitionLoopOptions loopOptions, ITurnScheduler? on = null)
+    private async Task OpenOrApplyAsync(
+        TopicPartition partition,
+        PartitionView view,
+        PartitionLoopOptions loopOptions,
+        ITurnScheduler? on = null
+    )
     {
         if (loops.TryGetValue(partition, out PartitionLoop? known))
         {
@@ -255,20 +285,25 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         try
         {
             PartitionLoop loop = await (on ?? environment.Openers ?? environment.Committers).RunAsync(() =>
-                PartitionLoop.Open(partition, options.Node, DirectoryOf(partition), loopOptions, environment, replication));
+                PartitionLoop.Open(partition, options.Node, DirectoryOf(partition), loopOptions, environment, replication)
+            );
             unopenable.TryRemove(partition, out _);
             kept.TryRemove(partition, out _);
             Add(loop);
             await loop.ApplyAsync(view, null);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvariantViolationException or OutOfMemoryException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or InvariantViolationException or OutOfMemoryException)
         {
             if (!unopenable.ContainsKey(partition))
             {
                 Log.PartitionUnopenable(environment.Logger, failure, partition);
             }
 
-            ErrorCode code = failure is DiskFullException full ? full.Code : failure is OutOfMemoryException ? ErrorCode.Overloaded : ErrorCode.StorageFailure;
+            ErrorCode code =
+                failure is DiskFullException full ? full.Code
+                : failure is OutOfMemoryException ? ErrorCode.Overloaded
+                : ErrorCode.StorageFailure;
             unopenable[partition] = new Error(code, $"partition {partition} cannot be opened: {failure.Message}");
         }
     }
@@ -359,20 +394,21 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
         }
     }
 
-    private PartitionLoopOptions OptionsFor(TopicImage topic) => new()
-    {
-        Topic = topic.Settings,
-        Tenant = metadata.Image.Tenants.OwnerOf(topic.Name),
-        MaxPendingBytes = options.MaxPendingBytesPerPartition,
-        MaxPendingBatches = options.MaxPendingBatchesPerPartition,
-        MaxGroupBytes = options.MaxGroupBytes,
-        TailCacheBytes = options.TailCacheBytesPerPartition,
-        Memory = environment.Memory,
-        MaxSegmentBytes = options.MaxSegmentBytes,
-        ProducerIdle = options.ProducerIdle,
-        Replica = options.Replication.Replica,
-        Pause = metadata.Image.DeletedTopics.PauseOf(topic.Id),
-    };
+    private PartitionLoopOptions OptionsFor(TopicImage topic) =>
+        new()
+        {
+            Topic = topic.Settings,
+            Tenant = metadata.Image.Tenants.OwnerOf(topic.Name),
+            MaxPendingBytes = options.MaxPendingBytesPerPartition,
+            MaxPendingBatches = options.MaxPendingBatchesPerPartition,
+            MaxGroupBytes = options.MaxGroupBytes,
+            TailCacheBytes = options.TailCacheBytesPerPartition,
+            Memory = environment.Memory,
+            MaxSegmentBytes = options.MaxSegmentBytes,
+            ProducerIdle = options.ProducerIdle,
+            Replica = options.Replication.Replica,
+            Pause = metadata.Image.DeletedTopics.PauseOf(topic.Id),
+        };
 
     private Error MissingPartitionError(TopicPartition partition)
     {
@@ -388,12 +424,18 @@ internal sealed partial class PartitionTable(BrokerOptions options, BrokerEnviro
 
         if (partition.Partition.Value < 0 || partition.Partition.Value >= topic.Partitions.Count)
         {
-            return new Error(ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {partition.Partition}");
+            return new Error(
+                ErrorCode.UnknownPartition,
+                $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {partition.Partition}"
+            );
         }
 
         PartitionImage image = topic.Partitions[partition.Partition.Value];
         return image.Replicas.Contains(options.Node)
             ? new Error(ErrorCode.NotLeader, $"partition {partition.Partition} of topic {topic.Name} is not open yet")
-            : new Error(ErrorCode.NotLeader, $"partition {partition.Partition} of topic {topic.Name} has no replica on {options.Node}: its leader is {image.Leader?.ToString() ?? "none"} in epoch {image.LeaderEpoch}");
+            : new Error(
+                ErrorCode.NotLeader,
+                $"partition {partition.Partition} of topic {topic.Name} has no replica on {options.Node}: its leader is {image.Leader?.ToString() ?? "none"} in epoch {image.LeaderEpoch}"
+            );
     }
 }

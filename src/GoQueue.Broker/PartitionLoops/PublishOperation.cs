@@ -18,9 +18,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     private ManualResetValueTaskSourceCore<PublishReceipt> source = new() { RunContinuationsAsynchronously = true };
     private bool awaited;
 
-    private PublishOperation()
-    {
-    }
+    private PublishOperation() { }
 
     /// <summary>The batch; this operation owns one reference until <see cref="Complete"/>.</summary>
     public SharedBuffer Batch { get; private set; } = null!;
@@ -109,8 +107,12 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 
     ValueTaskSourceStatus IValueTaskSource<PublishReceipt>.GetStatus(short token) => source.GetStatus(token);
 
-    void IValueTaskSource<PublishReceipt>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        source.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<PublishReceipt>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => source.OnCompleted(continuation, state, token, flags);
 
     private void Return()
     {

@@ -1,7 +1,7 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
-using GoQueue.Core.Scheduling;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Replication;
 using GoQueue.Storage;
 using GoQueue.Storage.Shipping;
@@ -12,7 +12,16 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Serves one partition's reads outside its loop, on the caller's thread. Each read uses a single snapshot of the replica status. Clients
 /// read only below the high watermark (R1); followers read up to the log end.
 /// </summary>
-internal sealed class Reader(TopicPartition partition, PartitionLog log, PartitionFold fold, SynchronizedReplica replica, PartitionListeners listeners, PartitionInbox inbox, LeadershipProofs proofs, BrokerEnvironment environment)
+internal sealed class Reader(
+    TopicPartition partition,
+    PartitionLog log,
+    PartitionFold fold,
+    SynchronizedReplica replica,
+    PartitionListeners listeners,
+    PartitionInbox inbox,
+    LeadershipProofs proofs,
+    BrokerEnvironment environment
+)
 {
     /// <summary>Maximum attempts for a read that races with truncation.</summary>
     private const int MaxReadAttempts = 3;
@@ -44,9 +53,11 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         }
 
         result.Dispose();
-        await (isEarly ? WaitForCommitAsync(new Offset(request.From.Value - 1), request.MaxWait, cancellationToken)
+        await (
+            isEarly ? WaitForCommitAsync(new Offset(request.From.Value - 1), request.MaxWait, cancellationToken)
             : request.MayReadUncommitted ? WaitForCommitAsync(request.From, request.MaxWait, cancellationToken)
-            : WaitForMessagesAsync(request.From, request.MaxWait, cancellationToken));
+            : WaitForMessagesAsync(request.From, request.MaxWait, cancellationToken)
+        );
         cancellationToken.ThrowIfCancellationRequested();
         return await ReadAsync(request);
     }
@@ -94,7 +105,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             reason = isProved ? CheckEndKnown(status) : LeadershipProofs.NotProved(partition, epoch);
         }
 
-        return reason.Code != ErrorCode.None ? reason : new PartitionOffsets(status.LogStart, status.ReadableEnd) { LastStable = status.StableEnd };
+        return reason.Code != ErrorCode.None
+            ? reason
+            : new PartitionOffsets(status.LogStart, status.ReadableEnd) { LastStable = status.StableEnd };
     }
 
     public Result<Offset> FirstOffset()
@@ -106,11 +119,15 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
 
     /// <summary>Reads up to the log end for a follower, including uncommitted data.</summary>
     public ValueTask<LogRead> ReadForFollowerAsync(Offset from, int maxBytes) =>
-        log.IsInMemory(from) ? new(log.Read(from, replica.Status.LogEnd, maxBytes)) : new(environment.Readers.RunAsync(() => log.Read(from, replica.Status.LogEnd, maxBytes)));
+        log.IsInMemory(from)
+            ? new(log.Read(from, replica.Status.LogEnd, maxBytes))
+            : new(environment.Readers.RunAsync(() => log.Read(from, replica.Status.LogEnd, maxBytes)));
 
-    public Task<Result<SealedSegment>> DescribeSealedAsync(Offset baseOffset) => environment.Readers.RunAsync(() => log.DescribeSealed(baseOffset));
+    public Task<Result<SealedSegment>> DescribeSealedAsync(Offset baseOffset) =>
+        environment.Readers.RunAsync(() => log.DescribeSealed(baseOffset));
 
-    public Task<Result<SharedBuffer>> ReadSealedAsync(SealedSegment segment, long position, int maxBytes) => environment.Readers.RunAsync(() => log.ReadSealed(segment, position, maxBytes));
+    public Task<Result<SharedBuffer>> ReadSealedAsync(SealedSegment segment, long position, int maxBytes) =>
+        environment.Readers.RunAsync(() => log.ReadSealed(segment, position, maxBytes));
 
     /// <summary>
     /// Like <see cref="CheckEndKnown"/>, for a new leader that does not yet know the log start that its predecessor reported (ADR 0017).
@@ -157,15 +174,20 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         }
 
         ReplicaStatus last = replica.Status;
-        return EmptyResult(new Error(ErrorCode.OffsetNotAvailable,
-            $"the log of partition {partition} is being truncated"), request.From, ReportedStart(last), last.ReadableEnd);
+        return EmptyResult(
+            new Error(ErrorCode.OffsetNotAvailable, $"the log of partition {partition} is being truncated"),
+            request.From,
+            ReportedStart(last),
+            last.ReadableEnd
+        );
     }
 
     /// <summary>
     /// Returns the log start offset to report to readers. A leader that has not established it returns None, because its predecessor may
     /// have reported a higher one. A follower returns the last value received.
     /// </summary>
-    private static Offset ReportedStart(in ReplicaStatus status) => status.Role == ReplicaRole.Leader && !status.KnowsStart ? Offset.None : status.LogStart;
+    private static Offset ReportedStart(in ReplicaStatus status) =>
+        status.Role == ReplicaRole.Leader && !status.KnowsStart ? Offset.None : status.LogStart;
 
     private FetchResult ReadOnce(in FetchRequest request, in ReplicaStatus status)
     {
@@ -186,10 +208,18 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         bool leads = status.Role == ReplicaRole.Leader;
         if ((request.From > end && !status.KnowsEnd) || (request.From < start && !leads))
         {
-            return EmptyResult(new Error(ErrorCode.OffsetNotAvailable, leads || request.From > end
-                ? $"this node does not know yet whether offset {request.From} of partition {partition.Partition} is committed"
-                : $"this follower has partition {partition.Partition} only from offset {start}; fetch offset "
-                    + $"{request.From} from the leader"), request.From, told, end);
+            return EmptyResult(
+                new Error(
+                    ErrorCode.OffsetNotAvailable,
+                    leads || request.From > end
+                        ? $"this node does not know yet whether offset {request.From} of partition {partition.Partition} is committed"
+                        : $"this follower has partition {partition.Partition} only from offset {start}; fetch offset "
+                            + $"{request.From} from the leader"
+                ),
+                request.From,
+                told,
+                end
+            );
         }
 
         if (request.From < start || request.From > end)
@@ -214,7 +244,9 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
         return new FetchResult
         {
             Error = default,
-            Slices = request.MayReadUncommitted ? read.Slices : AbortedBatches.Hide(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset),
+            Slices = request.MayReadUncommitted
+                ? read.Slices
+                : AbortedBatches.Hide(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset),
             NextOffset = read.NextOffset,
             LastEpoch = EpochBefore(read.NextOffset),
             HighWatermark = end,
@@ -232,7 +264,12 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
             return null;
         }
 
-        ErrorCode code = replica.ValidateReader(request.KnownEpoch ?? LeaderEpoch.None, request.From, request.LastEpoch ?? LeaderEpoch.None, out EpochEnd parting);
+        ErrorCode code = replica.ValidateReader(
+            request.KnownEpoch ?? LeaderEpoch.None,
+            request.From,
+            request.LastEpoch ?? LeaderEpoch.None,
+            out EpochEnd parting
+        );
         if (code == ErrorCode.None)
         {
             return null;
@@ -245,9 +282,8 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
                     + $"that an unclean election removed: the log diverges at offset {parting.EndOffset}, the end of epoch {parting.Epoch}",
             ErrorCode.OffsetNotAvailable =>
                 $"this replica of partition {partition} does not have the record of epoch {request.LastEpoch} before offset "
-                + $"{request.From}; fetch from the leader",
-            _ =>
-                $"the reader of partition {partition} knows leader epoch {request.KnownEpoch} and has read a record of epoch "
+                    + $"{request.From}; fetch from the leader",
+            _ => $"the reader of partition {partition} knows leader epoch {request.KnownEpoch} and has read a record of epoch "
                 + $"{request.LastEpoch}, but this replica is at epoch {replica.Status.Epoch}",
         };
         return EmptyResult(new Error(code, detail), parting.EndOffset, start, end, parting.Epoch);
@@ -256,15 +292,17 @@ internal sealed class Reader(TopicPartition partition, PartitionLog log, Partiti
     /// <summary>
     /// Returns the leader epoch of the record before an offset, which the reader sends with its next fetch (E7). None at the log start.
     /// </summary>
-    private LeaderEpoch EpochBefore(Offset next) => next > log.StartOffset ? log.Epochs.EpochAt(new Offset(next.Value - 1)) : LeaderEpoch.None;
+    private LeaderEpoch EpochBefore(Offset next) =>
+        next > log.StartOffset ? log.Epochs.EpochAt(new Offset(next.Value - 1)) : LeaderEpoch.None;
 
-    private static FetchResult EmptyResult(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) => new()
-    {
-        Error = error,
-        Slices = [],
-        NextOffset = from,
-        LastEpoch = last ?? LeaderEpoch.None,
-        HighWatermark = end,
-        LogStartOffset = start,
-    };
+    private static FetchResult EmptyResult(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) =>
+        new()
+        {
+            Error = error,
+            Slices = [],
+            NextOffset = from,
+            LastEpoch = last ?? LeaderEpoch.None,
+            HighWatermark = end,
+            LogStartOffset = start,
+        };
 }

@@ -28,7 +28,14 @@ internal sealed partial class SynchronizedReplica
 
     /// <summary>On the leader, handles a follower's fetch position, which proves what the follower stores.</summary>
     /// <param name="firstKept">The first offset that this log still stores.</param>
-    public ReplicaEffects Fetched(NodeId follower, BrokerEpoch brokerEpoch, in FetchPosition position, Offset firstKept, TimeSpan now, out FetchVerdict verdict)
+    public ReplicaEffects Fetched(
+        NodeId follower,
+        BrokerEpoch brokerEpoch,
+        in FetchPosition position,
+        Offset firstKept,
+        TimeSpan now,
+        out FetchVerdict verdict
+    )
     {
         lock (gate)
         {
@@ -48,7 +55,11 @@ internal sealed partial class SynchronizedReplica
     {
         lock (gate)
         {
-            bool mayAsk = replica.Role == ReplicaRole.Follower && replica.View.Leader == from && replica.LogEnd == replica.DurableEnd && truncationVersion % 2 == 0;
+            bool mayAsk =
+                replica.Role == ReplicaRole.Follower
+                && replica.View.Leader == from
+                && replica.LogEnd == replica.DurableEnd
+                && truncationVersion % 2 == 0;
             if (!mayAsk)
             {
                 return null;
@@ -66,7 +77,11 @@ internal sealed partial class SynchronizedReplica
     {
         lock (gate)
         {
-            hasReportedDamage |= response.Error == ErrorCode.CorruptLog && damageReportedIn != NotReported && response.Round == damageReportedIn && response.LeaderEpoch == replica.Epoch;
+            hasReportedDamage |=
+                response.Error == ErrorCode.CorruptLog
+                && damageReportedIn != NotReported
+                && response.Round == damageReportedIn
+                && response.LeaderEpoch == replica.Epoch;
             step = replica.HandleFetchResponse(response, firstKept, epochs);
             return Settle(step.Move == FollowerMove.Append && !hasData && replica.AdvanceAsFollower());
         }

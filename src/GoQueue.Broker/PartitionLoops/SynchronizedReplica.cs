@@ -214,7 +214,13 @@ internal sealed partial class SynchronizedReplica
         lock (gate)
         {
             bool leads = replica.Role == ReplicaRole.Leader;
-            return new ReplicaStats(leads, leads && replica.IsUnderReplicated, leads && !replica.HasEnoughInSync, leads ? replica.InSyncReplicas : 0, leads ? replica.LargestLag() : 0);
+            return new ReplicaStats(
+                leads,
+                leads && replica.IsUnderReplicated,
+                leads && !replica.HasEnoughInSync,
+                leads ? replica.InSyncReplicas : 0,
+                leads ? replica.LargestLag() : 0
+            );
         }
     }
 
@@ -224,26 +230,28 @@ internal sealed partial class SynchronizedReplica
         seqLock.Write(Describe());
         isSettled = replica.IsSettled;
         CompleteReached();
-        return (moved ? ReplicaEffects.HasMoved : ReplicaEffects.None) | (replica.HasProposal ? ReplicaEffects.HasProposal : ReplicaEffects.None);
+        return (moved ? ReplicaEffects.HasMoved : ReplicaEffects.None)
+            | (replica.HasProposal ? ReplicaEffects.HasProposal : ReplicaEffects.None);
     }
 
-    private ReplicaStatus Describe() => new()
-    {
-        Role = replica.Role,
-        View = replica.View,
-        NotLeaderError = notLeaderError,
-        LogEnd = replica.LogEnd,
-        DurableEnd = replica.DurableEnd,
-        HighWatermark = replica.HighWatermark,
-        ReadableEnd = replica.ReadableEnd,
-        StableEnd = stableEnd(replica.ReadableEnd),
-        KnowsEnd = replica.Role == ReplicaRole.Leader && replica.KnowsEnd,
-        LogStart = replica.LogStart,
-        KnowsStart = replica.KnowsStart,
-        PromisedStart = replica.PromisedStart,
-        DuePromise = replica.DuePromise,
-        TruncationVersion = truncationVersion,
-    };
+    private ReplicaStatus Describe() =>
+        new()
+        {
+            Role = replica.Role,
+            View = replica.View,
+            NotLeaderError = notLeaderError,
+            LogEnd = replica.LogEnd,
+            DurableEnd = replica.DurableEnd,
+            HighWatermark = replica.HighWatermark,
+            ReadableEnd = replica.ReadableEnd,
+            StableEnd = stableEnd(replica.ReadableEnd),
+            KnowsEnd = replica.Role == ReplicaRole.Leader && replica.KnowsEnd,
+            LogStart = replica.LogStart,
+            KnowsStart = replica.KnowsStart,
+            PromisedStart = replica.PromisedStart,
+            DuePromise = replica.DuePromise,
+            TruncationVersion = truncationVersion,
+        };
 
     private void CompleteReached()
     {
@@ -263,7 +271,10 @@ internal sealed partial class SynchronizedReplica
     private void EndLeadership(PartitionView view, string? reason = null)
     {
         string who = view.Leader is { } leader ? $"{leader} leads" : "no node leads";
-        notLeaderError = new Error(ErrorCode.NotLeader, reason ?? $"{replica.Self} is not the leader of partition {partition}: {who} it as of epoch {view.LeaderEpoch}");
+        notLeaderError = new Error(
+            ErrorCode.NotLeader,
+            reason ?? $"{replica.Self} is not the leader of partition {partition}: {who} it as of epoch {view.LeaderEpoch}"
+        );
         PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, notLeaderError.Detail);
         RejectAll(awaitingCommit, unknown);
         RejectAll(awaitingFlush, unknown);
@@ -280,11 +291,12 @@ internal sealed partial class SynchronizedReplica
         }
     }
 
-    private string? DescribeLack(TimeSpan now) => replica.HasEnoughInSync && !replica.LacksCaughtUp(now)
-        ? null
-        : $"{replica.InSyncReplicas} replicas of partition {partition} are in "
-            + $"sync{(replica.HasEnoughInSync ? " and not all of them are fetching" : "")}, but {replica.View.EffectiveMinInSync} are "
-            + "required";
+    private string? DescribeLack(TimeSpan now) =>
+        replica.HasEnoughInSync && !replica.LacksCaughtUp(now)
+            ? null
+            : $"{replica.InSyncReplicas} replicas of partition {partition} are in "
+                + $"sync{(replica.HasEnoughInSync ? " and not all of them are fetching" : "")}, but {replica.View.EffectiveMinInSync} are "
+                + "required";
 
     private static void RejectAll(Queue<PublishOperation> waiting, in PublishReceipt receipt)
     {

@@ -62,9 +62,18 @@ internal sealed class UncommittedTraceEvents(TopicPartition partition, TraceBuff
                     continue;
                 }
 
-                for (int i = topic.Tracing.NextPicked(header.BaseOffset, 0, count); i >= 0; i = topic.Tracing.NextPicked(header.BaseOffset, i + 1, count))
+                for (
+                    int i = topic.Tracing.NextPicked(header.BaseOffset, 0, count);
+                    i >= 0;
+                    i = topic.Tracing.NextPicked(header.BaseOffset, i + 1, count)
+                )
                 {
-                    Add(new Appended(header.BaseOffset + i, 1, operation.Batch.Length, operation.ReceivedAt) { Message = MessageFacts.Of(RecordBatchReader.RecordAt(operation.Batch.Span, i, operation.Places)).Keep() });
+                    Add(
+                        new Appended(header.BaseOffset + i, 1, operation.Batch.Length, operation.ReceivedAt)
+                        {
+                            Message = MessageFacts.Of(RecordBatchReader.RecordAt(operation.Batch.Span, i, operation.Places)).Keep(),
+                        }
+                    );
                 }
             }
         }
@@ -101,7 +110,15 @@ internal sealed class UncommittedTraceEvents(TopicPartition partition, TraceBuff
                     flushes.Dequeue();
                 }
 
-                buffer.Add(new PendingTraceEvent(TraceStep.Replicated, partition, next.First, next.Count, now) { Bytes = next.Bytes, Message = next.Message, Received = next.ReceivedAt, Stored = flushes.TryPeek(out (Offset End, UnixMillis Time) its) ? its.Time : now });
+                buffer.Add(
+                    new PendingTraceEvent(TraceStep.Replicated, partition, next.First, next.Count, now)
+                    {
+                        Bytes = next.Bytes,
+                        Message = next.Message,
+                        Received = next.ReceivedAt,
+                        Stored = flushes.TryPeek(out (Offset End, UnixMillis Time) its) ? its.Time : now,
+                    }
+                );
             }
 
             if (waiting.Count == 0)

@@ -11,7 +11,12 @@ namespace GoQueue.Broker.Planning;
 /// </summary>
 /// <param name="catchUp">Waits until the local metadata is current, or returns an error.</param>
 /// <param name="portsOn">Creates the services for a given log and quorum.</param>
-public sealed class AdminPlanner(IMetadataLog metadata, IMetadataQuorum quorum, Func<CancellationToken, ValueTask<Error?>> catchUp, Func<IMetadataLog, IMetadataQuorum, AdminServices> portsOn)
+public sealed class AdminPlanner(
+    IMetadataLog metadata,
+    IMetadataQuorum quorum,
+    Func<CancellationToken, ValueTask<Error?>> catchUp,
+    Func<IMetadataLog, IMetadataQuorum, AdminServices> portsOn
+)
 {
     /// <summary>Maximum attempts when concurrent changes conflict.</summary>
     private const int MaxTries = 20;
@@ -20,14 +25,20 @@ public sealed class AdminPlanner(IMetadataLog metadata, IMetadataQuorum quorum, 
     /// Returns the changes that the operation would make, without applying them. Errors: the operation's, MetadataUnavailable.
     /// </summary>
     /// <param name="act">The operation; returns null on success.</param>
-    public async ValueTask<Result<IReadOnlyList<PlannedChange>>> DryRunAsync(Func<AdminServices, ValueTask<Error?>> act, CancellationToken cancellationToken) =>
-        await catchUp(cancellationToken) is { } unsure ? unsure : await DryRunAsync(metadata.Image, act);
+    public async ValueTask<Result<IReadOnlyList<PlannedChange>>> DryRunAsync(
+        Func<AdminServices, ValueTask<Error?>> act,
+        CancellationToken cancellationToken
+    ) => await catchUp(cancellationToken) is { } unsure ? unsure : await DryRunAsync(metadata.Image, act);
 
     /// <summary>
     /// Applies the operation only if <paramref name="isMeant"/> accepts its current plan, even under concurrent changes. Returns null on
     /// success. Errors: the operation's, PreconditionFailed, MetadataUnavailable.
     /// </summary>
-    public async ValueTask<Error?> ApplyAsync(Func<AdminServices, ValueTask<Error?>> act, Func<IReadOnlyList<PlannedChange>, Error?> isMeant, CancellationToken cancellationToken)
+    public async ValueTask<Error?> ApplyAsync(
+        Func<AdminServices, ValueTask<Error?>> act,
+        Func<IReadOnlyList<PlannedChange>, Error?> isMeant,
+        CancellationToken cancellationToken
+    )
     {
         for (int tries = 1; ; tries++)
         {
@@ -56,10 +67,15 @@ public sealed class AdminPlanner(IMetadataLog metadata, IMetadataQuorum quorum, 
         }
     }
 
-    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> DryRunAsync(MetadataImage image, Func<AdminServices, ValueTask<Error?>> act)
+    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> DryRunAsync(
+        MetadataImage image,
+        Func<AdminServices, ValueTask<Error?>> act
+    )
     {
         DryRunMetadataLog copy = new(image);
         DryRunQuorum members = new(quorum);
-        return await act(portsOn(copy, members)) is { } error ? error : (PlannedChange[])[.. members.Changes, .. ImageDifference.Between(image, copy.Image)];
+        return await act(portsOn(copy, members)) is { } error
+            ? error
+            : (PlannedChange[])[.. members.Changes, .. ImageDifference.Between(image, copy.Image)];
     }
 }

@@ -11,7 +11,8 @@ internal sealed class DryRunMetadataLog(MetadataImage image) : IMetadataLog
 
     public MetadataImage Image => copy.Image;
 
-    public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) => new(copy.Apply(command, copy.Image.Version));
+    public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
+        new(copy.Apply(command, copy.Image.Version));
 
     /// <summary>Returns immediately, because the copy has no other writers.</summary>
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => new(copy.Image);

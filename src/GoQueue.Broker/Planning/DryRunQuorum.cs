@@ -11,21 +11,27 @@ internal sealed class DryRunQuorum(IMetadataQuorum quorum) : IMetadataQuorum
 
     public QuorumStatus Status => quorum.Status;
 
-    public ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) => quorum.WaitForStatusChangeAsync(seen, cancellationToken);
+    public ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) =>
+        quorum.WaitForStatusChangeAsync(seen, cancellationToken);
 
     public ValueTask<Result<long>> ReadIndexAsync(CancellationToken cancellationToken) => quorum.ReadIndexAsync(cancellationToken);
 
-    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) => RecordChange("controller", Status.Leader?.ToString(), target.ToString());
+    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) =>
+        RecordChange("controller", Status.Leader?.ToString(), target.ToString());
 
-    public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) => RecordChange(RoleLabelOf(member.Node), null, "learner");
+    public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) =>
+        RecordChange(RoleLabelOf(member.Node), null, "learner");
 
-    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => RecordChange(RoleLabelOf(node), RoleOf(node), "voter");
+    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        RecordChange(RoleLabelOf(node), RoleOf(node), "voter");
 
-    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => RecordChange(RoleLabelOf(node), RoleOf(node), null);
+    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        RecordChange(RoleLabelOf(node), RoleOf(node), null);
 
     private static string RoleLabelOf(NodeId node) => $"quorum role of {node}";
 
-    private string? RoleOf(NodeId node) => Status.Members.FirstOrDefault(member => member.Member.Node == node)?.Role.ToString().ToLowerInvariant();
+    private string? RoleOf(NodeId node) =>
+        Status.Members.FirstOrDefault(member => member.Member.Node == node)?.Role.ToString().ToLowerInvariant();
 
     private ValueTask<Error?> RecordChange(string what, string? from, string? to)
     {

@@ -16,12 +16,16 @@ internal sealed class VersionCheckedMetadataLog(IMetadataLog log, long version) 
 
     public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
     {
-        Result<MetadataOutcome> decided = await log.ProposeAsync(hasBegun ? command : command with { BasedOn = version }, cancellationToken);
+        Result<MetadataOutcome> decided = await log.ProposeAsync(
+            hasBegun ? command : command with { BasedOn = version },
+            cancellationToken
+        );
         hasBegun |= decided is { IsOk: true, Value.IsRefused: false };
         return decided;
     }
 
-    public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => log.WaitForChangeAsync(seenVersion, cancellationToken);
+    public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
+        log.WaitForChangeAsync(seenVersion, cancellationToken);
 
     /// <summary>The log belongs to the node.</summary>
     public ValueTask DisposeAsync() => default;

@@ -21,7 +21,10 @@ internal sealed class ProducerRequests(IMetadataLog metadata) : IProducerRequest
         {
             if (next == end)
             {
-                Result<MetadataOutcome> result = await metadata.ProposeAsync(new AllocateProducerIdsCommand(BlockSize), CancellationToken.None);
+                Result<MetadataOutcome> result = await metadata.ProposeAsync(
+                    new AllocateProducerIdsCommand(BlockSize),
+                    CancellationToken.None
+                );
                 if (!result.TryGet(out MetadataOutcome? outcome, out Error error))
                 {
                     return error;
@@ -29,8 +32,8 @@ internal sealed class ProducerRequests(IMetadataLog metadata) : IProducerRequest
 
                 if (outcome is not MetadataOutcome.ProducerIdsAllocated block)
                 {
-                    return outcome.Error ?? new Error(ErrorCode.Internal,
-                        "the metadata log returned an unexpected response to a request for producer ids");
+                    return outcome.Error
+                        ?? new Error(ErrorCode.Internal, "the metadata log returned an unexpected response to a request for producer ids");
                 }
 
                 next = block.First.Value;

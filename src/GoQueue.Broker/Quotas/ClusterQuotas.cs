@@ -28,10 +28,21 @@ public sealed class ClusterQuotas : IQuotas
     private readonly QuotaMetrics metrics;
     private readonly RateBuckets buckets;
     private readonly ReportedUsage reportedUsage;
-    private volatile FrozenDictionary<(QuotaSubject, QuotaResource), long> used = FrozenDictionary<(QuotaSubject, QuotaResource), long>.Empty;
+    private volatile FrozenDictionary<(QuotaSubject, QuotaResource), long> used = FrozenDictionary<
+        (QuotaSubject, QuotaResource),
+        long
+    >.Empty;
     private Func<IReadOnlyDictionary<QuotaSubject, int>> connections = static () => FrozenDictionary<QuotaSubject, int>.Empty;
 
-    internal ClusterQuotas(NodeId self, IMetadataLog metadata, IPeerTransport? peers, TimeProvider time, PartitionTable partitions, OverQuotaTopics full, QuotaMetrics metrics)
+    internal ClusterQuotas(
+        NodeId self,
+        IMetadataLog metadata,
+        IPeerTransport? peers,
+        TimeProvider time,
+        PartitionTable partitions,
+        OverQuotaTopics full,
+        QuotaMetrics metrics
+    )
     {
         this.self = self;
         this.metadata = metadata;
@@ -45,7 +56,12 @@ public sealed class ClusterQuotas : IQuotas
         peers?.OnCall(PeerMessageKind.QuotaUse, HandleAsync);
     }
 
-    public async ValueTask<Result<TimeSpan>> TakeAsync(IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken)
+    public async ValueTask<Result<TimeSpan>> TakeAsync(
+        IReadOnlyList<QuotaSubject> subjects,
+        QuotaResource rate,
+        long amount,
+        CancellationToken cancellationToken
+    )
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
@@ -60,9 +76,11 @@ public sealed class ClusterQuotas : IQuotas
             if (wait > IQuotas.MaxWait)
             {
                 metrics.Rejected(rate);
-                return new Error(ErrorCode.Overloaded,
+                return new Error(
+                    ErrorCode.Overloaded,
                     $"{subject} has exceeded its quota of {limit} {rate.Name()}: retry in {Math.Ceiling(wait.TotalSeconds)} s, or ask "
-                    + "an admin to raise the quota (goqueue tenant set-quota)");
+                        + "an admin to raise the quota (goqueue tenant set-quota)"
+                );
             }
 
             longest = wait > longest ? wait : longest;
@@ -76,7 +94,12 @@ public sealed class ClusterQuotas : IQuotas
         return longest;
     }
 
-    public async ValueTask<TimeSpan> SpendAsync(IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken)
+    public async ValueTask<TimeSpan> SpendAsync(
+        IReadOnlyList<QuotaSubject> subjects,
+        QuotaResource rate,
+        long amount,
+        CancellationToken cancellationToken
+    )
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
@@ -100,7 +123,9 @@ public sealed class ClusterQuotas : IQuotas
             if (image.Quotas.Of(subject).LimitOf(QuotaResource.Connections) is > 0 and long limit)
             {
                 QuotaUse use = new(subject, QuotaResource.Connections, connections().GetValueOrDefault(subject));
-                long all = await CallHomeAsync(QuotaCallKind.Report, HomeOf(image, subject), [use], cancellationToken) is [long total] ? total : use.Amount;
+                long all = await CallHomeAsync(QuotaCallKind.Report, HomeOf(image, subject), [use], cancellationToken) is [long total]
+                    ? total
+                    : use.Amount;
                 if (all > limit)
                 {
                     metrics.Rejected(QuotaResource.Connections);
@@ -196,18 +221,32 @@ public sealed class ClusterQuotas : IQuotas
         }
     }
 
-    private async ValueTask<TimeSpan> CountAsync(QuotaCallKind kind, MetadataImage image, QuotaUse use, long limit, CancellationToken cancellationToken)
+    private async ValueTask<TimeSpan> CountAsync(
+        QuotaCallKind kind,
+        MetadataImage image,
+        QuotaUse use,
+        long limit,
+        CancellationToken cancellationToken
+    )
     {
         NodeId home = HomeOf(image, use.Subject);
-        return home != self && await CallHomeAsync(kind, home, [use], cancellationToken) is [long ticks] ? new TimeSpan(ticks)
+        return home != self && await CallHomeAsync(kind, home, [use], cancellationToken) is [long ticks]
+            ? new TimeSpan(ticks)
             : Count(kind, use, home == self ? limit : Math.Max(1, limit / Math.Max(1, image.Brokers.Count)));
     }
 
     private TimeSpan Count(QuotaCallKind kind, in QuotaUse use, long limit) =>
-        kind == QuotaCallKind.Take ? buckets.Take(use.Subject, use.Resource, limit, use.Amount) : buckets.Spend(use.Subject, use.Resource, limit, use.Amount);
+        kind == QuotaCallKind.Take
+            ? buckets.Take(use.Subject, use.Resource, limit, use.Amount)
+            : buckets.Spend(use.Subject, use.Resource, limit, use.Amount);
 
     /// <summary>Calls the home node. Returns one value per usage entry, or null if the node does not respond.</summary>
-    private async ValueTask<long[]?> CallHomeAsync(QuotaCallKind kind, NodeId home, IReadOnlyList<QuotaUse> uses, CancellationToken cancellationToken)
+    private async ValueTask<long[]?> CallHomeAsync(
+        QuotaCallKind kind,
+        NodeId home,
+        IReadOnlyList<QuotaUse> uses,
+        CancellationToken cancellationToken
+    )
     {
         QuotaCall call = new(kind, uses);
         if (home == self || peers is null)
@@ -215,7 +254,14 @@ public sealed class ClusterQuotas : IQuotas
             return [.. Handle(self, call)];
         }
 
-        Result<SharedBuffer> reply = await peers.CallAsync(home, PeerMessageKind.QuotaUse, PeerChannel.Request, call.Write(), CallTimeout, cancellationToken);
+        Result<SharedBuffer> reply = await peers.CallAsync(
+            home,
+            PeerMessageKind.QuotaUse,
+            PeerChannel.Request,
+            call.Write(),
+            CallTimeout,
+            cancellationToken
+        );
         if (!reply.TryGet(out SharedBuffer? response, out _))
         {
             return null;
@@ -244,7 +290,11 @@ public sealed class ClusterQuotas : IQuotas
     }
 
     private ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        new(QuotaCall.Read(message.Payload.Span) is { } call ? new PeerReply(QuotaCall.WriteResponse(Handle(message.From, call))) : new Error(ErrorCode.MalformedRequest, "the quota usage report is malformed"));
+        new(
+            QuotaCall.Read(message.Payload.Span) is { } call
+                ? new PeerReply(QuotaCall.WriteResponse(Handle(message.From, call)))
+                : new Error(ErrorCode.MalformedRequest, "the quota usage report is malformed")
+        );
 
     private IEnumerable<long> Handle(NodeId from, QuotaCall call)
     {
@@ -252,10 +302,15 @@ public sealed class ClusterQuotas : IQuotas
         foreach (QuotaUse use in call.Uses)
         {
             long limit = quotas.Of(use.Subject).LimitOf(use.Resource); // 0 if the quota was removed or is not known here yet
-            yield return limit == 0 ? call.Kind == QuotaCallKind.Report ? use.Amount : 0
-                : call.Kind != QuotaCallKind.Report ? Count(call.Kind, use, limit).Ticks
-                : use.Resource.IsRate() ? buckets.UsedBy(use.Subject, use.Resource)
-                : reportedUsage.Report(from, use.Subject, use.Resource, use.Amount);
+            yield return limit == 0
+                ? call.Kind == QuotaCallKind.Report
+                    ? use.Amount
+                    : 0
+                : call.Kind != QuotaCallKind.Report
+                    ? Count(call.Kind, use, limit).Ticks
+                    : use.Resource.IsRate()
+                        ? buckets.UsedBy(use.Subject, use.Resource)
+                        : reportedUsage.Report(from, use.Subject, use.Resource, use.Amount);
         }
     }
 }

@@ -14,11 +14,21 @@ public interface IQuotas
     /// only queries. Errors: Overloaded, in which case nothing is charged.
     /// </summary>
     /// <returns>How long to wait first; zero while no quota is exceeded.</returns>
-    ValueTask<Result<TimeSpan>> TakeAsync(IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken);
+    ValueTask<Result<TimeSpan>> TakeAsync(
+        IReadOnlyList<QuotaSubject> subjects,
+        QuotaResource rate,
+        long amount,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Charges completed work, such as fetched messages.</summary>
     /// <returns>The throttle delay for the next request.</returns>
-    ValueTask<TimeSpan> SpendAsync(IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken);
+    ValueTask<TimeSpan> SpendAsync(
+        IReadOnlyList<QuotaSubject> subjects,
+        QuotaResource rate,
+        long amount,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Reports the subjects' local connection counts immediately, after a connection opens or is rejected. Errors: QuotaExceeded if any

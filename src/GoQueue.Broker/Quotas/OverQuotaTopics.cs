@@ -35,9 +35,14 @@ internal sealed class OverQuotaTopics
         delayed = Find(image, QuotaResource.DelayedMessages, usedBy);
     }
 
-    private static Error? Find(FrozenDictionary<TopicId, Error> full, TopicId topic) => full.Count > 0 && full.TryGetValue(topic, out Error reason) ? reason : null;
+    private static Error? Find(FrozenDictionary<TopicId, Error> full, TopicId topic) =>
+        full.Count > 0 && full.TryGetValue(topic, out Error reason) ? reason : null;
 
-    private static FrozenDictionary<TopicId, Error> Find(MetadataImage image, QuotaResource resource, Func<QuotaSubject, QuotaResource, long> usedBy)
+    private static FrozenDictionary<TopicId, Error> Find(
+        MetadataImage image,
+        QuotaResource resource,
+        Func<QuotaSubject, QuotaResource, long> usedBy
+    )
     {
         Dictionary<QuotaSubject, Error> holders = [];
         foreach ((QuotaSubject subject, Quota quota) in image.Quotas.All.Where(pair => pair.Value.LimitOf(resource) > 0))

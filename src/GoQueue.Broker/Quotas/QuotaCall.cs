@@ -57,10 +57,17 @@ internal sealed record QuotaCall(QuotaCallKind Kind, IReadOnlyList<QuotaUse> Use
         QuotaUse[] uses = new QuotaUse[from.ReadCount(SmallestUse, MaxUses)];
         for (int i = 0; i < uses.Length; i++)
         {
-            uses[i] = new QuotaUse(new QuotaSubject((QuotaKind)from.ReadByte(), from.ReadName(QuotaSubject.MaxLength)), (QuotaResource)from.ReadByte(), from.ReadNumber());
+            uses[i] = new QuotaUse(
+                new QuotaSubject((QuotaKind)from.ReadByte(), from.ReadName(QuotaSubject.MaxLength)),
+                (QuotaResource)from.ReadByte(),
+                from.ReadNumber()
+            );
         }
 
-        return from.IsAtEnd && Enum.IsDefined(kind) && uses.All(static use => Enum.IsDefined(use.Subject.Kind) && Enum.IsDefined(use.Resource)) ? new QuotaCall(kind, uses) : null;
+        return
+            from.IsAtEnd && Enum.IsDefined(kind) && uses.All(static use => Enum.IsDefined(use.Subject.Kind) && Enum.IsDefined(use.Resource))
+            ? new QuotaCall(kind, uses)
+            : null;
     }
 
     public static SharedBuffer WriteResponse(IEnumerable<long> numbers)

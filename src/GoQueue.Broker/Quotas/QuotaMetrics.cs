@@ -13,10 +13,16 @@ internal sealed class QuotaMetrics : IDisposable
     public QuotaMetrics(IMeterFactory meters)
     {
         meter = meters.Create("GoQueue.Quotas");
-        waits = meter.CreateCounter<double>("goqueue.quotas.wait.time", "s",
-            "Throttle time imposed on requests, by the quota that they exceeded.");
-        rejections = meter.CreateCounter<long>("goqueue.quotas.refusals", null,
-            "Rejected requests and connections, by the quota that they exceeded.");
+        waits = meter.CreateCounter<double>(
+            "goqueue.quotas.wait.time",
+            "s",
+            "Throttle time imposed on requests, by the quota that they exceeded."
+        );
+        rejections = meter.CreateCounter<long>(
+            "goqueue.quotas.refusals",
+            null,
+            "Rejected requests and connections, by the quota that they exceeded."
+        );
     }
 
     public void Waits(QuotaResource resource, TimeSpan wait) => waits.Add(wait.TotalSeconds, Label(resource));
@@ -25,13 +31,17 @@ internal sealed class QuotaMetrics : IDisposable
 
     public void Dispose() => meter.Dispose();
 
-    private static KeyValuePair<string, object?> Label(QuotaResource resource) => new("quota", resource switch
-    {
-        QuotaResource.PublishRate => "publish",
-        QuotaResource.ReadRate => "read",
-        QuotaResource.RequestRate => "requests",
-        QuotaResource.Connections => "connections",
-        QuotaResource.DelayedMessages => "delayed",
-        _ => "stored",
-    });
+    private static KeyValuePair<string, object?> Label(QuotaResource resource) =>
+        new(
+            "quota",
+            resource switch
+            {
+                QuotaResource.PublishRate => "publish",
+                QuotaResource.ReadRate => "read",
+                QuotaResource.RequestRate => "requests",
+                QuotaResource.Connections => "connections",
+                QuotaResource.DelayedMessages => "delayed",
+                _ => "stored",
+            }
+        );
 }

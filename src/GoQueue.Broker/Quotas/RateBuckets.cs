@@ -65,13 +65,20 @@ internal sealed class RateBuckets(TimeProvider time)
         TimeSpan earliest = now - Burst;
         if (buckets.Count >= MaxKept)
         {
-            foreach ((QuotaSubject, QuotaResource) quiet in buckets.Where(pair => pair.Value.PaidUntil <= earliest).Select(static pair => pair.Key).ToArray())
+            foreach (
+                (QuotaSubject, QuotaResource) quiet in buckets
+                    .Where(pair => pair.Value.PaidUntil <= earliest)
+                    .Select(static pair => pair.Key)
+                    .ToArray()
+            )
             {
                 buckets.Remove(quiet);
             }
         }
 
-        Bucket bucket = (buckets.TryGetValue((subject, rate), out Bucket known) ? known : new Bucket(earliest, 0, 0, 0)).In((long)now.TotalSeconds);
+        Bucket bucket = (buckets.TryGetValue((subject, rate), out Bucket known) ? known : new Bucket(earliest, 0, 0, 0)).In(
+            (long)now.TotalSeconds
+        );
         TimeSpan paid = bucket.PaidUntil > earliest ? bucket.PaidUntil : earliest;
         buckets[(subject, rate)] = bucket with
         {
@@ -84,6 +91,7 @@ internal sealed class RateBuckets(TimeProvider time)
     /// <param name="Before">Usage in the previous second.</param>
     private readonly record struct Bucket(TimeSpan PaidUntil, long Second, long Amount, long Before)
     {
-        public Bucket In(long second) => second == Second ? this : this with { Second = second, Amount = 0, Before = second == Second + 1 ? Amount : 0 };
+        public Bucket In(long second) =>
+            second == Second ? this : this with { Second = second, Amount = 0, Before = second == Second + 1 ? Amount : 0 };
     }
 }

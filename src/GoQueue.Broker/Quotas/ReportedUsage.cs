@@ -23,7 +23,9 @@ internal sealed class ReportedUsage(TimeProvider time)
             }
 
             byNode[node] = (amount, time.GetTimestamp());
-            foreach (NodeId silent in byNode.Where(one => time.GetElapsedTime(one.Value.At) > ReportTtl).Select(static one => one.Key).ToArray())
+            foreach (
+                NodeId silent in byNode.Where(one => time.GetElapsedTime(one.Value.At) > ReportTtl).Select(static one => one.Key).ToArray()
+            )
             {
                 byNode.Remove(silent);
             }
@@ -37,7 +39,11 @@ internal sealed class ReportedUsage(TimeProvider time)
     {
         lock (gate)
         {
-            foreach ((QuotaSubject Subject, QuotaResource Resource) free in usage.Keys.Where(stock => quotas.Of(stock.Subject).LimitOf(stock.Resource) == 0).ToArray())
+            foreach (
+                (QuotaSubject Subject, QuotaResource Resource) free in usage
+                    .Keys.Where(stock => quotas.Of(stock.Subject).LimitOf(stock.Resource) == 0)
+                    .ToArray()
+            )
             {
                 usage.Remove(free);
             }

@@ -26,8 +26,15 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
         string[] source = TextOf(deadLetter, "goqueue-dlq-source"u8).Split('/');
         bool isSaid = source.Length >= 3 && int.TryParse(source[^2], NumberStyles.None, CultureInfo.InvariantCulture, out _);
         return new DeadLetterHeaders(
-            TextOf(deadLetter, "goqueue-dlq-reason"u8), TextOf(deadLetter, "goqueue-dlq-group"u8), isSaid ? string.Join('/', source[..^2]) : null, isSaid ? int.Parse(source[^2], CultureInfo.InvariantCulture) : -1,
-            deadLetter.Headers.TryGetLast("goqueue-redrives"u8, out RecordHeaderView redrives) && Utf8Parser.TryParse(redrives.Value, out int count, out _) ? Math.Max(0, count) : 0);
+            TextOf(deadLetter, "goqueue-dlq-reason"u8),
+            TextOf(deadLetter, "goqueue-dlq-group"u8),
+            isSaid ? string.Join('/', source[..^2]) : null,
+            isSaid ? int.Parse(source[^2], CultureInfo.InvariantCulture) : -1,
+            deadLetter.Headers.TryGetLast("goqueue-redrives"u8, out RecordHeaderView redrives)
+            && Utf8Parser.TryParse(redrives.Value, out int count, out _)
+                ? Math.Max(0, count)
+                : 0
+        );
     }
 
     /// <summary>Returns the headers for the redriven message: removes the dead-letter headers and increments the redrive count.</summary>
@@ -44,8 +51,14 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
             }
         }
 
-        return [.. headers, RecordHeader.OfText(RedrivesName, (Redrives + 1).ToString(CultureInfo.InvariantCulture)), RecordHeader.OfText(RedrivenFromName, place)];
+        return
+        [
+            .. headers,
+            RecordHeader.OfText(RedrivesName, (Redrives + 1).ToString(CultureInfo.InvariantCulture)),
+            RecordHeader.OfText(RedrivenFromName, place),
+        ];
     }
 
-    private static string TextOf(in Record deadLetter, ReadOnlySpan<byte> name) => deadLetter.Headers.TryGetLast(name, out RecordHeaderView header) ? Encoding.UTF8.GetString(header.Value) : string.Empty;
+    private static string TextOf(in Record deadLetter, ReadOnlySpan<byte> name) =>
+        deadLetter.Headers.TryGetLast(name, out RecordHeaderView header) ? Encoding.UTF8.GetString(header.Value) : string.Empty;
 }

@@ -14,7 +14,15 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>Republishes and acknowledges dead-lettered messages in one transaction, so that no failure loses or duplicates one.</summary>
 /// <param name="isDiscard">Whether to acknowledge without republishing.</param>
 /// <param name="transactionalId">The redrive's transactional id, which fences its previous worker.</param>
-internal sealed class DeadLetterMover(IPartitionRoutes partitions, IGroupRequests groups, ITransactionRequests transactions, DeliveryMetrics metrics, TimeProvider time, bool isDiscard, string transactionalId)
+internal sealed class DeadLetterMover(
+    IPartitionRoutes partitions,
+    IGroupRequests groups,
+    ITransactionRequests transactions,
+    DeliveryMetrics metrics,
+    TimeProvider time,
+    bool isDiscard,
+    string transactionalId
+)
 {
     /// <summary>Moves the messages atomically. Not cancellable.</summary>
     /// <param name="group">The group that has leased the messages.</param>
@@ -26,7 +34,10 @@ internal sealed class DeadLetterMover(IPartitionRoutes partitions, IGroupRequest
             return await SettleAsync(done);
         }
 
-        Result<TransactionImage> begun = await transactions.BeginAsync(new BeginRequest(transactionalId, null, string.Empty) { IsOwn = true }, CancellationToken.None);
+        Result<TransactionImage> begun = await transactions.BeginAsync(
+            new BeginRequest(transactionalId, null, string.Empty) { IsOwn = true },
+            CancellationToken.None
+        );
         if (!begun.TryGet(out TransactionImage? transaction, out Error error))
         {
             return error;
@@ -39,7 +50,11 @@ internal sealed class DeadLetterMover(IPartitionRoutes partitions, IGroupRequest
             error = await SettleAsync(done with { Transaction = reference.Producer });
         }
 
-        Result<ProducerIdentity> ended = await transactions.EndAsync(reference, isCommit: error.Code == ErrorCode.None, CancellationToken.None);
+        Result<ProducerIdentity> ended = await transactions.EndAsync(
+            reference,
+            isCommit: error.Code == ErrorCode.None,
+            CancellationToken.None
+        );
         metrics.Redriven(error.Code == ErrorCode.None && ended.IsOk ? deadLetters.Count : 0);
         return error.Code != ErrorCode.None ? error : ended.Error;
     }
@@ -90,22 +105,55 @@ internal sealed class DeadLetterMover(IPartitionRoutes partitions, IGroupRequest
     private static TopicPartition TargetOf(DeadLetterToSend deadLetter) => new(deadLetter.Topic.Id, deadLetter.Partition);
 
     private bool TryAppend(RecordBatchBuilder batch, DeadLetterToSend deadLetter) =>
-        batch.TryAppend(UnixMillis.From(time), deadLetter.Key, deadLetter.Key is null, deadLetter.Value, deadLetter.Value is null, deadLetter.Headers, deadLetter.Topic.Settings.MaxMessageBytes);
+        batch.TryAppend(
+            UnixMillis.From(time),
+            deadLetter.Key,
+            deadLetter.Key is null,
+            deadLetter.Value,
+            deadLetter.Value is null,
+            deadLetter.Headers,
+            deadLetter.Topic.Settings.MaxMessageBytes
+        );
 
     private async ValueTask<Error> PublishAsync(RecordBatchBuilder batch, TopicPartition to, ProducerIdentity producer) =>
         (await partitions.PublishAsync(new PublishRequest(to, batch.Build(producer.Id, producer.Epoch, -1), Acks.All))).Error;
 }
 
 /// <summary>A dead-lettered message prepared for republishing.</summary>
-internal sealed record DeadLetterToSend(Receipt Letter, TopicImage Topic, PartitionIndex Partition, PriorityLane Lane, byte[]? Key, byte[]? Value, RecordHeader[] Headers)
+internal sealed record DeadLetterToSend(
+    Receipt Letter,
+    TopicImage Topic,
+    PartitionIndex Partition,
+    PriorityLane Lane,
+    byte[]? Key,
+    byte[]? Value,
+    RecordHeader[] Headers
+)
 {
     /// <param name="isBack">Whether the target is the source topic. A keyless message then returns to its original partition.</param>
-    public static DeadLetterToSend Of(in Record deadLetter, PriorityLane lane, Receipt receipt, TopicImage deadLetters, TopicImage to, bool isBack)
+    public static DeadLetterToSend Of(
+        in Record deadLetter,
+        PriorityLane lane,
+        Receipt receipt,
+        TopicImage deadLetters,
+        TopicImage to,
+        bool isBack
+    )
     {
         DeadLetterHeaders said = DeadLetterHeaders.Of(deadLetter);
-        int source = isBack && said.SourcePartition >= 0 && said.SourcePartition < to.Partitions.Count ? said.SourcePartition : (int)(deadLetter.Offset.Value % to.Partitions.Count);
+        int source =
+            isBack && said.SourcePartition >= 0 && said.SourcePartition < to.Partitions.Count
+                ? said.SourcePartition
+                : (int)(deadLetter.Offset.Value % to.Partitions.Count);
         string place = string.Create(CultureInfo.InvariantCulture, $"{deadLetters.Name}/{receipt.Partition.Partition}/{deadLetter.Offset}");
         return new DeadLetterToSend(
-            receipt, to, deadLetter.KeyIsNull ? new PartitionIndex(source) : to.PartitionOf(deadLetter.Key), lane, deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(), deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(), said.ToSend(deadLetter, place));
+            receipt,
+            to,
+            deadLetter.KeyIsNull ? new PartitionIndex(source) : to.PartitionOf(deadLetter.Key),
+            lane,
+            deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(),
+            deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(),
+            said.ToSend(deadLetter, place)
+        );
     }
 }

@@ -25,7 +25,13 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
     /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
     /// <param name="ends">The end offset per partition; null reads to the current end.</param>
     /// <param name="budget">The time limit, after which the scan stops early.</param>
-    public async ValueTask<Result<DeadLettersRead>> ReadAsync(TopicImage deadLetters, IReadOnlyList<long>? ends, TimeSpan budget, DeadLetterVisitor visit, CancellationToken cancellationToken)
+    public async ValueTask<Result<DeadLettersRead>> ReadAsync(
+        TopicImage deadLetters,
+        IReadOnlyList<long>? ends,
+        TimeSpan budget,
+        DeadLetterVisitor visit,
+        CancellationToken cancellationToken
+    )
     {
         long started = time.GetTimestamp();
         long[] read = new long[deadLetters.Partitions.Count];
@@ -51,7 +57,11 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
 
                 // nothing has been redriven yet
                 GroupMessages done = asked.IsOk ? asked.Value : new GroupMessages(Offset.None, upTo, [], [], []);
-                if (done.Start < done.Known && await VisitAsync(place, Offset.Max(at, done.Start), done, visit, cancellationToken) is { Code: not ErrorCode.None } failed)
+                if (
+                    done.Start < done.Known
+                    && await VisitAsync(place, Offset.Max(at, done.Start), done, visit, cancellationToken)
+                        is { Code: not ErrorCode.None } failed
+                )
                 {
                     return failed;
                 }
@@ -66,9 +76,15 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
         return new DeadLettersRead(read, unread);
     }
 
-    private async ValueTask<Error> VisitAsync(TopicPartition place, Offset from, GroupMessages done, DeadLetterVisitor visit, CancellationToken cancellationToken)
+    private async ValueTask<Error> VisitAsync(
+        TopicPartition place,
+        Offset from,
+        GroupMessages done,
+        DeadLetterVisitor visit,
+        CancellationToken cancellationToken
+    )
     {
-        for (Offset at = from; at < done.Known;)
+        for (Offset at = from; at < done.Known; )
         {
             using FetchResult read = await partitions.FetchAsync(new FetchRequest(place, at, ReadBytes, TimeSpan.Zero), cancellationToken);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.NextOffset <= at))
@@ -105,7 +121,12 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
             foreach (Record deadLetter in reader)
             {
-                if (deadLetter.Offset >= from && deadLetter.Offset < done.Known && !done.IsDone(deadLetter.Offset) && !RecordTtl.IsExpired(deadLetter, now))
+                if (
+                    deadLetter.Offset >= from
+                    && deadLetter.Offset < done.Known
+                    && !done.IsDone(deadLetter.Offset)
+                    && !RecordTtl.IsExpired(deadLetter, now)
+                )
                 {
                     visit(deadLetter, partition);
                 }

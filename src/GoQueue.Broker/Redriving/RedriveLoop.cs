@@ -15,7 +15,15 @@ namespace GoQueue.Broker.Redriving;
 /// Runs the redrives for which this node leads the dead-letter topic's first partition. A job moves with that leadership. Two workers can
 /// safely overlap, because the later one's transactions fence the earlier one's.
 /// </summary>
-internal sealed class RedriveLoop(BrokerEnvironment environment, IMetadataLog metadata, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, ITransactionRequests transactions)
+internal sealed class RedriveLoop(
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    RedriveRequests requests,
+    ITopicRequests topics,
+    IPartitionRoutes partitions,
+    IGroupRequests groups,
+    ITransactionRequests transactions
+)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -40,7 +48,11 @@ internal sealed class RedriveLoop(BrokerEnvironment environment, IMetadataLog me
             catch (Exception failure)
             {
                 Log.RedrivesNotSeen(environment.Logger, failure);
-                await new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously).CompletedAsync(PollInterval, Time, stopping);
+                await new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously).CompletedAsync(
+                    PollInterval,
+                    Time,
+                    stopping
+                );
             }
         }
 
@@ -53,7 +65,13 @@ internal sealed class RedriveLoop(BrokerEnvironment environment, IMetadataLog me
     private async ValueTask<bool> PollAsync(Action<Redrive> ended, CancellationToken stopping)
     {
         MetadataImage image = metadata.Image;
-        foreach (Redrive redrive in image.Jobs.Values.Where(job => job.IsActive && !running.ContainsKey(job.Id)).Select(Redrive.Of).OfType<Redrive>().Where(static redrive => redrive.State == RedriveState.Running))
+        foreach (
+            Redrive redrive in image
+                .Jobs.Values.Where(job => job.IsActive && !running.ContainsKey(job.Id))
+                .Select(Redrive.Of)
+                .OfType<Redrive>()
+                .Where(static redrive => redrive.State == RedriveState.Running)
+        )
         {
             await BeginAsync(image, redrive, ended, stopping);
         }
@@ -70,7 +88,18 @@ internal sealed class RedriveLoop(BrokerEnvironment environment, IMetadataLog me
     {
         if (!image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? deadLetters))
         {
-            await requests.ChangeAsync(redrive.Id, seen => seen.State != RedriveState.Running ? null : seen with { State = RedriveState.Failed, Error = $"topic {redrive.Topic} was deleted" }, stopping);
+            await requests.ChangeAsync(
+                redrive.Id,
+                seen =>
+                    seen.State != RedriveState.Running
+                        ? null
+                        : seen with
+                        {
+                            State = RedriveState.Failed,
+                            Error = $"topic {redrive.Topic} was deleted",
+                        },
+                stopping
+            );
         }
         else if (partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0))))
         {
@@ -83,9 +112,20 @@ internal sealed class RedriveLoop(BrokerEnvironment environment, IMetadataLog me
     {
         try
         {
-            DeadLetterMover mover = new(partitions, groups, transactions, environment.Metrics.Groups, environment.Time, redrive.Choice.IsDiscard, $"{TransactionName.InternalPrefix}redrive.{redrive.Id}");
+            DeadLetterMover mover = new(
+                partitions,
+                groups,
+                transactions,
+                environment.Metrics.Groups,
+                environment.Time,
+                redrive.Choice.IsDiscard,
+                $"{TransactionName.InternalPrefix}redrive.{redrive.Id}"
+            );
             await new RedriveRun(redrive, deadLetters, requests, topics, partitions, groups, mover, Time).RunAsync(stopping);
-            if ((await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _) && now.State is RedriveState.Done or RedriveState.Failed or RedriveState.Cancelled)
+            if (
+                (await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _)
+                && now.State is RedriveState.Done or RedriveState.Failed or RedriveState.Cancelled
+            )
             {
                 ended(now);
             }

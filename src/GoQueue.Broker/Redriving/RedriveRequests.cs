@@ -11,7 +11,8 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>
 /// Plans redrives and changes their state. All redrive state is in the metadata, so any node can serve requests or run the job.
 /// </summary>
-internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLog metadata, ITopicRequests topics, DeadLetterScan scan) : IRedriveRequests
+internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLog metadata, ITopicRequests topics, DeadLetterScan scan)
+    : IRedriveRequests
 {
     /// <summary>Limits the planning scan, because a caller is waiting. Unscanned messages are left for a later plan.</summary>
     private static readonly TimeSpan MaxScanTime = TimeSpan.FromSeconds(10);
@@ -19,9 +20,18 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     private const int MaxTries = 20;
     private const int LongestText = 1000;
 
-    public async ValueTask<Result<Redrive>> PlanAsync(string topic, RedriveChoice choice, string user, Func<string, bool> mayPublish, CancellationToken cancellationToken)
+    public async ValueTask<Result<Redrive>> PlanAsync(
+        string topic,
+        RedriveChoice choice,
+        string user,
+        Func<string, bool> mayPublish,
+        CancellationToken cancellationToken
+    )
     {
-        if (!topics.Describe(topic).TryGet(out TopicImage? deadLetters, out Error error) || (error = Validate(deadLetters, choice)).Code != ErrorCode.None)
+        if (
+            !topics.Describe(topic).TryGet(out TopicImage? deadLetters, out Error error)
+            || (error = Validate(deadLetters, choice)).Code != ErrorCode.None
+        )
         {
             return error;
         }
@@ -32,25 +42,37 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         }
 
         DeadLetterSorter sorter = new(topics, deadLetters, choice, mayPublish);
-        if (!(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(out DeadLettersRead? read, out error))
+        if (
+            !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(
+                out DeadLettersRead? read,
+                out error
+            )
+        )
         {
             return error;
         }
 
         long now = UnixMillis.From(environment.Time).Value;
-        return await DecideAsync(new Redrive
-        {
-            TopicId = deadLetters.Id.Value,
-            Topic = deadLetters.Name,
-            Choice = choice with { Ends = read.Ends },
-            Targets = [.. sorter.Counts.OrderBy(static target => target.Key, StringComparer.Ordinal).Select(static target => new RedriveTarget(target.Key, target.Value))],
-            Left = sorter.Left,
-            TooOften = sorter.TooOften,
-            Unread = read.Unread,
-            User = user,
-            PlannedMs = now,
-            ChangedMs = now,
-        });
+        return await DecideAsync(
+            new Redrive
+            {
+                TopicId = deadLetters.Id.Value,
+                Topic = deadLetters.Name,
+                Choice = choice with { Ends = read.Ends },
+                Targets =
+                [
+                    .. sorter
+                        .Counts.OrderBy(static target => target.Key, StringComparer.Ordinal)
+                        .Select(static target => new RedriveTarget(target.Key, target.Value)),
+                ],
+                Left = sorter.Left,
+                TooOften = sorter.TooOften,
+                Unread = read.Unread,
+                User = user,
+                PlannedMs = now,
+                ChangedMs = now,
+            }
+        );
     }
 
     public async ValueTask<Result<Redrive>> StartAsync(long id, CancellationToken cancellationToken)
@@ -70,11 +92,22 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             Result<long> fits = await CountAsync(seen, cancellationToken);
             if (!fits.IsOk || fits.Value != seen.Found)
             {
-                return fits.IsOk ? new Error(ErrorCode.PreconditionFailed, $"{fits.Value} messages now match plan {id} instead of {seen.Found}; nothing was redriven; create a new plan") : fits.Error;
+                return fits.IsOk
+                    ? new Error(
+                        ErrorCode.PreconditionFailed,
+                        $"{fits.Value} messages now match plan {id} instead of {seen.Found}; nothing was redriven; create a new plan"
+                    )
+                    : fits.Error;
             }
         }
 
-        return await ChangeAsync(id, "start", static state => state is RedriveState.Planned or RedriveState.Paused or RedriveState.Failed, RedriveState.Running, cancellationToken);
+        return await ChangeAsync(
+            id,
+            "start",
+            static state => state is RedriveState.Planned or RedriveState.Paused or RedriveState.Failed,
+            RedriveState.Running,
+            cancellationToken
+        );
     }
 
     public ValueTask<Result<Redrive>> PauseAsync(long id, CancellationToken cancellationToken) =>
@@ -107,7 +140,13 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         }
 
         DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
-        Result<DeadLettersRead> read = await scan.ReadAsync(deadLetters, redrive.Choice.Ends, TimeSpan.MaxValue, sorter.Count, cancellationToken);
+        Result<DeadLettersRead> read = await scan.ReadAsync(
+            deadLetters,
+            redrive.Choice.Ends,
+            TimeSpan.MaxValue,
+            sorter.Count,
+            cancellationToken
+        );
         return read.IsOk ? sorter.Found : read.Error;
     }
 
@@ -135,17 +174,30 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         }
     }
 
-    private async ValueTask<Result<Redrive>> ChangeAsync(long id, string verb, Func<RedriveState, bool> mayChange, RedriveState to, CancellationToken cancellationToken)
+    private async ValueTask<Result<Redrive>> ChangeAsync(
+        long id,
+        string verb,
+        Func<RedriveState, bool> mayChange,
+        RedriveState to,
+        CancellationToken cancellationToken
+    )
     {
         Error error = default;
         Result<Redrive> changed = await ChangeAsync(
             id,
             redrive =>
             {
-                error = redrive.State == to || mayChange(redrive.State) ? default : new Error(ErrorCode.PreconditionFailed, $"redrive {id} is {redrive.State.ToString().ToLowerInvariant()}: there is nothing to {verb}");
+                error =
+                    redrive.State == to || mayChange(redrive.State)
+                        ? default
+                        : new Error(
+                            ErrorCode.PreconditionFailed,
+                            $"redrive {id} is {redrive.State.ToString().ToLowerInvariant()}: there is nothing to {verb}"
+                        );
                 return error.Code != ErrorCode.None || redrive.State == to ? null : redrive with { State = to, Error = null };
             },
-            cancellationToken);
+            cancellationToken
+        );
         return error.Code == ErrorCode.None ? changed : error;
     }
 
@@ -154,7 +206,11 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     private async ValueTask<Result<Redrive>> DecideAsync(Redrive redrive)
     {
         AlterJobCommand command = new(
-            redrive.Id, redrive.Version, redrive.State is RedriveState.Running or RedriveState.Paused, redrive.ToDocument())
+            redrive.Id,
+            redrive.Version,
+            redrive.State is RedriveState.Running or RedriveState.Paused,
+            redrive.ToDocument()
+        )
         {
             Evicts = redrive.Id == 0 ? RedriveSlots.ChooseEviction(metadata.Image) : 0,
         };
@@ -163,14 +219,26 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     }
 
     private static Error Validate(TopicImage deadLetters, RedriveChoice choice) =>
-        !DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name) ? Invalid($"{deadLetters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(deadLetters.Name)}")
-        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6) ? Invalid($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
+        !DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
+            ? Invalid(
+                $"{deadLetters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(deadLetters.Name)}"
+            )
+        : choice.Rate is { } rate && !(rate is > 0 and <= 1e6)
+            ? Invalid($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
         : choice.Max < 1 ? Invalid("the maximum number of messages must be at least 1")
         : choice.IsDiscard && choice.To is not null ? Invalid("a target topic cannot be specified when messages are discarded")
         : choice.MaxRedrives < 1 ? Invalid("the maximum number of redrives per message must be at least 1")
-        : choice.Letters?.Count > RedriveChoice.MaxDeadLetters ? Invalid($"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxDeadLetters}; filter by reason, group or key instead")
-        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText) ? Invalid($"a filter text must have at most {LongestText} characters")
-        : choice.Ends is { } ends && ends.Count != deadLetters.Partitions.Count ? new Error(ErrorCode.PreconditionFailed, $"{deadLetters.Name} has {deadLetters.Partitions.Count} partitions, but {ends.Count} end offsets were given; list the dead-lettered messages again")
+        : choice.Letters?.Count > RedriveChoice.MaxDeadLetters
+            ? Invalid(
+                $"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxDeadLetters}; filter by reason, group or key instead"
+            )
+        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText)
+            ? Invalid($"a filter text must have at most {LongestText} characters")
+        : choice.Ends is { } ends && ends.Count != deadLetters.Partitions.Count
+            ? new Error(
+                ErrorCode.PreconditionFailed,
+                $"{deadLetters.Name} has {deadLetters.Partitions.Count} partitions, but {ends.Count} end offsets were given; list the dead-lettered messages again"
+            )
         : default;
 
     private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);

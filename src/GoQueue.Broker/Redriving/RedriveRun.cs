@@ -11,7 +11,16 @@ namespace GoQueue.Broker.Redriving;
 /// Executes a redrive until it finishes, is paused or moves to another node. Skipped messages stay leased meanwhile so that they are not
 /// redelivered. Progress is derived from the remaining messages, so another node can resume without local state.
 /// </summary>
-internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, RedriveRequests requests, ITopicRequests topics, IPartitionRoutes partitions, IGroupRequests groups, DeadLetterMover mover, TimeProvider time)
+internal sealed class RedriveRun(
+    Redrive redrive,
+    TopicImage deadLetters,
+    RedriveRequests requests,
+    ITopicRequests topics,
+    IPartitionRoutes partitions,
+    IGroupRequests groups,
+    DeadLetterMover mover,
+    TimeProvider time
+)
 {
     /// <summary>Maximum messages per transaction.</summary>
     private const int MaxBatchSize = 500;
@@ -30,7 +39,9 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
     private static readonly TimeSpan PollWait = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
+    private readonly DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name =>
+        redrive.Targets.Any(target => target.Topic == name)
+    );
     private readonly Dictionary<(PartitionIndex, Offset), Receipt> held = [];
     private readonly long started = time.GetTimestamp();
     private long progressSavedAt;
@@ -90,19 +101,37 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
         if (isCounted && isNews && (!goesOn || time.GetElapsedTime(progressSavedAt) >= Pause))
         {
             progressSavedAt = time.GetTimestamp();
-            await requests.ChangeAsync(redrive.Id, seen => seen with { Sent = sent, Error = seen.State == RedriveState.Running ? waitsFor : seen.Error }, stopping);
+            await requests.ChangeAsync(
+                redrive.Id,
+                seen => seen with { Sent = sent, Error = seen.State == RedriveState.Running ? waitsFor : seen.Error },
+                stopping
+            );
         }
 
         return goesOn;
     }
 
-    private TimeSpan RateLimitDelay() => redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
+    private TimeSpan RateLimitDelay() =>
+        redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
 
     /// <summary>Moves one batch of messages. Returns false if the remaining messages must be recounted.</summary>
     private async ValueTask<bool> StepAsync(CancellationToken stopping)
     {
-        int together = isSingly ? 1 : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize) : MaxBatchSize;
-        PollRequest poll = new(deadLetters.Name, [deadLetters.Name], (int)Math.Min(together, redrive.Letters - sent), MaxBytes, PollWait, Visibility) { Consumer = $"redrive {redrive.Id}/{held.Count / HeldPerConsumer}" };
+        int together =
+            isSingly ? 1
+            : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize)
+            : MaxBatchSize;
+        PollRequest poll = new(
+            deadLetters.Name,
+            [deadLetters.Name],
+            (int)Math.Min(together, redrive.Letters - sent),
+            MaxBytes,
+            PollWait,
+            Visibility
+        )
+        {
+            Consumer = $"redrive {redrive.Id}/{held.Count / HeldPerConsumer}",
+        };
         Result<PollResult> polled = await groups.PollAsync(poll, stopping);
         if (!polled.TryGet(out PollResult? found, out Error error))
         {
@@ -151,9 +180,11 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
             if (chosen.Count == 1)
             {
                 DeadLetterToSend letter = chosen[0];
-                await EndAsync(RedriveState.Failed,
+                await EndAsync(
+                    RedriveState.Failed,
                     $"the message at offset {letter.Letter.First} of partition {letter.Letter.Partition.Partition} cannot be written "
-                    + $"to {letter.Topic.Name} and remains in the dead-letter topic: {error.Detail}");
+                        + $"to {letter.Topic.Name} and remains in the dead-letter topic: {error.Detail}"
+                );
             }
 
             isSingly = true;
@@ -180,7 +211,9 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
                     Receipt receipt = new(polled.Partition, deadLetter.Offset, 1, leases.Current.Delivery);
                     if (sorter.Sort(deadLetter, polled.Partition.Partition, out TopicImage? to) == DeadLetterDisposition.Sent)
                     {
-                        chosen.Add(DeadLetterToSend.Of(deadLetter, header.Lane, receipt, deadLetters, to!, isBack: redrive.Choice.To is null));
+                        chosen.Add(
+                            DeadLetterToSend.Of(deadLetter, header.Lane, receipt, deadLetters, to!, isBack: redrive.Choice.To is null)
+                        );
                     }
                     else
                     {
@@ -202,9 +235,16 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
         }
         else
         {
-            await WaitForAsync(left.IsOk ? new Error(ErrorCode.Overloaded,
-                $"the remaining {left.Value} messages are leased to other consumers of group {deadLetters.Name}, or the group is "
-                + "paused") : left.Error, stopping);
+            await WaitForAsync(
+                left.IsOk
+                    ? new Error(
+                        ErrorCode.Overloaded,
+                        $"the remaining {left.Value} messages are leased to other consumers of group {deadLetters.Name}, or the group is "
+                            + "paused"
+                    )
+                    : left.Error,
+                stopping
+            );
         }
     }
 
@@ -217,18 +257,39 @@ internal sealed class RedriveRun(Redrive redrive, TopicImage deadLetters, Redriv
         }
     }
 
-    private ValueTask<Result<Redrive>> EndAsync(RedriveState state, string? error) => requests.ChangeAsync(
-        redrive.Id, seen => seen with { Sent = sent, State = seen.State == RedriveState.Running ? state : seen.State, Error = error }, CancellationToken.None);
+    private ValueTask<Result<Redrive>> EndAsync(RedriveState state, string? error) =>
+        requests.ChangeAsync(
+            redrive.Id,
+            seen => seen with { Sent = sent, State = seen.State == RedriveState.Running ? state : seen.State, Error = error },
+            CancellationToken.None
+        );
 
     private async ValueTask ExtendLeasesAsync(IReadOnlyList<Receipt> some, TimeSpan time)
     {
         foreach (Receipt[] receipts in some.Chunk(10_000))
         {
-            await groups.SettleAsync(new SettleRequest(deadLetters.Name, Settlement.Extend, [.. receipts.Select(static deadLetter => (Receipt?)deadLetter)], time), CancellationToken.None);
+            await groups.SettleAsync(
+                new SettleRequest(
+                    deadLetters.Name,
+                    Settlement.Extend,
+                    [.. receipts.Select(static deadLetter => (Receipt?)deadLetter)],
+                    time
+                ),
+                CancellationToken.None
+            );
         }
     }
 
     /// <summary>Returns whether the error is permanent for this message and target. Transaction and lease errors clear on retry.</summary>
-    private static bool IsFinal(Error error) => !ErrorCodes.IsRetriable(error.Code) && !ErrorCodes.IsOutcomeUnknown(error.Code)
-        && error.Code is not (ErrorCode.InvalidProducerEpoch or ErrorCode.TransactionEnded or ErrorCode.UnknownTransaction or ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired);
+    private static bool IsFinal(Error error) =>
+        !ErrorCodes.IsRetriable(error.Code)
+        && !ErrorCodes.IsOutcomeUnknown(error.Code)
+        && error.Code
+            is not (
+                ErrorCode.InvalidProducerEpoch
+                or ErrorCode.TransactionEnded
+                or ErrorCode.UnknownTransaction
+                or ErrorCode.UnknownReceipt
+                or ErrorCode.LeaseExpired
+            );
 }

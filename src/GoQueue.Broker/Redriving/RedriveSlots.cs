@@ -12,8 +12,13 @@ internal static class RedriveSlots
     public static long ChooseEviction(MetadataImage image) =>
         image.Tenants.Count == 0 || image.Jobs.Count < JobImage.MaxCount
             ? 0
-            : image.Jobs.Values.Where(static job => !job.IsActive).GroupBy(job => TenantOf(image, job))
-                .MaxBy(static jobs => jobs.Count())?.First().Id ?? 0;
+            : image
+                .Jobs.Values.Where(static job => !job.IsActive)
+                .GroupBy(job => TenantOf(image, job))
+                .MaxBy(static jobs => jobs.Count())
+                ?.First()
+                .Id
+                ?? 0;
 
     /// <summary>
     /// Active jobs are never evicted, so a tenant other than the default one may not have more of them than there are slots left.

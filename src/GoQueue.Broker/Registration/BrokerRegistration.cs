@@ -31,7 +31,8 @@ internal sealed class BrokerRegistration(
     IMetadataLog metadata,
     IMetadataQuorum quorum,
     IPeerTransport peers,
-    ControllerLoop controller)
+    ControllerLoop controller
+)
 {
     private readonly AsyncSignal woken = new();
     private readonly TaskCompletionSource mayStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -151,7 +152,12 @@ internal sealed class BrokerRegistration(
         while (true)
         {
             woken.Reset();
-            Heartbeat beat = new(current, metadata.Image.Version, wantsToStop, environment.Agreed.Own?.Invoke() ?? UnixMillis.From(environment.Time));
+            Heartbeat beat = new(
+                current,
+                metadata.Image.Version,
+                wantsToStop,
+                environment.Agreed.Own?.Invoke() ?? UnixMillis.From(environment.Time)
+            );
             Result<ControllerHeartbeatReply> answered = await SendAsync(beat, cancellationToken);
             if (answered.TryGet(out ControllerHeartbeatReply ack, out Error error))
             {
@@ -185,7 +191,13 @@ internal sealed class BrokerRegistration(
         }
 
         Result<SharedBuffer> reply = await peers.CallAsync(
-            leader.Value, PeerMessageKind.BrokerHeartbeat, PeerChannel.Control, (peers.LevelOf(leader.Value) == FormatLevel.First ? beat with { Clock = UnixMillis.None } : beat).Encode(), options.HeartbeatTimeout, cancellationToken);
+            leader.Value,
+            PeerMessageKind.BrokerHeartbeat,
+            PeerChannel.Control,
+            (peers.LevelOf(leader.Value) == FormatLevel.First ? beat with { Clock = UnixMillis.None } : beat).Encode(),
+            options.HeartbeatTimeout,
+            cancellationToken
+        );
         if (!reply.TryGet(out SharedBuffer? buffer, out Error error))
         {
             return error;

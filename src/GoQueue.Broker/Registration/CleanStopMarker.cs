@@ -67,7 +67,12 @@ internal static class CleanStopMarker
 
     internal static BrokerEpoch Decode(ReadOnlySpan<byte> bytes, Guid incarnation)
     {
-        bool isOurs = bytes.Length == Size && bytes[0] == 'G' && bytes[1] == 'Q' && bytes[2] == Kind && bytes[3] == Version
+        bool isOurs =
+            bytes.Length == Size
+            && bytes[0] == 'G'
+            && bytes[1] == 'Q'
+            && bytes[2] == Kind
+            && bytes[3] == Version
             && BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]) == Crc32C.Compute(bytes[8..])
             && new Guid(bytes[8..24], bigEndian: true) == incarnation;
         long epoch = isOurs ? BinaryPrimitives.ReadInt64BigEndian(bytes[24..]) : 0;

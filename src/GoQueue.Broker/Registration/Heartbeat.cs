@@ -38,11 +38,21 @@ internal readonly record struct Heartbeat(BrokerEpoch Epoch, long Applied, bool 
     /// <summary>Errors: MalformedRequest.</summary>
     public static Result<Heartbeat> Decode(ReadOnlySpan<byte> bytes)
     {
-        UnixMillis clock = bytes.Length == Size ? new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : UnixMillis.None;
-        bool isFine = bytes.Length == (clock.IsNone ? SizeWithoutClock : Size) && clock.Value <= LatestClock && bytes[0] == Version && bytes[17] <= 1;
+        UnixMillis clock =
+            bytes.Length == Size ? new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : UnixMillis.None;
+        bool isFine =
+            bytes.Length == (clock.IsNone ? SizeWithoutClock : Size) && clock.Value <= LatestClock && bytes[0] == Version && bytes[17] <= 1;
         return isFine
-            ? new Heartbeat(new BrokerEpoch(BinaryPrimitives.ReadInt64BigEndian(bytes[1..])), BinaryPrimitives.ReadInt64BigEndian(bytes[9..]), bytes[17] == 1, clock)
-            : new Error(ErrorCode.MalformedRequest, $"expected a heartbeat of {Size} bytes and version {Version}; received {bytes.Length} bytes");
+            ? new Heartbeat(
+                new BrokerEpoch(BinaryPrimitives.ReadInt64BigEndian(bytes[1..])),
+                BinaryPrimitives.ReadInt64BigEndian(bytes[9..]),
+                bytes[17] == 1,
+                clock
+            )
+            : new Error(
+                ErrorCode.MalformedRequest,
+                $"expected a heartbeat of {Size} bytes and version {Version}; received {bytes.Length} bytes"
+            );
     }
 }
 
@@ -71,9 +81,17 @@ internal readonly record struct ControllerHeartbeatReply(bool MayStop, ClockResp
     /// <summary>Errors: MalformedRequest.</summary>
     public static Result<ControllerHeartbeatReply> Decode(ReadOnlySpan<byte> bytes)
     {
-        ClockResponse clock = bytes.Length == Size ? new ClockResponse(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockResponse.None;
-        return bytes.Length is Size or SizeWithoutClock && bytes[0] == Version && bytes[1] <= 1 && clock.Value is >= -1 and <= Heartbeat.LatestClock
+        ClockResponse clock =
+            bytes.Length == Size ? new ClockResponse(BinaryPrimitives.ReadInt64BigEndian(bytes[SizeWithoutClock..])) : ClockResponse.None;
+        return
+            bytes.Length is Size or SizeWithoutClock
+            && bytes[0] == Version
+            && bytes[1] <= 1
+            && clock.Value is >= -1 and <= Heartbeat.LatestClock
             ? new ControllerHeartbeatReply(bytes[1] == 1, clock)
-            : new Error(ErrorCode.MalformedRequest, $"expected a heartbeat response of {Size} bytes and version {Version}; received {bytes.Length} bytes");
+            : new Error(
+                ErrorCode.MalformedRequest,
+                $"expected a heartbeat response of {Size} bytes and version {Version}; received {bytes.Length} bytes"
+            );
     }
 }

@@ -54,7 +54,14 @@ internal sealed class BrokerReplication
         {
             server = new FetchServer(options.Replication, environment, table, peers, Throttle);
             _ = new StateServer(table, new SegmentServer(table, Throttle), new PendingServer(table, Throttle, environment.Readers), peers);
-            snapshotTransfers = new SnapshotTransfers(options.Replication, environment, peers, table, new PendingFetch(options.Replication, environment, peers, Throttle), this);
+            snapshotTransfers = new SnapshotTransfers(
+                options.Replication,
+                environment,
+                peers,
+                table,
+                new PendingFetch(options.Replication, environment, peers, Throttle),
+                this
+            );
             segmentTransfers = new SegmentTransfers(options.Replication, environment, peers, Throttle, this);
             ticking = TickAsync(table, stopping.Token);
         }
@@ -69,7 +76,8 @@ internal sealed class BrokerReplication
     public void RetryLater(PartitionLoop loop) => fetchers?.RetryLater(loop);
 
     /// <summary>Reports that a local replica truncated its log to match the leader's.</summary>
-    public void ReportTruncation(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) => losses.ReportTruncation(loop.Partition, range, lastEpoch);
+    public void ReportTruncation(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) =>
+        losses.ReportTruncation(loop.Partition, range, lastEpoch);
 
     public void Proposes(PartitionLoop loop) => proposals.Add(loop);
 

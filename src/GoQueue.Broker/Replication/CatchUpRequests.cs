@@ -59,7 +59,10 @@ internal sealed class CatchUpRequests : ICatchUpRequests
             }
         }
 
-        return progress with { Moving = [.. progress.Moving.Select(moving => moving with { Arriving = ArrivingOf(moving, known) })] };
+        return progress with
+        {
+            Moving = [.. progress.Moving.Select(moving => moving with { Arriving = ArrivingOf(moving, known) })],
+        };
     }
 
     /// <summary>
@@ -69,12 +72,18 @@ internal sealed class CatchUpRequests : ICatchUpRequests
     private static List<ArrivingReplica>? ArrivingOf(MovingPartition moving, SortedDictionary<TopicPartition, List<ArrivingReplica>> known)
     {
         NodeList awaited = moving.Adding.Where(node => !moving.CaughtUp.Contains(node));
-        return known.TryGetValue(moving.Id, out List<ArrivingReplica>? arriving) && awaited.All(node => arriving.Exists(replica => replica.Node == node))
+        return
+            known.TryGetValue(moving.Id, out List<ArrivingReplica>? arriving)
+            && awaited.All(node => arriving.Exists(replica => replica.Node == node))
             ? [.. arriving.Where(replica => awaited.Contains(replica.Node))]
             : null;
     }
 
-    private async Task<IReadOnlyList<CatchUpReport>?> QueryAsync(NodeId leader, List<TopicPartition> partitions, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<CatchUpReport>?> QueryAsync(
+        NodeId leader,
+        List<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
     {
         if (leader == self)
         {
@@ -86,7 +95,14 @@ internal sealed class CatchUpRequests : ICatchUpRequests
             return null;
         }
 
-        Result<SharedBuffer> response = await peers.CallAsync(leader, PeerMessageKind.CatchUp, PeerChannel.Request, CatchUpCodec.Encode(partitions), CallTimeout, cancellationToken);
+        Result<SharedBuffer> response = await peers.CallAsync(
+            leader,
+            PeerMessageKind.CatchUp,
+            PeerChannel.Request,
+            CatchUpCodec.Encode(partitions),
+            CallTimeout,
+            cancellationToken
+        );
         if (!response.TryGet(out SharedBuffer? bytes, out _))
         {
             return null;

@@ -20,7 +20,13 @@ namespace GoQueue.Broker.Replication;
 ///    are now rejected.
 /// 3. The image with that change names another leader, and this replica is in neither the ISR nor the ELR.
 /// </remarks>
-internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata, Action<PartitionLoop> positioned) : IDisposable
+internal sealed class DamagedReplicas(
+    NodeId self,
+    ReplicationOptions options,
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    Action<PartitionLoop> positioned
+) : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
     private Task working = Task.CompletedTask;
@@ -35,7 +41,12 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
             {
                 positioned(loop);
             }
-            else if (working.IsCompleted && !stopping.IsCancellationRequested && loop is { IsDamaged: true, Synchronized.HasReportedDamage: true } && CanRebuild(image, loop.Partition, self, out _))
+            else if (
+                working.IsCompleted
+                && !stopping.IsCancellationRequested
+                && loop is { IsDamaged: true, Synchronized.HasReportedDamage: true }
+                && CanRebuild(image, loop.Partition, self, out _)
+            )
             {
                 working = RebuildAsync(table, loop);
             }
@@ -43,9 +54,18 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
     }
 
     /// <summary>Returns whether another node leads and this node's replica is in neither the ISR nor the ELR.</summary>
-    public static bool CanRebuild(MetadataImage image, TopicPartition id, NodeId self, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionImage? partition) =>
-        image.TryGetPartition(id, out partition) && partition.Replicas.Contains(self) && partition.Leader is { } leader && leader != self
-        && !partition.InSync.Contains(self) && !partition.EligibleLeaders.Contains(self);
+    public static bool CanRebuild(
+        MetadataImage image,
+        TopicPartition id,
+        NodeId self,
+        [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PartitionImage? partition
+    ) =>
+        image.TryGetPartition(id, out partition)
+        && partition.Replicas.Contains(self)
+        && partition.Leader is { } leader
+        && leader != self
+        && !partition.InSync.Contains(self)
+        && !partition.EligibleLeaders.Contains(self);
 
     public async Task StopAsync()
     {
@@ -59,7 +79,10 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
     {
         try
         {
-            if (CanRebuild(metadata.Image, loop.Partition, self, out PartitionImage? partition) && await IsDecidedAsync(loop.Partition, partition))
+            if (
+                CanRebuild(metadata.Image, loop.Partition, self, out PartitionImage? partition)
+                && await IsDecidedAsync(loop.Partition, partition)
+            )
             {
                 table.RequestRebuild(loop.Partition);
             }
@@ -85,8 +108,10 @@ internal sealed class DamagedReplicas(NodeId self, ReplicationOptions options, B
         try
         {
             Task<Result<MetadataOutcome>> proposed = metadata.ProposeAsync(new AlterPartitionsCommand([change]), stopping.Token).AsTask();
-            return (await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token)).TryGet(out MetadataOutcome? outcome, out _)
-                && outcome is MetadataOutcome.PartitionsAltered { Rejections.Count: 0 };
+            return (await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token)).TryGet(
+                    out MetadataOutcome? outcome,
+                    out _
+                ) && outcome is MetadataOutcome.PartitionsAltered { Rejections.Count: 0 };
         }
         catch (TimeoutException)
         {

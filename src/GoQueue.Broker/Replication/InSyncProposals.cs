@@ -78,16 +78,26 @@ internal sealed class InSyncProposals(NodeId self, ReplicationOptions options, B
 
     private async Task<ProposalOutcome> ProposeAsync(TopicPartition partition, InSyncProposal proposal)
     {
-        Metadata.Commands.InSyncMember[] members = [.. proposal.InSync.Select(member => new Metadata.Commands.InSyncMember(member.Node, member.BrokerEpoch))];
+        Metadata.Commands.InSyncMember[] members =
+        [
+            .. proposal.InSync.Select(member => new Metadata.Commands.InSyncMember(member.Node, member.BrokerEpoch)),
+        ];
         AlterInSyncCommand command = new(partition, self, proposal.LeaderEpoch, proposal.PartitionEpoch, members);
         try
         {
             Task<Result<MetadataOutcome>> proposed = metadata.ProposeAsync(command, stopping.Token).AsTask();
             Result<MetadataOutcome> result = await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token);
             Error? refused = result.IsOk ? result.Value.Error : result.Error;
-            Log.InSyncProposed(environment.Logger, partition, string.Join(',', proposal.InSync.Select(member => member.Node)), refused?.ToString() ?? "accepted");
+            Log.InSyncProposed(
+                environment.Logger,
+                partition,
+                string.Join(',', proposal.InSync.Select(member => member.Node)),
+                refused?.ToString() ?? "accepted"
+            );
             environment.Metrics.InSyncProposed(proposal.IsExpansion, refused is null);
-            return refused is null ? ProposalOutcome.Accepted : result.IsOk || !MayHaveEffect(result.Error.Code) ? ProposalOutcome.Refused : ProposalOutcome.Unknown;
+            return refused is null ? ProposalOutcome.Accepted
+                : result.IsOk || !MayHaveEffect(result.Error.Code) ? ProposalOutcome.Refused
+                : ProposalOutcome.Unknown;
         }
         catch (TimeoutException)
         {

@@ -57,9 +57,11 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
 
     /// <summary>Returns the NotLeader error for unconfirmed leadership, which makes the client find the leader and retry.</summary>
     public static Error NotProved(TopicPartition partition, LeaderEpoch epoch) =>
-        new(ErrorCode.NotLeader,
+        new(
+            ErrorCode.NotLeader,
             $"the metadata quorum did not confirm that this node is still the leader of partition {partition.Partition} in epoch "
-            + $"{epoch}; another node may be the leader");
+                + $"{epoch}; another node may be the leader"
+        );
 
     public async Task StopAsync()
     {
@@ -83,7 +85,11 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
             bool isCurrent = await IsCurrentAsync();
             foreach (LeadershipQuery query in queries)
             {
-                query.Callback(isCurrent && metadata.Image.TryGetPartition(query.Partition, out PartitionImage? image) && image.LeaderEpoch == query.Epoch);
+                query.Callback(
+                    isCurrent
+                        && metadata.Image.TryGetPartition(query.Partition, out PartitionImage? image)
+                        && image.LeaderEpoch == query.Epoch
+                );
             }
         }
     }

@@ -9,7 +9,13 @@ internal static class CompatibilityCheck
 {
     /// <summary>Returns the incompatibilities with the newest conflicting version; empty if the schema is compatible.</summary>
     /// <param name="only">If set, the only version to compare with.</param>
-    public static IReadOnlyList<string> Run(SchemaDocuments documents, SchemaRegistry registry, SubjectImage? subject, SchemaDocument candidate, SubjectVersion? only = null)
+    public static IReadOnlyList<string> Run(
+        SchemaDocuments documents,
+        SchemaRegistry registry,
+        SubjectImage? subject,
+        SchemaDocument candidate,
+        SubjectVersion? only = null
+    )
     {
         CompatibilityLevel level = subject?.Compatibility ?? registry.Compatibility;
         if (subject is null || level == CompatibilityLevel.None)
@@ -17,13 +23,16 @@ internal static class CompatibilityCheck
             return [];
         }
 
-        bool isTransitive = level is CompatibilityLevel.BackwardTransitive or CompatibilityLevel.ForwardTransitive or CompatibilityLevel.FullTransitive;
+        bool isTransitive =
+            level is CompatibilityLevel.BackwardTransitive or CompatibilityLevel.ForwardTransitive or CompatibilityLevel.FullTransitive;
         IEnumerable<SubjectVersion> versions = only is { } one ? [one] : subject.Live.Reverse().Take(isTransitive ? int.MaxValue : 1);
         foreach (SubjectVersion version in versions)
         {
-            IReadOnlyList<string> reasons = registry.TryGetSchema(version.SchemaId, out SchemaImage? schema) && documents.Open(registry, schema).TryGet(out SchemaDocument? earlier, out _)
-                ? Compare(level, candidate, earlier, version.Version)
-                : [$"version {version.Version} can no longer be parsed"];
+            IReadOnlyList<string> reasons =
+                registry.TryGetSchema(version.SchemaId, out SchemaImage? schema)
+                && documents.Open(registry, schema).TryGet(out SchemaDocument? earlier, out _)
+                    ? Compare(level, candidate, earlier, version.Version)
+                    : [$"version {version.Version} can no longer be parsed"];
             if (reasons.Count > 0)
             {
                 return [.. reasons, $"compatibility: {SchemaNames.Of(level)}"];
@@ -39,8 +48,16 @@ internal static class CompatibilityCheck
         bool isForward = level is not (CompatibilityLevel.Backward or CompatibilityLevel.BackwardTransitive);
         return
         [
-            .. isBackward ? candidate.CheckCompatibility(earlier).Select(reason => $"the new schema cannot read all data of version {version}: {reason}") : [],
-            .. isForward ? earlier.CheckCompatibility(candidate).Select(reason => $"version {version} cannot read all data of the new schema: {reason}") : [],
+            .. isBackward
+                ? candidate
+                    .CheckCompatibility(earlier)
+                    .Select(reason => $"the new schema cannot read all data of version {version}: {reason}")
+                : [],
+            .. isForward
+                ? earlier
+                    .CheckCompatibility(candidate)
+                    .Select(reason => $"version {version} cannot read all data of the new schema: {reason}")
+                : [],
         ];
     }
 }

@@ -28,7 +28,10 @@ internal sealed class SchemaDocuments
             return known.Document;
         }
 
-        Result<SchemaDocument> parsed = Resolve(registry, schema.Type, schema.Text, schema.References).TryGet(out SchemaSource? source, out Error error) ? SchemaParser.ParseStored(source) : error;
+        Result<SchemaDocument> parsed = Resolve(registry, schema.Type, schema.Text, schema.References)
+            .TryGet(out SchemaSource? source, out Error error)
+            ? SchemaParser.ParseStored(source)
+            : error;
         if (parsed.IsOk)
         {
             Keep(schema.Fingerprint, parsed.Value);
@@ -38,12 +41,22 @@ internal sealed class SchemaDocuments
     }
 
     /// <summary>Resolves a schema's references recursively. Errors: InvalidSchema.</summary>
-    public static Result<SchemaSource> Resolve(SchemaRegistry registry, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
-        Resolve(registry, type, text, references, [], depth: 0);
+    public static Result<SchemaSource> Resolve(
+        SchemaRegistry registry,
+        SchemaType type,
+        string text,
+        IReadOnlyList<SchemaReference> references
+    ) => Resolve(registry, type, text, references, [], depth: 0);
 
     /// <param name="known">Already resolved references. Without this cache, shared references would cause exponential work.</param>
     private static Result<SchemaSource> Resolve(
-        SchemaRegistry registry, SchemaType type, string text, IReadOnlyList<SchemaReference> references, Dictionary<(string Subject, int Version), SchemaSource> known, int depth)
+        SchemaRegistry registry,
+        SchemaType type,
+        string text,
+        IReadOnlyList<SchemaReference> references,
+        Dictionary<(string Subject, int Version), SchemaSource> known,
+        int depth
+    )
     {
         if (depth > MaxDepth)
         {
@@ -54,11 +67,17 @@ internal sealed class SchemaDocuments
         for (int i = 0; i < sources.Length; i++)
         {
             SchemaReference reference = references[i];
-            if (!registry.TryGetSubject(reference.Subject, out SubjectImage? subject) || subject.Find(reference.Version) is not { } version || !registry.TryGetSchema(version.SchemaId, out SchemaImage? schema))
+            if (
+                !registry.TryGetSubject(reference.Subject, out SubjectImage? subject)
+                || subject.Find(reference.Version) is not { } version
+                || !registry.TryGetSchema(version.SchemaId, out SchemaImage? schema)
+            )
             {
-                return new Error(ErrorCode.InvalidSchema,
+                return new Error(
+                    ErrorCode.InvalidSchema,
                     $"the reference '{reference.Name}' points to version {reference.Version} of subject '{reference.Subject}', which "
-                    + "does not exist; register it first");
+                        + "does not exist; register it first"
+                );
             }
 
             if (!known.TryGetValue((reference.Subject, reference.Version), out SchemaSource? source))

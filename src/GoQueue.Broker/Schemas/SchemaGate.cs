@@ -89,7 +89,12 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             if (reason.Code != ErrorCode.None && topic.SchemaValidation == SchemaValidation.Enforce)
             {
                 environment.Metrics.Schemas.Mismatched(1, isRefused: true);
-                return new Error(reason.Code, reader.Header.RecordCount == 1 ? reason.Detail : $"message {index + 1} of {reader.Header.RecordCount} is invalid, so the whole batch was rejected: {reason.Detail}");
+                return new Error(
+                    reason.Code,
+                    reader.Header.RecordCount == 1
+                        ? reason.Detail
+                        : $"message {index + 1} of {reader.Header.RecordCount} is invalid, so the whole batch was rejected: {reason.Detail}"
+                );
             }
 
             if (reason.Code != ErrorCode.None)
@@ -156,7 +161,9 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             }
         }
 
-        return document.Validate(value, isFramed: !isNamed) is { } check ? Mismatch($"{check.Path}: {check.Reason} (schema {id})") : default;
+        return document.Validate(value, isFramed: !isNamed) is { } check
+            ? Mismatch($"{check.Path}: {check.Reason} (schema {id})")
+            : default;
     }
 
     private Error? CheckSubject(in SubjectMembership.Query query)
@@ -171,7 +178,8 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         {
             return Mismatch(
                 $"schema {id} has no record name, which the topic setting schemaSubject={query.Setting} requires; use a named Avro type, "
-                + "or a JSON schema with a title");
+                    + "or a JSON schema with a title"
+            );
         }
 
         // A schema keeps its id when it is added to another subject, so a known id does not prove that this node is up to date.
@@ -194,8 +202,9 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
             ? documents.Open(registry, schema).TryGet(out SchemaDocument? document, out Error broken)
                 ? document
                 : Mismatch($"schema {id} cannot be used: {broken.Detail}")
-            : MayBeNewerThanImage(registry, id) ? new Error(ErrorCode.MetadataUnavailable, $"this node cannot yet determine whether schema {id} exists; retry")
-            : Mismatch($"no schema has the id {id}");
+            : MayBeNewerThanImage(registry, id)
+                ? new Error(ErrorCode.MetadataUnavailable, $"this node cannot yet determine whether schema {id} exists; retry")
+                : Mismatch($"no schema has the id {id}");
     }
 
     /// <summary>
@@ -239,7 +248,8 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
         }
     }
 
-    private static Error Mismatch(string reason) => new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "...");
+    private static Error Mismatch(string reason) =>
+        new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "...");
 
     /// <summary>Caches the previous message's schema, which the next message usually shares.</summary>
     private readonly record struct OpenedSchema(int Id, SchemaDocument? Document, bool IsInSubject = false, string? RecordName = null);

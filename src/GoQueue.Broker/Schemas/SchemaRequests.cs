@@ -37,7 +37,12 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
 
         for (int tries = 0; tries < MaxTries; tries++)
         {
-            if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+            if (
+                !(await OpenAsync(subject, draft, cancellationToken)).TryGet(
+                    out (SchemaRegistry Registry, SchemaDocument Document) now,
+                    out Error invalid
+                )
+            )
             {
                 return invalid;
             }
@@ -49,11 +54,14 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
                 return same;
             }
 
-            IReadOnlyList<string> reasons = now.Registry.ModeOf(known) == SchemaMode.Import ? [] : CompatibilityCheck.Run(documents, now.Registry, known, now.Document);
+            IReadOnlyList<string> reasons =
+                now.Registry.ModeOf(known) == SchemaMode.Import ? [] : CompatibilityCheck.Run(documents, now.Registry, known, now.Document);
             if (reasons.Count > 0)
             {
-                return new Error(ErrorCode.IncompatibleSchema,
-                    $"the schema is incompatible with an earlier version of subject '{subject}': {string.Join("; ", reasons)}");
+                return new Error(
+                    ErrorCode.IncompatibleSchema,
+                    $"the schema is incompatible with an earlier version of subject '{subject}': {string.Join("; ", reasons)}"
+                );
             }
 
             bool isNew = !now.Registry.TryGetSchema(fingerprint, out _);
@@ -72,7 +80,14 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             if (decided.IsOk)
             {
                 SubjectVersion version = ((MetadataOutcome.SchemaRegistered)decided.Value).Version;
-                SchemaImage schema = new() { Id = version.SchemaId, Fingerprint = command.Fingerprint, Type = command.Type, Text = command.Text, References = command.References };
+                SchemaImage schema = new()
+                {
+                    Id = version.SchemaId,
+                    Fingerprint = command.Fingerprint,
+                    Type = command.Type,
+                    Text = command.Text,
+                    References = command.References,
+                };
                 return new RegisteredSchema(subject, version, schema);
             }
 
@@ -85,21 +100,42 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         return new Error(ErrorCode.Overloaded, $"subject '{subject}' was modified concurrently {MaxTries} times; retry");
     }
 
-    public async ValueTask<Result<RegisteredSchema>> LookUpAsync(string subject, SchemaDraft draft, bool includesDeleted, CancellationToken cancellationToken)
+    public async ValueTask<Result<RegisteredSchema>> LookUpAsync(
+        string subject,
+        SchemaDraft draft,
+        bool includesDeleted,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+        if (
+            !(await OpenAsync(subject, draft, cancellationToken)).TryGet(
+                out (SchemaRegistry Registry, SchemaDocument Document) now,
+                out Error invalid
+            )
+        )
         {
             return invalid;
         }
 
-        return !now.Registry.TryGetSubject(subject, out SubjectImage? known) || !(includesDeleted ? known.Versions.Count > 0 : known.IsLive) ? new Error(ErrorCode.UnknownSubject, $"subject '{subject}' does not exist")
+        return !now.Registry.TryGetSubject(subject, out SubjectImage? known) || !(includesDeleted ? known.Versions.Count > 0 : known.IsLive)
+                ? new Error(ErrorCode.UnknownSubject, $"subject '{subject}' does not exist")
             : Find(now.Registry, known, FingerprintOf(now.Registry, subject, now.Document, 0), includesDeleted) is { } same ? same
             : new Error(ErrorCode.UnknownSchema, $"subject '{subject}' has no such schema");
     }
 
-    public async ValueTask<Result<IReadOnlyList<string>>> CheckAsync(string subject, int? version, SchemaDraft draft, CancellationToken cancellationToken)
+    public async ValueTask<Result<IReadOnlyList<string>>> CheckAsync(
+        string subject,
+        int? version,
+        SchemaDraft draft,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await OpenAsync(subject, draft, cancellationToken)).TryGet(out (SchemaRegistry Registry, SchemaDocument Document) now, out Error invalid))
+        if (
+            !(await OpenAsync(subject, draft, cancellationToken)).TryGet(
+                out (SchemaRegistry Registry, SchemaDocument Document) now,
+                out Error invalid
+            )
+        )
         {
             return invalid;
         }
@@ -107,33 +143,56 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         now.Registry.TryGetSubject(subject, out SubjectImage? known);
         SubjectVersion? only = version is null ? null : known?.Find(version.Value);
         return version is not null && only is not { IsDeleted: false }
-            ? new Error(known?.IsLive == true ? ErrorCode.UnknownSchemaVersion : ErrorCode.UnknownSubject, $"subject '{subject}' has no version {version}")
+            ? new Error(
+                known?.IsLive == true ? ErrorCode.UnknownSchemaVersion : ErrorCode.UnknownSubject,
+                $"subject '{subject}' has no version {version}"
+            )
             : CompatibilityCheck.Run(documents, now.Registry, known, now.Document, only).ToArray();
     }
 
-    public async ValueTask<Result<IReadOnlyList<int>>> DeleteAsync(string subject, int? version, bool isPermanent, CancellationToken cancellationToken) =>
-        (await ProposeAsync(new DeleteSchemasCommand(subject, version ?? 0, isPermanent), cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error)
+    public async ValueTask<Result<IReadOnlyList<int>>> DeleteAsync(
+        string subject,
+        int? version,
+        bool isPermanent,
+        CancellationToken cancellationToken
+    ) =>
+        (await ProposeAsync(new DeleteSchemasCommand(subject, version ?? 0, isPermanent), cancellationToken)).TryGet(
+            out MetadataOutcome? outcome,
+            out Error error
+        )
             ? ((MetadataOutcome.SchemasDeleted)outcome).Versions.ToArray()
             : error;
 
     public async ValueTask<Error> SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken cancellationToken) =>
-        (await ProposeAsync(new SetSchemaSettingCommand(subject ?? string.Empty, SchemaSetting.Compatibility, (int)(level ?? 0), IsForced: false), cancellationToken)).Error;
+        (
+            await ProposeAsync(
+                new SetSchemaSettingCommand(subject ?? string.Empty, SchemaSetting.Compatibility, (int)(level ?? 0), IsForced: false),
+                cancellationToken
+            )
+        ).Error;
 
     public async ValueTask<Error> SetModeAsync(string? subject, SchemaMode? mode, bool isForced, CancellationToken cancellationToken) =>
-        (await ProposeAsync(new SetSchemaSettingCommand(subject ?? string.Empty, SchemaSetting.Mode, (int)(mode ?? 0), isForced), cancellationToken)).Error;
+        (
+            await ProposeAsync(
+                new SetSchemaSettingCommand(subject ?? string.Empty, SchemaSetting.Mode, (int)(mode ?? 0), isForced),
+                cancellationToken
+            )
+        ).Error;
 
     public Result<string> Serialize(SchemaImage schema) =>
         documents.Open(metadata.Image.Schemas, schema).TryGet(out SchemaDocument? document, out Error error) ? document.Serialized : error;
 
     public Result<string> Decode(SchemaImage schema, byte[] payload, bool isFramed) =>
         !documents.Open(metadata.Image.Schemas, schema).TryGet(out SchemaDocument? document, out Error error) ? error
-        : document.Validate(payload, isFramed) is { } reason ? new Error(ErrorCode.SchemaMismatch, $"{reason.Path}: {reason.Reason} (schema {schema.Id})")
+        : document.Validate(payload, isFramed) is { } reason
+            ? new Error(ErrorCode.SchemaMismatch, $"{reason.Path}: {reason.Reason} (schema {schema.Id})")
         : document.ToJson(payload, isFramed);
 
     /// <summary>An import with the id of an identical schema shares that schema: in a backup, two tenants may have the same id.</summary>
     private Guid FingerprintOf(SchemaRegistry registry, string subject, SchemaDocument document, int importedId) =>
         registry.TryGetSchema(importedId, out SchemaImage? schema)
-        && documents.Open(registry, schema).TryGet(out SchemaDocument? stored, out _) && stored.Fingerprint == document.Fingerprint
+        && documents.Open(registry, schema).TryGet(out SchemaDocument? stored, out _)
+        && stored.Fingerprint == document.Fingerprint
             ? schema.Fingerprint
             : TenantSchemas.FingerprintOf(registry, metadata.Image.Tenants, subject, document.Fingerprint);
 
@@ -154,14 +213,21 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     }
 
     /// <summary>Reads the current registry and parses the draft against it.</summary>
-    private async ValueTask<Result<(SchemaRegistry Registry, SchemaDocument Document)>> OpenAsync(string subject, SchemaDraft draft, CancellationToken cancellationToken)
+    private async ValueTask<Result<(SchemaRegistry Registry, SchemaDocument Document)>> OpenAsync(
+        string subject,
+        SchemaDraft draft,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await ReadAsync(cancellationToken)).TryGet(out SchemaRegistry? registry, out Error unsure))
         {
             return unsure;
         }
 
-        return !SchemaDocuments.Resolve(registry, draft.Type, draft.Text, draft.References).TryGet(out SchemaSource? source, out Error unresolved) ? unresolved
+        return !SchemaDocuments
+                .Resolve(registry, draft.Type, draft.Text, draft.References)
+                .TryGet(out SchemaSource? source, out Error unresolved)
+                ? unresolved
             : SchemaParser.Parse(source, draft.IsNormalized).TryGet(out SchemaDocument? document, out Error invalid) ? (registry, document)
             : ParseAsStored(registry, subject, source, draft.IsNormalized) is { } stored ? (registry, stored)
             : invalid;
@@ -174,9 +240,12 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     private SchemaDocument? ParseAsStored(SchemaRegistry registry, string subject, SchemaSource source, bool isNormalized)
     {
         registry.TryGetSubject(subject, out SubjectImage? known);
-        return SchemaParser.ParseStored(source, isNormalized).TryGet(out SchemaDocument? document, out _)
-            && (registry.ModeOf(known) == SchemaMode.Import
-                || Find(registry, known, FingerprintOf(registry, subject, document, 0), includesDeleted: true) is not null)
+        return
+            SchemaParser.ParseStored(source, isNormalized).TryGet(out SchemaDocument? document, out _)
+            && (
+                registry.ModeOf(known) == SchemaMode.Import
+                || Find(registry, known, FingerprintOf(registry, subject, document, 0), includesDeleted: true) is not null
+            )
             ? document
             : null;
     }

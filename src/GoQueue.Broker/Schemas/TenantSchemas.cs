@@ -36,11 +36,17 @@ internal static class TenantSchemas
             return null;
         }
 
-        bool isFull = !registry.TryGetSubject(subject, out _) && Exceeds(
-            registry.SubjectCount, SchemaRegistry.MaxSubjects, () => registry.All.Count(one => image.Tenants.OwnerOf(one.Name) == tenant));
-        isFull |= newTextLength > 0
-            && (Exceeds(registry.SchemaCount, SchemaRegistry.MaxSchemas, () => Own().Count())
-                || Exceeds(registry.TextLength + newTextLength, SchemaRegistry.MaxTextLength, () => Own().Sum(one => one.Text.Length)));
+        bool isFull =
+            !registry.TryGetSubject(subject, out _)
+            && Exceeds(registry.SubjectCount, SchemaRegistry.MaxSubjects, () =>
+                registry.All.Count(one => image.Tenants.OwnerOf(one.Name) == tenant)
+            );
+        isFull |=
+            newTextLength > 0
+            && (
+                Exceeds(registry.SchemaCount, SchemaRegistry.MaxSchemas, () => Own().Count())
+                || Exceeds(registry.TextLength + newTextLength, SchemaRegistry.MaxTextLength, () => Own().Sum(one => one.Text.Length))
+            );
         return isFull
             ? new Error(ErrorCode.SchemaTooLarge, $"tenant {tenant} has used its share of the schema registry; delete schemas permanently")
             : null;

@@ -18,7 +18,10 @@ internal sealed class DeadLetterTopicQuotas(BrokerEnvironment environment)
 
     /// <summary>Proposes any topic command of a client, unless it exceeds a quota.</summary>
     public async ValueTask<Result<MetadataOutcome>> ProposeAsync(
-        IMetadataLog metadata, MetadataCommand command, CancellationToken cancellationToken)
+        IMetadataLog metadata,
+        MetadataCommand command,
+        CancellationToken cancellationToken
+    )
     {
         if (!NeedsCheck(metadata.Image, command))
         {
@@ -40,11 +43,14 @@ internal sealed class DeadLetterTopicQuotas(BrokerEnvironment environment)
         }
     }
 
-    private static bool NeedsCheck(MetadataImage image, MetadataCommand command) => image.Quotas.Count > 0 && command switch
-    {
-        CreateTopicCommand create => DeadLetterTopic.IsDeadLetterTopic(create.Name),
-        RestoreTopicCommand restore => DeadLetterTopic.IsDeadLetterTopic(restore.Name),
-        AddPartitionsCommand add => image.TryGetTopic(add.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name),
-        _ => false,
-    };
+    private static bool NeedsCheck(MetadataImage image, MetadataCommand command) =>
+        image.Quotas.Count > 0
+        && command switch
+        {
+            CreateTopicCommand create => DeadLetterTopic.IsDeadLetterTopic(create.Name),
+            RestoreTopicCommand restore => DeadLetterTopic.IsDeadLetterTopic(restore.Name),
+            AddPartitionsCommand add => image.TryGetTopic(add.Topic, out TopicImage? topic)
+                && DeadLetterTopic.IsDeadLetterTopic(topic.Name),
+            _ => false,
+        };
 }

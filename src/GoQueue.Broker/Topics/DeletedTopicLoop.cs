@@ -32,7 +32,8 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
                 }
             }
         }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException && cancellationToken.IsCancellationRequested)
+        catch (Exception end)
+            when (end is OperationCanceledException or ObjectDisposedException && cancellationToken.IsCancellationRequested)
         {
             // Shutting down.
         }
@@ -54,7 +55,11 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
 
     private async Task FreeDiskSpaceAsync(DeletedTopics deleted, CancellationToken cancellationToken)
     {
-        if (deleted.All.Where(topic => topic.Topic.Hosts.Contains(self)).MinBy(static topic => topic.Version) is { } oldest && partitions.KeptBytes > 0 && partitions.AvailableBytes < FullBelowBytes)
+        if (
+            deleted.All.Where(topic => topic.Topic.Hosts.Contains(self)).MinBy(static topic => topic.Version) is { } oldest
+            && partitions.KeptBytes > 0
+            && partitions.AvailableBytes < FullBelowBytes
+        )
         {
             Log.TopicMakesRoom(environment.Logger, oldest.Name, oldest.Topic.Id, oldest.KeptUntil);
             await metadata.ProposeAsync(new DeleteTopicCommand(oldest.Topic.Id), cancellationToken);

@@ -73,7 +73,9 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         bool isLeft = false;
         foreach (TopicId id in splitting)
         {
-            TopicImage topic = image.TryGetTopic(id, out TopicImage? known) ? known : throw new InvariantViolationException("deleted topics are not followed");
+            TopicImage topic = image.TryGetTopic(id, out TopicImage? known)
+                ? known
+                : throw new InvariantViolationException("deleted topics are not followed");
             PartitionImage[] waiting = [.. topic.Partitions.Where(IsWaiting)];
             foreach (PartitionIndex parent in waiting.Select(static partition => partition.Origin!.Value.Parent).Distinct())
             {
@@ -82,7 +84,10 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
 
             foreach (PartitionImage added in waiting)
             {
-                if (partitions.TryGet(new TopicPartition(id, added.Index), out PartitionLoop? loop, out _) && loop.LeadingEpoch != LeaderEpoch.None)
+                if (
+                    partitions.TryGet(new TopicPartition(id, added.Index), out PartitionLoop? loop, out _)
+                    && loop.LeadingEpoch != LeaderEpoch.None
+                )
                 {
                     loop.RejectEarly(ParentTimeout);
                     isLeft = true;
@@ -114,7 +119,8 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
             await loop.WaitForCommitAsync(new Offset(parent.End.Value - 1), Interval, cancellationToken);
         }
 
-        return loop.HighWatermark >= parent.End && (await metadata.ProposeAsync(new EndSplitCommand(id, epoch, parent.End, count), cancellationToken)).IsOk;
+        return loop.HighWatermark >= parent.End
+            && (await metadata.ProposeAsync(new EndSplitCommand(id, epoch, parent.End, count), cancellationToken)).IsOk;
     }
 
     /// <summary>Waits for a metadata change or the retry interval, and returns the latest version seen.</summary>

@@ -21,7 +21,10 @@ internal sealed partial class TopicRequests
             UnixMillis now = UnixMillis.From(environment.Time);
             long kept = (long)options.DeletedTopicRetention.TotalMilliseconds;
             DeleteTopicCommand delete = new(topic.Id);
-            Result<TopicImage> deleted = await ProposeAsync(kept > 0 ? delete with { At = now, KeptUntil = new UnixMillis(now.Value + kept) } : delete, cancellationToken);
+            Result<TopicImage> deleted = await ProposeAsync(
+                kept > 0 ? delete with { At = now, KeptUntil = new UnixMillis(now.Value + kept) } : delete,
+                cancellationToken
+            );
             if (deleted.IsOk || deleted.Error.Code != ErrorCode.UnknownTopic)
             {
                 return deleted;
@@ -36,7 +39,9 @@ internal sealed partial class TopicRequests
     public async ValueTask<Error?> EraseAsync(string name, CancellationToken cancellationToken)
     {
         Result<TopicImage> found = await DescribeNowAsync(name, cancellationToken);
-        TopicId[] doomed = found.IsOk ? [found.Value.Id] : [.. metadata.Image.DeletedTopics.Named(name).Select(static deleted => deleted.Topic.Id)];
+        TopicId[] doomed = found.IsOk
+            ? [found.Value.Id]
+            : [.. metadata.Image.DeletedTopics.Named(name).Select(static deleted => deleted.Topic.Id)];
         if (doomed.Length == 0)
         {
             return found.Error;
@@ -54,7 +59,8 @@ internal sealed partial class TopicRequests
         return null;
     }
 
-    public IReadOnlyList<DeletedTopic> ListDeleted() => [.. metadata.Image.DeletedTopics.All.OrderByDescending(static deleted => deleted.Version)];
+    public IReadOnlyList<DeletedTopic> ListDeleted() =>
+        [.. metadata.Image.DeletedTopics.All.OrderByDescending(static deleted => deleted.Version)];
 
     public async ValueTask<Result<TopicImage>> RestoreAsync(RestoreTopic request, CancellationToken cancellationToken)
     {
@@ -66,7 +72,10 @@ internal sealed partial class TopicRequests
         MetadataImage image = metadata.Image;
         if (FindDeleted(request) is not { } deleted)
         {
-            return new Error(ErrorCode.UnknownTopic, $"no deleted topic {request.Name}{(request.Id is { } id ? $" with the id {id}" : string.Empty)} can be restored{(image.TryGetTopic(request.Name, out _) ? "; a topic with this name exists and is not deleted" : string.Empty)}");
+            return new Error(
+                ErrorCode.UnknownTopic,
+                $"no deleted topic {request.Name}{(request.Id is { } id ? $" with the id {id}" : string.Empty)} can be restored{(image.TryGetTopic(request.Name, out _) ? "; a topic with this name exists and is not deleted" : string.Empty)}"
+            );
         }
 
         string name = request.NewName ?? request.Name;
@@ -76,12 +85,19 @@ internal sealed partial class TopicRequests
         }
 
         RestoreTopicCommand command = new(deleted.Topic.Id, name, UnixMillis.From(environment.Time));
-        Result<TopicImage> restored = !request.IsDryRun ? await ProposeAsync(command, cancellationToken)
+        Result<TopicImage> restored =
+            !request.IsDryRun ? await ProposeAsync(command, cancellationToken)
             : MetadataState.CheckQuotasWithoutExemption(image, command) is { } exceeded ? exceeded
             : MetadataState.Preview(image, command) is MetadataOutcome.TopicRestored preview ? preview.Topic
             : MetadataState.Preview(image, command).Error!.Value;
-        return restored.IsOk || restored.Error.Code != ErrorCode.TopicAlreadyExists ? restored : restored.Error with { Detail = restored.Error.Detail + "; restore the deleted topic under another name" };
+        return restored.IsOk || restored.Error.Code != ErrorCode.TopicAlreadyExists
+            ? restored
+            : restored.Error with
+            {
+                Detail = restored.Error.Detail + "; restore the deleted topic under another name",
+            };
     }
 
-    private DeletedTopic? FindDeleted(RestoreTopic request) => metadata.Image.DeletedTopics.Named(request.Name).FirstOrDefault(deleted => request.Id is not { } id || deleted.Topic.Id == id);
+    private DeletedTopic? FindDeleted(RestoreTopic request) =>
+        metadata.Image.DeletedTopics.Named(request.Name).FirstOrDefault(deleted => request.Id is not { } id || deleted.Topic.Id == id);
 }

@@ -14,7 +14,13 @@ namespace GoQueue.Broker.Topics;
 /// Builds topic commands (ids, hash ranges, leaders), proposes them, and responds once the local partitions reflect the change.
 /// </summary>
 /// <param name="partitions">Null for a dry run.</param>
-internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnvironment environment, IMetadataLog metadata, PartitionTable? partitions, DeadLetterTopicQuotas quotas) : ITopicRequests, IDeletedTopicRequests
+internal sealed partial class TopicRequests(
+    BrokerOptions options,
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    PartitionTable? partitions,
+    DeadLetterTopicQuotas quotas
+) : ITopicRequests, IDeletedTopicRequests
 {
     private const int DefaultReplicationFactor = 3;
 
@@ -42,18 +48,26 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         bool areSomeToCome = request.Settings.ReplicationFactor is null && settings.ReplicationFactor > Math.Max(1, image.Brokers.Count);
         if (areSomeToCome)
         {
-            return new Error(ErrorCode.MetadataUnavailable,
+            return new Error(
+                ErrorCode.MetadataUnavailable,
                 $"only {image.Brokers.Count} of the {settings.ReplicationFactor} brokers required by the default replication factor "
-                + "are registered; retry, or specify a replication factor");
+                    + "are registered; retry, or specify a replication factor"
+            );
         }
 
         TopicId id = new(environment.NewId());
-        if (!Place(image, 0, Placement.EqualRanges(count), settings.ReplicationFactor, id).TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom))
+        if (
+            !Place(image, 0, Placement.EqualRanges(count), settings.ReplicationFactor, id)
+                .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
+        )
         {
             return noRoom;
         }
 
-        CreateTopicCommand command = new(id, request.Name, settings, placed, UnixMillis.From(environment.Time)) { Creator = request.Creator };
+        CreateTopicCommand command = new(id, request.Name, settings, placed, UnixMillis.From(environment.Time))
+        {
+            Creator = request.Creator,
+        };
         return request.IsForDeadLettering
             ? await CompleteAsync(command, await metadata.ProposeAsync(command, cancellationToken), cancellationToken)
             : await ProposeAsync(command, cancellationToken);
@@ -73,33 +87,49 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
         return !Describe(name).TryGet(out topic, out Error unknown) ? unknown
             : topic.Id == known ? topic
-            : new Error(ErrorCode.LogTruncated,
+            : new Error(
+                ErrorCode.LogTruncated,
                 $"topic {name} has the id {topic.Id}, but the offset belongs to id {known}: that topic was deleted, and its offsets "
-                + "now refer to different messages");
+                    + "now refer to different messages"
+            );
     }
 
     public Result<TopicImage> Describe(string name)
     {
         MetadataImage image = metadata.Image;
-        return image.TryGetTopic(name, out TopicImage? topic) ? topic : image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
+        return image.TryGetTopic(name, out TopicImage? topic)
+            ? topic
+            : image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
     }
 
     public TopicSettings Defaults => Replicated(DefaultSettings(), TopicSettingsPatch.Nothing, metadata.Image);
 
     public IReadOnlyList<TopicImage> List() => [.. metadata.Image.Topics];
 
-    public ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken) =>
-        ChangeAsync(name, expectedVersion, topic => Alteration(topic, patch), cancellationToken);
+    public ValueTask<Result<TopicImage>> AlterAsync(
+        string name,
+        TopicSettingsPatch patch,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(name, expectedVersion, topic => Alteration(topic, patch), cancellationToken);
 
-    public ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken) =>
-        ChangeAsync(name, expectedVersion, topic => Addition(topic, total), cancellationToken);
+    public ValueTask<Result<TopicImage>> AddPartitionsAsync(
+        string name,
+        int total,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(name, expectedVersion, topic => Addition(topic, total), cancellationToken);
 
     /// <summary>
     /// Performs a read-modify-write on a topic. The command carries the version read, so a concurrent change causes a rejection instead of
     /// being overwritten. If the caller gave no expected version, retries automatically.
     /// </summary>
     private async ValueTask<Result<TopicImage>> ChangeAsync(
-        string name, long? expectedVersion, Func<TopicImage, Result<MetadataCommand>> change, CancellationToken cancellationToken)
+        string name,
+        long? expectedVersion,
+        Func<TopicImage, Result<MetadataCommand>> change,
+        CancellationToken cancellationToken
+    )
     {
         bool isCurrent = false;
         for (int tries = 0; tries < MaxTries; tries++)
@@ -132,7 +162,12 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
             // The proposal completes after it is applied locally, so a retry sees the newer version.
             Result<TopicImage> changed = await ProposeAsync(command, cancellationToken);
-            bool wasOvertaken = !changed.IsOk && (changed.Error.Code == ErrorCode.UnknownTopic || (expectedVersion is null && changed.Error.Code == ErrorCode.PreconditionFailed));
+            bool wasOvertaken =
+                !changed.IsOk
+                && (
+                    changed.Error.Code == ErrorCode.UnknownTopic
+                    || (expectedVersion is null && changed.Error.Code == ErrorCode.PreconditionFailed)
+                );
             if (!wasOvertaken)
             {
                 return changed;
@@ -158,12 +193,15 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
         if (added <= 0)
         {
-            return new Error(ErrorCode.InvalidPartitionCount,
-                $"topic {topic.Name} has {topic.Partitions.Count} partitions; the count can only be increased, so {total} is invalid");
+            return new Error(
+                ErrorCode.InvalidPartitionCount,
+                $"topic {topic.Name} has {topic.Partitions.Count} partitions; the count can only be increased, so {total} is invalid"
+            );
         }
 
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, added);
-        return Place(metadata.Image, topic.Partitions.Count, ranges, topic.Settings.ReplicationFactor, topic.Id).TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
+        return Place(metadata.Image, topic.Partitions.Count, ranges, topic.Settings.ReplicationFactor, topic.Id)
+            .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
             ? new AddPartitionsCommand(topic.Id, topic.Version, narrowed, placed) { AddedAt = UnixMillis.From(environment.Time) }
             : noRoom;
     }
@@ -174,11 +212,12 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     /// survives the loss of one. Quorum members count before they register as brokers, so that a newly formed cluster does not default to
     /// one replica.
     /// </remarks>
-    private TopicSettings DefaultSettings() => TopicSettings.Default with
-    {
-        RetentionMillis = (long)options.DefaultRetention.TotalMilliseconds,
-        RetentionBytes = options.DefaultRetentionBytes is > 0 and long bytes ? bytes : TopicSettings.Default.RetentionBytes,
-    };
+    private TopicSettings DefaultSettings() =>
+        TopicSettings.Default with
+        {
+            RetentionMillis = (long)options.DefaultRetention.TotalMilliseconds,
+            RetentionBytes = options.DefaultRetentionBytes is > 0 and long bytes ? bytes : TopicSettings.Default.RetentionBytes,
+        };
 
     private TopicSettings Replicated(TopicSettings settings, TopicSettingsPatch asked, MetadataImage image)
     {
@@ -192,16 +231,29 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
     /// raises one by more than 1. A reader of a deleted topic thus gets an error (E7) instead of resuming in a re-created topic of the same
     /// name.
     /// </summary>
-    private Result<IReadOnlyList<PartitionImage>> Place(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, TopicId topic)
+    private Result<IReadOnlyList<PartitionImage>> Place(
+        MetadataImage image,
+        int firstIndex,
+        IReadOnlyList<HashRange> ranges,
+        int replicationFactor,
+        TopicId topic
+    )
     {
         LeaderEpoch first = new((int)Math.Min(image.Version, int.MaxValue / 2));
-        return PlaceReplicas(image, firstIndex, ranges, replicationFactor, topic).TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
+        return PlaceReplicas(image, firstIndex, ranges, replicationFactor, topic)
+            .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
             ? placed.Select(partition => partition with { LeaderEpoch = first }).ToArray()
             : noRoom;
     }
 
     /// <summary>Chooses the replicas. Uses this node if no broker is registered, as on a standalone node.</summary>
-    private Result<IReadOnlyList<PartitionImage>> PlaceReplicas(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, TopicId topic)
+    private Result<IReadOnlyList<PartitionImage>> PlaceReplicas(
+        MetadataImage image,
+        int firstIndex,
+        IReadOnlyList<HashRange> ranges,
+        int replicationFactor,
+        TopicId topic
+    )
     {
         if (image.Brokers.Count > 0)
         {
@@ -211,8 +263,10 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         NodeList here = NodeList.Of(options.Node);
         return replicationFactor == 1
             ? ranges.Select((range, i) => PartitionImage.New(new PartitionIndex(firstIndex + i), range, here)).ToArray()
-            : new Error(ErrorCode.InvalidReplicationFactor,
-                $"a replication factor of {replicationFactor} requires as many brokers, but no broker is registered yet");
+            : new Error(
+                ErrorCode.InvalidReplicationFactor,
+                $"a replication factor of {replicationFactor} requires as many brokers, but no broker is registered yet"
+            );
     }
 
     /// <summary>
@@ -235,7 +289,10 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
 
     /// <summary>Waits until the local partitions reflect an accepted command, and returns its topic.</summary>
     private async ValueTask<Result<TopicImage>> CompleteAsync(
-        MetadataCommand command, Result<MetadataOutcome> result, CancellationToken cancellationToken)
+        MetadataCommand command,
+        Result<MetadataOutcome> result,
+        CancellationToken cancellationToken
+    )
     {
         if (!result.TryGet(out MetadataOutcome? outcome, out Error error))
         {
@@ -263,12 +320,14 @@ internal sealed partial class TopicRequests(BrokerOptions options, BrokerEnviron
         };
     }
 
-    private static Error TooManyConflicts(string name) => new(ErrorCode.Overloaded,
-        $"topic {name} was modified concurrently {MaxTries} times; retry");
+    private static Error TooManyConflicts(string name) =>
+        new(ErrorCode.Overloaded, $"topic {name} was modified concurrently {MaxTries} times; retry");
 
     private static Error? ValidateCount(int count) =>
         count is >= 1 and <= PartitionLayout.MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidPartitionCount,
-                $"{count} partitions were requested; a topic must have 1 to {PartitionLayout.MaxPartitions}");
+            : new Error(
+                ErrorCode.InvalidPartitionCount,
+                $"{count} partitions were requested; a topic must have 1 to {PartitionLayout.MaxPartitions}"
+            );
 }

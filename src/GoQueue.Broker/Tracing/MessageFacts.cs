@@ -39,7 +39,13 @@ internal readonly ref struct MessageFacts
             }
         }
 
-        return new MessageFacts { Published = record.Timestamp, Key = record.Key.Length <= LongestKey && Utf8.IsValid(record.Key) ? record.Key : default, Context = context, Source = source };
+        return new MessageFacts
+        {
+            Published = record.Timestamp,
+            Key = record.Key.Length <= LongestKey && Utf8.IsValid(record.Key) ? record.Key : default,
+            Context = context,
+            Source = source,
+        };
     }
 
     /// <summary>Copies the details from a single-message batch.</summary>
@@ -61,5 +67,12 @@ internal readonly ref struct MessageFacts
 /// <summary>A copy of <see cref="MessageFacts"/> that owns its bytes.</summary>
 internal sealed record CachedMessageFacts(UnixMillis Published, byte[] Key, TraceContext? Context, byte[] Source)
 {
-    public MessageFacts Facts => new() { Published = Published, Key = Key, Context = Context, Source = Source };
+    public MessageFacts Facts =>
+        new()
+        {
+            Published = Published,
+            Key = Key,
+            Context = Context,
+            Source = Source,
+        };
 }

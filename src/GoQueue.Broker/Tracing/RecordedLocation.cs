@@ -47,14 +47,17 @@ internal sealed class RecordedLocation(TraceLogId log, long offset)
 
         AddTime(step, TraceStep.Received, step.Received);
         AddTime(step, TraceStep.Stored, step.Stored);
-        Events.Add(new TraceEvent(new UnixMillis(step.Time), step.Step, step.Node, Name)
-        {
-            Group = step.Group,
-            Consumer = step.Consumer ?? Events.LastOrDefault(before => before.Step == TraceStep.Leased && before.Group == step.Group)?.Consumer,
-            Attempt = step.Attempt,
-            Reason = step.Reason,
-            Until = step.Until is { } until ? new UnixMillis(until) : UnixMillis.None,
-        });
+        Events.Add(
+            new TraceEvent(new UnixMillis(step.Time), step.Step, step.Node, Name)
+            {
+                Group = step.Group,
+                Consumer = step.Consumer
+                    ?? Events.LastOrDefault(before => before.Step == TraceStep.Leased && before.Group == step.Group)?.Consumer,
+                Attempt = step.Attempt,
+                Reason = step.Reason,
+                Until = step.Until is { } until ? new UnixMillis(until) : UnixMillis.None,
+            }
+        );
     }
 
     /// <summary>

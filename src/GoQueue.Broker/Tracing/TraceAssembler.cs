@@ -20,17 +20,22 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
     /// <summary>Adds a message location, encoded as a trace id, to be queried.</summary>
     public void Expect(string place)
     {
-        if (TraceLogId.TryParse(place, out TraceLogId log, out Offset offset) && locations.TryAdd(place, new RecordedLocation(log, offset.Value)))
+        if (
+            TraceLogId.TryParse(place, out TraceLogId log, out Offset offset)
+            && locations.TryAdd(place, new RecordedLocation(log, offset.Value))
+        )
         {
             unqueried.Add(place);
         }
     }
 
     /// <summary>Returns the matching message events from all nodes, newest first.</summary>
-    public async ValueTask<IReadOnlyList<TraceLine>> QueryAsync(TraceQuery query) => [.. (await QueryLinesAsync(query)).Where(static line => !line.IsReset)];
+    public async ValueTask<IReadOnlyList<TraceLine>> QueryAsync(TraceQuery query) =>
+        [.. (await QueryLinesAsync(query)).Where(static line => !line.IsReset)];
 
     /// <summary>Returns the offset resets that crossed a location, given as a trace id, newest first.</summary>
-    public async ValueTask<IReadOnlyList<TraceLine>> QueryResetsAsync(string place) => [.. (await QueryLinesAsync(new TraceQuery { Places = [place] })).Where(static line => line.IsReset)];
+    public async ValueTask<IReadOnlyList<TraceLine>> QueryResetsAsync(string place) =>
+        [.. (await QueryLinesAsync(new TraceQuery { Places = [place] })).Where(static line => line.IsReset)];
 
     /// <summary>Returns the traces of all added messages.</summary>
     public async ValueTask<IReadOnlyList<MessageTrace>> FollowAsync()
@@ -48,7 +53,11 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
 
             foreach (TraceLine step in (await QueryAsync(new TraceQuery { Places = asked })).Reverse())
             {
-                foreach (long offset in offsets.GetValueOrDefault(step.Log, []).Where(offset => offset >= step.Offset && offset < step.Offset + step.Count))
+                foreach (
+                    long offset in offsets
+                        .GetValueOrDefault(step.Log, [])
+                        .Where(offset => offset >= step.Offset && offset < step.Offset + step.Count)
+                )
                 {
                     locations[step.Log + offset.ToString("x16")].Add(step);
                 }
@@ -71,7 +80,9 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
     private async ValueTask<IReadOnlyList<TraceLine>> QueryLinesAsync(TraceQuery query)
     {
         List<TraceLine> steps = [];
-        foreach ((NodeId node, TraceNodeResponse? response) in await nodes.QueryAsync(query with { MaxLines = MaxLines }, cancellationToken))
+        foreach (
+            (NodeId node, TraceNodeResponse? response) in await nodes.QueryAsync(query with { MaxLines = MaxLines }, cancellationToken)
+        )
         {
             steps.AddRange(response?.Steps ?? []);
             if (response is null)
@@ -131,7 +142,11 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
         // a stable sort keeps simultaneous events in order
         TraceEvent[] events = [.. places.SelectMany(static one => one.Events).OrderBy(static one => one.Time)];
         string? parent = places.Select(static one => one.TraceParent).FirstOrDefault(static one => one is not null);
-        return new MessageTrace(parent?[3..35] ?? places[0].Id, places[0].Name, StatusOf(events), events) { TraceParent = parent, Key = places.Select(static one => one.Key).FirstOrDefault(static one => one is not null) };
+        return new MessageTrace(parent?[3..35] ?? places[0].Id, places[0].Name, StatusOf(events), events)
+        {
+            TraceParent = parent,
+            Key = places.Select(static one => one.Key).FirstOrDefault(static one => one is not null),
+        };
     }
 
     /// <summary>
@@ -173,7 +188,9 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
         {
             status = one.Step switch
             {
-                TraceStep.Received or TraceStep.Stored or TraceStep.Replicated => DeadLetterTopic.IsDeadLetterTopic(one.Place.Topic) ? MessageStatus.DeadLettered : status,
+                TraceStep.Received or TraceStep.Stored or TraceStep.Replicated => DeadLetterTopic.IsDeadLetterTopic(one.Place.Topic)
+                    ? MessageStatus.DeadLettered
+                    : status,
                 TraceStep.Scheduled or TraceStep.Moved => MessageStatus.Scheduled,
                 TraceStep.Due or TraceStep.Redriven => MessageStatus.Waiting,
                 TraceStep.Cancelled => MessageStatus.Cancelled,

@@ -10,7 +10,9 @@ namespace GoQueue.Broker.Tracing;
 /// </summary>
 internal sealed class TraceBuffer(TraceOptions options, TimeProvider time)
 {
-    private readonly Channel<PendingTraceEvent> waiting = Channel.CreateBounded<PendingTraceEvent>(new BoundedChannelOptions(options.MaxWaiting) { SingleReader = true });
+    private readonly Channel<PendingTraceEvent> waiting = Channel.CreateBounded<PendingTraceEvent>(
+        new BoundedChannelOptions(options.MaxWaiting) { SingleReader = true }
+    );
     private long dropped;
 
     public UnixMillis Now => UnixMillis.From(time);

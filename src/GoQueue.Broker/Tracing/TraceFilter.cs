@@ -73,7 +73,11 @@ internal sealed class TraceFilter
     {
         if (text is not null)
         {
-            texts.Add(Encoding.UTF8.GetBytes(JsonEncodedText.Encode(text, System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping).ToString()));
+            texts.Add(
+                Encoding.UTF8.GetBytes(
+                    JsonEncodedText.Encode(text, System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping).ToString()
+                )
+            );
         }
     }
 }

@@ -57,7 +57,11 @@ public sealed record TraceLine
     public long? Next { get; init; }
 
     /// <summary>Details of the messages for which any are known.</summary>
-    public IReadOnlyList<TracedMessage> Messages { get => field ?? []; init; }
+    public IReadOnlyList<TracedMessage> Messages
+    {
+        get => field ?? [];
+        init;
+    }
 
     /// <summary>Parses a line. Returns null if it is torn or in another format.</summary>
     public static TraceLine? Read(ReadOnlySpan<byte> line)
@@ -78,7 +82,16 @@ public sealed record TraceLine
     {
         place = default;
         int at = Beginning.Length;
-        if (!line.StartsWith(Beginning) || line.Length < at + TraceLogId.TextLength || !ulong.TryParse(line.Slice(at, TraceLogId.TextLength), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong log))
+        if (
+            !line.StartsWith(Beginning)
+            || line.Length < at + TraceLogId.TextLength
+            || !ulong.TryParse(
+                line.Slice(at, TraceLogId.TextLength),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out ulong log
+            )
+        )
         {
             return false;
         }
@@ -132,7 +145,11 @@ internal readonly record struct TraceRange(TraceLogId Log, long First, long Coun
 }
 
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, RespectNullableAnnotations = true, AllowDuplicateProperties = false)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    RespectNullableAnnotations = true,
+    AllowDuplicateProperties = false
+)]
 [JsonSerializable(typeof(TraceLine))]
 [JsonSerializable(typeof(TraceQuery))]
 [JsonSerializable(typeof(TraceNodeStats))]

@@ -15,10 +15,16 @@ namespace GoQueue.Broker.Tracing;
 /// <param name="logOf">Resolves a topic name and partition from a header to a log id; returns null if there is none.</param>
 internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> logOf) : IDisposable
 {
-    private static readonly JsonEncodedText[] Steps = [.. Enum.GetNames<TraceStep>().Select(static name => JsonEncodedText.Encode(JsonNamingPolicy.KebabCaseLower.ConvertName(name)))];
+    private static readonly JsonEncodedText[] Steps =
+    [
+        .. Enum.GetNames<TraceStep>().Select(static name => JsonEncodedText.Encode(JsonNamingPolicy.KebabCaseLower.ConvertName(name))),
+    ];
 
     private readonly ArrayBufferWriter<byte> lines = new(64 << 10);
-    private readonly Utf8JsonWriter json = new(new ArrayBufferWriter<byte>(1), new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
+    private readonly Utf8JsonWriter json = new(
+        new ArrayBufferWriter<byte>(1),
+        new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true }
+    );
 
     private string topicName = string.Empty; // the current topic, which supplies the tenant prefix that headers omit
 
@@ -37,7 +43,18 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     /// Returns whether the messages must be read to get their trace context. Events such as acknowledgements are linked by offset alone.
     /// </summary>
     public static bool NeedsMessages(PendingTraceEvent pendingTraceEvent, TraceSampling sampling) =>
-        pendingTraceEvent.Message is null && (pendingTraceEvent.Step is TraceStep.Replicated or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut or TraceStep.Expired or TraceStep.DeadLettered or TraceStep.Discarded || (sampling.IsFlagged && !pendingTraceEvent.IsForced));
+        pendingTraceEvent.Message is null
+        && (
+            pendingTraceEvent.Step
+                is TraceStep.Replicated
+                    or TraceStep.Nacked
+                    or TraceStep.Rejected
+                    or TraceStep.TimedOut
+                    or TraceStep.Expired
+                    or TraceStep.DeadLettered
+                    or TraceStep.Discarded
+            || (sampling.IsFlagged && !pendingTraceEvent.IsForced)
+        );
 
     /// <param name="batches">The batches with the messages, if they were needed and readable.</param>
     public void Add(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, IReadOnlyList<ReadOnlyMemory<byte>> batches)
@@ -60,7 +77,11 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
         }
         else if (batches.Count == 0)
         {
-            for (int i = sampling.NextPicked(pendingTraceEvent.First, 0, pendingTraceEvent.Count); i >= 0; i = sampling.NextPicked(pendingTraceEvent.First, i + 1, pendingTraceEvent.Count))
+            for (
+                int i = sampling.NextPicked(pendingTraceEvent.First, 0, pendingTraceEvent.Count);
+                i >= 0;
+                i = sampling.NextPicked(pendingTraceEvent.First, i + 1, pendingTraceEvent.Count)
+            )
             {
                 Begin(pendingTraceEvent, topic, group, pendingTraceEvent.First + i, 1);
                 End(1);
@@ -73,7 +94,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     }
 
     /// <summary>Adds an event whose messages were read beforehand.</summary>
-    public void AddKnown(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, Dictionary<(TopicPartition, Offset), CachedMessageFacts> messages)
+    public void AddKnown(
+        PendingTraceEvent pendingTraceEvent,
+        TopicImage topic,
+        string? group,
+        Dictionary<(TopicPartition, Offset), CachedMessageFacts> messages
+    )
     {
         topicName = topic.Name;
         TraceSampling sampling = topic.Settings.Tracing;
@@ -111,7 +137,13 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
 
     public void Dispose() => json.Dispose();
 
-    private void AddPicked(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, TraceSampling sampling, IReadOnlyList<ReadOnlyMemory<byte>> batches)
+    private void AddPicked(
+        PendingTraceEvent pendingTraceEvent,
+        TopicImage topic,
+        string? group,
+        TraceSampling sampling,
+        IReadOnlyList<ReadOnlyMemory<byte>> batches
+    )
     {
         foreach (ReadOnlyMemory<byte> run in batches)
         {
@@ -125,7 +157,11 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
                 using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
                 foreach (Record record in reader)
                 {
-                    if (record.Offset < pendingTraceEvent.First || record.Offset >= pendingTraceEvent.First + pendingTraceEvent.Count || !(sampling.IsFlagged || sampling.Picks(record.Offset)))
+                    if (
+                        record.Offset < pendingTraceEvent.First
+                        || record.Offset >= pendingTraceEvent.First + pendingTraceEvent.Count
+                        || !(sampling.IsFlagged || sampling.Picks(record.Offset))
+                    )
                     {
                         continue;
                     }
@@ -172,9 +208,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     }
 
     private static bool HasMessagesOf(PendingTraceEvent pendingTraceEvent, RecordBatchHeader header) =>
-        !header.IsControl && header.BaseOffset < pendingTraceEvent.First + pendingTraceEvent.Count && header.NextOffset > pendingTraceEvent.First;
+        !header.IsControl
+        && header.BaseOffset < pendingTraceEvent.First + pendingTraceEvent.Count
+        && header.NextOffset > pendingTraceEvent.First;
 
-    private static bool IsChosen(TraceSampling sampling, Offset offset, TraceContext? context) => sampling.Picks(offset) || (sampling.IsFlagged && context is { IsSampled: true });
+    private static bool IsChosen(TraceSampling sampling, Offset offset, TraceContext? context) =>
+        sampling.Picks(offset) || (sampling.IsFlagged && context is { IsSampled: true });
 
     private void AddOne(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group, Offset offset, in MessageFacts message)
     {
@@ -283,7 +322,12 @@ internal sealed class TraceLines(string node, Func<string, int, TraceLogId?> log
     private string? LocationIdOf(ReadOnlySpan<byte> source)
     {
         string[] parts = Encoding.UTF8.GetString(source).Split('/');
-        return parts.Length == 3 && int.TryParse(parts[1], out int partition) && long.TryParse(parts[2], out long offset) && offset >= 0 && logOf(TenantName.PrefixOf(TenantName.Of(topicName) ?? TenantName.Default) + parts[0], partition) is { } log
+        return
+            parts.Length == 3
+            && int.TryParse(parts[1], out int partition)
+            && long.TryParse(parts[2], out long offset)
+            && offset >= 0
+            && logOf(TenantName.PrefixOf(TenantName.Of(topicName) ?? TenantName.Default) + parts[0], partition) is { } log
             ? log.IdOf(new Offset(offset))
             : null;
     }

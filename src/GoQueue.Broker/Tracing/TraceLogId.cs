@@ -16,7 +16,10 @@ internal readonly record struct TraceLogId(ulong Value)
     {
         Span<byte> topic = stackalloc byte[16];
         partition.Topic.Value.TryWriteBytes(topic);
-        ulong mixed = Mix(BinaryPrimitives.ReadUInt64LittleEndian(topic) ^ Mix(BinaryPrimitives.ReadUInt64LittleEndian(topic[8..]) + (ulong)partition.Partition.Value));
+        ulong mixed = Mix(
+            BinaryPrimitives.ReadUInt64LittleEndian(topic)
+                ^ Mix(BinaryPrimitives.ReadUInt64LittleEndian(topic[8..]) + (ulong)partition.Partition.Value)
+        );
         return new TraceLogId(mixed == 0 ? 1 : mixed); // an all-zero trace id is invalid
     }
 
@@ -27,8 +30,12 @@ internal readonly record struct TraceLogId(ulong Value)
     {
         log = default;
         offset = Offset.None;
-        if (id.Length != 2 * TextLength || !ulong.TryParse(id[..TextLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value)
-            || !long.TryParse(id[TextLength..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long position) || position < 0)
+        if (
+            id.Length != 2 * TextLength
+            || !ulong.TryParse(id[..TextLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value)
+            || !long.TryParse(id[TextLength..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long position)
+            || position < 0
+        )
         {
             return false;
         }

@@ -26,7 +26,10 @@ internal sealed class TraceNodes
     }
 
     /// <summary>Queries all nodes and returns the responses by node name, with null for a node that did not respond.</summary>
-    public async ValueTask<IReadOnlyList<(NodeId Node, TraceNodeResponse? Answer)>> QueryAsync(TraceQuery query, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<(NodeId Node, TraceNodeResponse? Answer)>> QueryAsync(
+        TraceQuery query,
+        CancellationToken cancellationToken
+    )
     {
         NodeId[] nodes = [.. metadata.Image.Brokers.Select(static broker => broker.Node).Append(self).Distinct().Order()];
         List<Task<TraceNodeResponse?>> asked = [.. nodes.Select(node => QueryAsync(node, query, cancellationToken))]; // concurrently
@@ -51,7 +54,14 @@ internal sealed class TraceNodes
             return null;
         }
 
-        Result<SharedBuffer> reply = await peers.CallAsync(node, PeerMessageKind.TraceQuestion, PeerChannel.Bulk, SharedBuffer.CopyOf(query.Write()), CallTimeout, cancellationToken);
+        Result<SharedBuffer> reply = await peers.CallAsync(
+            node,
+            PeerMessageKind.TraceQuestion,
+            PeerChannel.Bulk,
+            SharedBuffer.CopyOf(query.Write()),
+            CallTimeout,
+            cancellationToken
+        );
         if (!reply.TryGet(out SharedBuffer? bytes, out _))
         {
             return null;
@@ -64,6 +74,7 @@ internal sealed class TraceNodes
     }
 
     private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
-        TraceQuery.Read(message.Payload.Span) is not { } query ? new Error(ErrorCode.MalformedRequest, "this trace request is not supported by this node")
-        : new PeerReply(SharedBuffer.CopyOf(writer is null ? "{}\n"u8 : await writer.QueryAsync(query)));
+        TraceQuery.Read(message.Payload.Span) is not { } query
+            ? new Error(ErrorCode.MalformedRequest, "this trace request is not supported by this node")
+            : new PeerReply(SharedBuffer.CopyOf(writer is null ? "{}\n"u8 : await writer.QueryAsync(query)));
 }

@@ -26,7 +26,16 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         }
 
         IReadOnlyList<MessageTrace> lives = await assembler.FollowAsync();
-        return new TraceQueryResult([.. lives.Select(life => FilterVisible(life, maySee)).OfType<MessageTrace>().OrderBy(static life => life.Started).ThenBy(static life => life.Place.Offset)], [.. assembler.Silent.Order()]);
+        return new TraceQueryResult(
+            [
+                .. lives
+                    .Select(life => FilterVisible(life, maySee))
+                    .OfType<MessageTrace>()
+                    .OrderBy(static life => life.Started)
+                    .ThenBy(static life => life.Place.Offset),
+            ],
+            [.. assembler.Silent.Order()]
+        );
     }
 
     public async ValueTask<TraceQueryResult> SearchAsync(TraceSearch search, CancellationToken cancellationToken)
@@ -39,7 +48,12 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         {
             TraceAssembler assembler = new(nodes, cancellationToken);
             long oldest = await ExpectAsync(assembler, search, until);
-            found.AddRange((await assembler.FollowAsync()).Select(life => FilterVisible(life, search.MaySee)).OfType<MessageTrace>().Where(life => Fits(life, search) && known.Add(life.Place)));
+            found.AddRange(
+                (await assembler.FollowAsync())
+                    .Select(life => FilterVisible(life, search.MaySee))
+                    .OfType<MessageTrace>()
+                    .Where(life => Fits(life, search) && known.Add(life.Place))
+            );
             silent.UnionWith(assembler.Silent);
             if (oldest == 0 || oldest == until)
             {
@@ -49,34 +63,51 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
             until = oldest;
         }
 
-        return new TraceQueryResult([.. found.OrderByDescending(static life => life.Events[^1].Time).Take(search.Limit)], [.. silent.Order()]);
+        return new TraceQueryResult(
+            [.. found.OrderByDescending(static life => life.Events[^1].Time).Take(search.Limit)],
+            [.. silent.Order()]
+        );
     }
 
-    public async ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<SkippingReset>> FindSkipsAsync(
+        TopicPartition partition,
+        Offset offset,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<TraceLine> resets = await new TraceAssembler(nodes, cancellationToken).QueryResetsAsync(TraceLogId.Of(partition).IdOf(offset));
+        IReadOnlyList<TraceLine> resets = await new TraceAssembler(nodes, cancellationToken).QueryResetsAsync(
+            TraceLogId.Of(partition).IdOf(offset)
+        );
         MetadataImage image = metadata.Image;
         return
         [
-            .. resets.DistinctBy(static reset => reset.GroupId)
+            .. resets
+                .DistinctBy(static reset => reset.GroupId)
                 // exclude a re-created group with the same name
-                .Where(last => last is { Step: TraceStep.Skipped, Group: { } name } && image.FindGroup(name) is { IsOk: true } group && group.Value.Id.ToString() == last.GroupId)
+                .Where(last =>
+                    last is { Step: TraceStep.Skipped, Group: { } name }
+                    && image.FindGroup(name) is { IsOk: true } group
+                    && group.Value.Id.ToString() == last.GroupId
+                )
                 .Select(static last => new SkippingReset(last.Group!, last.By, new UnixMillis(last.Time))),
         ];
     }
 
     public async ValueTask<IReadOnlyList<TraceStats>> DescribeAsync(CancellationToken cancellationToken) =>
-    [
-        .. (await nodes.QueryAsync(new TraceQuery(), cancellationToken)).Select(static told => told.Answer?.Stats is not { } stats ? new TraceStats(told.Node, IsKnown: false)
-            : new TraceStats(told.Node, IsKnown: true)
-            {
-                Bytes = stats.Bytes,
-                MaxBytes = stats.MaxBytes,
-                Recorded = stats.Recorded,
-                Dropped = stats.Dropped,
-                Oldest = stats.Oldest == 0 ? UnixMillis.None : new UnixMillis(stats.Oldest),
-            }),
-    ];
+        [
+            .. (await nodes.QueryAsync(new TraceQuery(), cancellationToken)).Select(static told =>
+                told.Answer?.Stats is not { } stats
+                    ? new TraceStats(told.Node, IsKnown: false)
+                    : new TraceStats(told.Node, IsKnown: true)
+                    {
+                        Bytes = stats.Bytes,
+                        MaxBytes = stats.MaxBytes,
+                        Recorded = stats.Recorded,
+                        Dropped = stats.Dropped,
+                        Oldest = stats.Oldest == 0 ? UnixMillis.None : new UnixMillis(stats.Oldest),
+                    }
+            ),
+        ];
 
     /// <summary>Collects candidate messages. Returns the upper time bound for the next pass, or 0 if there are no more.</summary>
     private async ValueTask<long> ExpectAsync(TraceAssembler assembler, TraceSearch search, long until)
@@ -91,7 +122,14 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
             return 0;
         }
 
-        TraceQuery query = new() { Topic = search.Topic, Key = search.Key, From = search.From?.Value ?? 0, Until = until, Steps = EventsLeadingTo(search.Status) };
+        TraceQuery query = new()
+        {
+            Topic = search.Topic,
+            Key = search.Key,
+            From = search.From?.Value ?? 0,
+            Until = until,
+            Steps = EventsLeadingTo(search.Status),
+        };
         int left = search.Limit + MoreCandidates;
         foreach (TraceLine step in await assembler.QueryAsync(query))
         {
@@ -119,24 +157,29 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
     }
 
     /// <summary>Returns the event kinds that lead to a status, or null if any can.</summary>
-    private static TraceStep[]? EventsLeadingTo(MessageStatus? status) => status switch
-    {
-        MessageStatus.Scheduled => [TraceStep.Scheduled, TraceStep.Moved],
-        MessageStatus.InWork => [TraceStep.Leased, TraceStep.Extended],
-        MessageStatus.Retrying => [TraceStep.Nacked, TraceStep.Rejected, TraceStep.TimedOut],
-        MessageStatus.Acked => [TraceStep.Acked],
-        MessageStatus.Cancelled => [TraceStep.Cancelled],
-        MessageStatus.DeadLettered => [TraceStep.DeadLettered],
-        MessageStatus.Discarded => [TraceStep.Discarded],
-        _ => null,
-    };
+    private static TraceStep[]? EventsLeadingTo(MessageStatus? status) =>
+        status switch
+        {
+            MessageStatus.Scheduled => [TraceStep.Scheduled, TraceStep.Moved],
+            MessageStatus.InWork => [TraceStep.Leased, TraceStep.Extended],
+            MessageStatus.Retrying => [TraceStep.Nacked, TraceStep.Rejected, TraceStep.TimedOut],
+            MessageStatus.Acked => [TraceStep.Acked],
+            MessageStatus.Cancelled => [TraceStep.Cancelled],
+            MessageStatus.DeadLettered => [TraceStep.DeadLettered],
+            MessageStatus.Discarded => [TraceStep.Discarded],
+            _ => null,
+        };
 
     private static bool Fits(MessageTrace life, TraceSearch search) =>
         (search.Status is null || life.Status == search.Status)
         && life.Duration >= search.MinDuration
         && (search.Key is null || life.Key == search.Key)
-        && life.Events.Any(one => (search.From is not { } from || one.Time >= from) && (search.To is not { } to || one.Time < to)
-            && (search.Topic is null || one.Place.Topic == search.Topic) && (search.Partition is null || one.Place.Partition == search.Partition));
+        && life.Events.Any(one =>
+            (search.From is not { } from || one.Time >= from)
+            && (search.To is not { } to || one.Time < to)
+            && (search.Topic is null || one.Place.Topic == search.Topic)
+            && (search.Partition is null || one.Place.Partition == search.Partition)
+        );
 
     /// <summary>Removes events in topics that the caller may not see. Returns null if none remains.</summary>
     private static MessageTrace? FilterVisible(MessageTrace life, Func<string, bool>? maySee)

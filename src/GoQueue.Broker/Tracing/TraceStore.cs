@@ -32,7 +32,10 @@ internal sealed class TraceStore
         this.maxBytes = maxBytes;
         foreach (LogDirectoryEntry entry in directory.List())
         {
-            if (entry.Name.EndsWith(Extension, StringComparison.Ordinal) && long.TryParse(entry.Name[..^Extension.Length], NumberStyles.None, CultureInfo.InvariantCulture, out long number))
+            if (
+                entry.Name.EndsWith(Extension, StringComparison.Ordinal)
+                && long.TryParse(entry.Name[..^Extension.Length], NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+            )
             {
                 lengths.Add(number, entry.Length);
             }

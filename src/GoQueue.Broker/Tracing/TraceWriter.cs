@@ -50,7 +50,15 @@ internal sealed class TraceWriter : IDisposable
     private long droppedAtStop;
     private bool hasFailed;
 
-    public TraceWriter(NodeId self, TraceOptions options, TraceBuffer buffer, ILogDirectory directory, PartitionTable partitions, IMetadataLog metadata, BrokerEnvironment environment)
+    public TraceWriter(
+        NodeId self,
+        TraceOptions options,
+        TraceBuffer buffer,
+        ILogDirectory directory,
+        PartitionTable partitions,
+        IMetadataLog metadata,
+        BrokerEnvironment environment
+    )
     {
         this.options = options;
         this.buffer = buffer;
@@ -62,8 +70,11 @@ internal sealed class TraceWriter : IDisposable
         lines = new TraceLines(self.Value, LogOf);
         environment.Metrics.Observe("goqueue.tracing.size.bytes", "By", "Disk space used by trace events on this node.", () => store.Bytes);
         environment.Metrics.ObserveCount("goqueue.tracing.steps", "Trace events recorded by this node.", () => Volatile.Read(ref recorded));
-        environment.Metrics.ObserveCount("goqueue.tracing.dropped.steps",
-            "Trace events dropped because the backlog was full or the write failed.", () => buffer.Dropped);
+        environment.Metrics.ObserveCount(
+            "goqueue.tracing.dropped.steps",
+            "Trace events dropped because the backlog was full or the write failed.",
+            () => buffer.Dropped
+        );
     }
 
     /// <summary>Limits the time for the remaining backlog. Call before <see cref="RunAsync"/> is cancelled.</summary>
@@ -142,7 +153,11 @@ internal sealed class TraceWriter : IDisposable
     private List<PendingTraceEvent> TakeSlice(int maxNotes)
     {
         List<PendingTraceEvent> slice = [];
-        for (long count = 0; slice.Count < maxNotes && count < SliceMessages && buffer.Reader.TryRead(out PendingTraceEvent? pendingTraceEvent);)
+        for (
+            long count = 0;
+            slice.Count < maxNotes && count < SliceMessages && buffer.Reader.TryRead(out PendingTraceEvent? pendingTraceEvent);
+
+        )
         {
             slice.Add(pendingTraceEvent);
             count += Math.Min(pendingTraceEvent.Count, MaxSharedCount);
@@ -164,7 +179,8 @@ internal sealed class TraceWriter : IDisposable
         }
 
         Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts = await messages.ReadFactsAsync(
-            events.Where(one => NeedsMessages(one.Note, one.Topic) && SharesReads(one.Note)).Select(static one => one.Note));
+            events.Where(one => NeedsMessages(one.Note, one.Topic) && SharesReads(one.Note)).Select(static one => one.Note)
+        );
         foreach ((PendingTraceEvent note, TopicImage topic) in events)
         {
             if (IsOutOfTime())
@@ -193,26 +209,38 @@ internal sealed class TraceWriter : IDisposable
     }
 
     private static string? GroupOf(PendingTraceEvent pendingTraceEvent, MetadataImage image) =>
-        pendingTraceEvent.Group is not { } id ? null : image.TryGetGroup(id, out GroupImage? found) ? found.Name : id.ToString();
+        pendingTraceEvent.Group is not { } id ? null
+        : image.TryGetGroup(id, out GroupImage? found) ? found.Name
+        : id.ToString();
 
     /// <summary>The group named after a dead-letter topic acknowledges to redrive (in a transaction) or to discard.</summary>
     private static PendingTraceEvent Classified(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group) =>
         pendingTraceEvent.Step == TraceStep.Acked && group == topic.Name && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
-            ? pendingTraceEvent with { Step = pendingTraceEvent.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded }
+            ? pendingTraceEvent with
+            {
+                Step = pendingTraceEvent.IsInTransaction ? TraceStep.Redriven : TraceStep.Discarded,
+            }
             : pendingTraceEvent;
 
     /// <summary>Exporters need the trace context with every lease, because another leader may have stored the message.</summary>
     private bool NeedsMessages(PendingTraceEvent pendingTraceEvent, TopicImage topic) =>
-        (options.Exporters.Count > 0 && pendingTraceEvent.Step == TraceStep.Leased) || TraceLines.NeedsMessages(pendingTraceEvent, topic.Settings.Tracing);
+        (options.Exporters.Count > 0 && pendingTraceEvent.Step == TraceStep.Leased)
+        || TraceLines.NeedsMessages(pendingTraceEvent, topic.Settings.Tracing);
 
-    private static bool SharesReads(PendingTraceEvent pendingTraceEvent) => pendingTraceEvent.Count <= MaxSharedCount && pendingTraceEvent.Bytes == 0;
+    private static bool SharesReads(PendingTraceEvent pendingTraceEvent) =>
+        pendingTraceEvent.Count <= MaxSharedCount && pendingTraceEvent.Bytes == 0;
 
     private async ValueTask AddFromLogAsync(PendingTraceEvent pendingTraceEvent, TopicImage topic, string? group)
     {
         List<FetchResult> reads = await messages.ReadBatchesAsync(pendingTraceEvent);
         try
         {
-            lines.Add(pendingTraceEvent, topic, group, [.. reads.SelectMany(static read => read.Slices).Select(static slice => slice.Memory)]);
+            lines.Add(
+                pendingTraceEvent,
+                topic,
+                group,
+                [.. reads.SelectMany(static read => read.Slices).Select(static slice => slice.Memory)]
+            );
         }
         finally
         {
@@ -284,10 +312,24 @@ internal sealed class TraceWriter : IDisposable
             });
         }
 
-        TraceNodeStats stats = new() { Bytes = store.Bytes, MaxBytes = options.MaxBytes, Recorded = Volatile.Read(ref recorded), Dropped = buffer.Dropped, Oldest = query.MaxLines > 0 ? 0 : store.FindOldest() };
-        return [.. JsonSerializer.SerializeToUtf8Bytes(stats, TraceJson.Default.TraceNodeStats), (byte)'\n', .. found.GetBuffer().AsSpan(0, (int)found.Length)];
+        TraceNodeStats stats = new()
+        {
+            Bytes = store.Bytes,
+            MaxBytes = options.MaxBytes,
+            Recorded = Volatile.Read(ref recorded),
+            Dropped = buffer.Dropped,
+            Oldest = query.MaxLines > 0 ? 0 : store.FindOldest(),
+        };
+        return
+        [
+            .. JsonSerializer.SerializeToUtf8Bytes(stats, TraceJson.Default.TraceNodeStats),
+            (byte)'\n',
+            .. found.GetBuffer().AsSpan(0, (int)found.Length),
+        ];
     }
 
     private TraceLogId? LogOf(string topic, int partition) =>
-        metadata.Image.TryGetTopic(topic, out TopicImage? found) && partition < found.Partitions.Count ? TraceLogId.Of(new TopicPartition(found.Id, new PartitionIndex(partition))) : null;
+        metadata.Image.TryGetTopic(topic, out TopicImage? found) && partition < found.Partitions.Count
+            ? TraceLogId.Of(new TopicPartition(found.Id, new PartitionIndex(partition)))
+            : null;
 }

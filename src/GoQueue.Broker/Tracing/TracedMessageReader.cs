@@ -21,8 +21,12 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     {
         List<FetchResult> reads = [];
         Offset next = pendingTraceEvent.First;
-        while (next < pendingTraceEvent.First + pendingTraceEvent.Count && reads.Count < MaxReads
-            && await FetchAsync(pendingTraceEvent.Partition, next, pendingTraceEvent.Bytes > 0 ? pendingTraceEvent.Bytes : ReadBytes) is { } read)
+        while (
+            next < pendingTraceEvent.First + pendingTraceEvent.Count
+            && reads.Count < MaxReads
+            && await FetchAsync(pendingTraceEvent.Partition, next, pendingTraceEvent.Bytes > 0 ? pendingTraceEvent.Bytes : ReadBytes)
+                is { } read
+        )
         {
             reads.Add(read);
             next = read.NextOffset;
@@ -35,7 +39,9 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     public async ValueTask<Dictionary<(TopicPartition, Offset), CachedMessageFacts>> ReadFactsAsync(IEnumerable<PendingTraceEvent> notes)
     {
         Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts = [];
-        foreach (IGrouping<TopicPartition, PendingTraceEvent> partition in notes.GroupBy(static pendingTraceEvent => pendingTraceEvent.Partition))
+        foreach (
+            IGrouping<TopicPartition, PendingTraceEvent> partition in notes.GroupBy(static pendingTraceEvent => pendingTraceEvent.Partition)
+        )
         {
             HashSet<Offset> wanted = [.. partition.SelectMany(static note => Enumerable.Range(0, note.Count).Select(i => note.First + i))];
             Offset next = Offset.Zero;
@@ -56,7 +62,11 @@ internal sealed class TracedMessageReader(PartitionTable partitions, Func<bool> 
     }
 
     private static void Collect(
-        TopicPartition partition, FetchResult read, HashSet<Offset> wanted, Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts)
+        TopicPartition partition,
+        FetchResult read,
+        HashSet<Offset> wanted,
+        Dictionary<(TopicPartition, Offset), CachedMessageFacts> facts
+    )
     {
         foreach (BufferSlice slice in read.Slices)
         {

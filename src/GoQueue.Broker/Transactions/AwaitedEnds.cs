@@ -21,7 +21,11 @@ internal sealed class AwaitedEnds(IMetadataLog metadata, TimeProvider time)
     public async Task<bool> WaitAsync(ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
-        for (TimeSpan pause = InitialBackoff; time.GetElapsedTime(started) < atMost; pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff)
+        for (
+            TimeSpan pause = InitialBackoff;
+            time.GetElapsedTime(started) < atMost;
+            pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff
+        )
         {
             // register before checking, so that no wake-up is missed
             TaskCompletionSource woken = awaited.GetOrAdd(producer, static _ => new(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -21,7 +21,8 @@ internal static class Lingering
 
     /// <param name="transactions">The number of transactions open in the partition, or changed by the last command.</param>
     /// <param name="isMachineBusy">See <see cref="BrokerEnvironment.IsMachineBusy"/>.</param>
-    public static bool IsWorthwhile(int transactions, Func<bool> isMachineBusy) => transactions is >= MinTransactions and <= MaxTransactions && isMachineBusy();
+    public static bool IsWorthwhile(int transactions, Func<bool> isMachineBusy) =>
+        transactions is >= MinTransactions and <= MaxTransactions && isMachineBusy();
 
     /// <summary>
     /// Returns the batch size that ends lingering. Half of the clients commit while the other half write, which keeps the CPUs busy during

@@ -54,7 +54,9 @@ internal sealed class MarkerBatcher(TopicPartition partition, IPartitionRoutes r
             }
             catch (Exception failure)
             {
-                batch.Completion.SetResult(new Error(failure is OperationCanceledException ? ErrorCode.ShuttingDown : ErrorCode.Internal, failure.Message));
+                batch.Completion.SetResult(
+                    new Error(failure is OperationCanceledException ? ErrorCode.ShuttingDown : ErrorCode.Internal, failure.Message)
+                );
             }
         }
     }

@@ -67,15 +67,21 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
                 if (!isDone && waiting.Count == MaxWaiting)
                 {
                     request.Batch.Release();
-                    return new(PublishReceipt.Refused(ErrorCode.Overloaded,
-                        $"{MaxWaiting} batches of producer {transaction.Id} are already waiting for the transaction coordinator"));
+                    return new(
+                        PublishReceipt.Refused(
+                            ErrorCode.Overloaded,
+                            $"{MaxWaiting} batches of producer {transaction.Id} are already waiting for the transaction coordinator"
+                        )
+                    );
                 }
 
                 if (!isDone)
                 {
                     TaskCompletionSource<PublishReceipt> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
                     waiting.Enqueue((request, response));
-                    return request.Acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : new(response.Task);
+                    return request.Acks == Acks.None
+                        ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false))
+                        : new(response.Task);
                 }
             }
         }
@@ -112,5 +118,6 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
         return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
     }
 
-    private static async Task CompleteAsync(ValueTask<PublishReceipt> published, TaskCompletionSource<PublishReceipt> response) => response.SetResult(await published);
+    private static async Task CompleteAsync(ValueTask<PublishReceipt> published, TaskCompletionSource<PublishReceipt> response) =>
+        response.SetResult(await published);
 }

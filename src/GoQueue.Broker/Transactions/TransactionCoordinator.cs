@@ -38,7 +38,8 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     private TimeProvider Time => environment.Time;
 
     /// <summary>Returns whether any open transaction has timed out by the given time.</summary>
-    public bool HasOverdue(UnixMillis time) => metadata.Image.Transactions.Open.Any(transaction => transaction.StartedAt.Value + transaction.TimeoutMillis <= time.Value);
+    public bool HasOverdue(UnixMillis time) =>
+        metadata.Image.Transactions.Open.Any(transaction => transaction.StartedAt.Value + transaction.TimeoutMillis <= time.Value);
 
     /// <summary>Enables marker writing, which needs the routes, and starts monitoring this node's transactional ids.</summary>
     public void Start(NodeId self, IPartitionRoutes routes)
@@ -57,15 +58,19 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         if (request.IsOwn != request.TransactionalId.StartsWith(TransactionName.InternalPrefix, StringComparison.Ordinal))
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"transactional ids that begin with {TransactionName.InternalPrefix} are reserved for the brokers; use another id");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"transactional ids that begin with {TransactionName.InternalPrefix} are reserved for the brokers; use another id"
+            );
         }
 
         if (timeout is < TransactionImage.MinTimeoutMillis or > TransactionImage.MaxTimeoutMillis)
         {
-            return new Error(ErrorCode.InvalidArgument,
+            return new Error(
+                ErrorCode.InvalidArgument,
                 $"the transaction timeout must be {TransactionImage.MinTimeoutMillis} to {TransactionImage.MaxTimeoutMillis} ms, not "
-                + $"{timeout}");
+                    + $"{timeout}"
+            );
         }
 
         TransactionChange.Begin begin = new(request.TransactionalId, (int)timeout, request.IsOpened, SanitizeHost(request.ClientHost))
@@ -94,7 +99,11 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         }
     }
 
-    public async ValueTask<Result<ProducerIdentity>> EndAsync(TransactionReference transaction, bool isCommit, CancellationToken cancellationToken)
+    public async ValueTask<Result<ProducerIdentity>> EndAsync(
+        TransactionReference transaction,
+        bool isCommit,
+        CancellationToken cancellationToken
+    )
     {
         TransactionId id = IdOf(transaction.Producer);
         TransactionEnd how = isCommit ? TransactionEnd.Committed : TransactionEnd.Aborted;
@@ -108,12 +117,21 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         }
 
         // After a producer id's last transaction, a new id replaces it. Only the transactional id then finds the outcome.
-        return ended.Error.Code == ErrorCode.UnknownTransaction && log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) && known.Ended == id
-            ? isCommit == (known.EndedAs == TransactionEnd.Committed) ? IdentityOf(known.Current) : known.CheckUse(id) ?? ended.Error
+        return
+            ended.Error.Code == ErrorCode.UnknownTransaction
+            && log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known)
+            && known.Ended == id
+            ? isCommit == (known.EndedAs == TransactionEnd.Committed)
+                ? IdentityOf(known.Current)
+                : known.CheckUse(id) ?? ended.Error
             : ended.Error;
     }
 
-    public async ValueTask<Error> RegisterAsync(TransactionReference transaction, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
+    public async ValueTask<Error> RegisterAsync(
+        TransactionReference transaction,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
     {
         if (await VerifyNameAsync(transaction, cancellationToken) is { } foreign)
         {
@@ -122,9 +140,14 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         TopicPartition[] inOrder = [.. partitions.Distinct().Order()];
         return inOrder.Length > TransactionImage.MaxPartitions || (inOrder.Length == 0 && !transaction.Opens)
-            ? new Error(ErrorCode.InvalidArgument,
-                $"a request must add 1 to {TransactionImage.MaxPartitions} partitions to a transaction, not {inOrder.Length}")
-            : await RegisterAsync(new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens }, cancellationToken);
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                $"a request must add 1 to {TransactionImage.MaxPartitions} partitions to a transaction, not {inOrder.Length}"
+            )
+            : await RegisterAsync(
+                new TransactionChange.Register(IdOf(transaction.Producer), inOrder) { Opens = transaction.Opens },
+                cancellationToken
+            );
     }
 
     /// <summary>Registers a partition on behalf of its leader.</summary>
@@ -145,8 +168,11 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     public async ValueTask<bool> ReportAsync(ProducerIdentity transaction, TopicPartition partition)
     {
         TransactionId id = IdOf(transaction);
-        return (log.Newest.TryGet(id.Producer, out TransactionImage? known) && known.State == TransactionState.Ongoing && known.MayWrite(id, partition))
-            || (await log.ApplyAsync(new TransactionChange.Register(id, [partition]))).IsOk;
+        return (
+                log.Newest.TryGet(id.Producer, out TransactionImage? known)
+                && known.State == TransactionState.Ongoing
+                && known.MayWrite(id, partition)
+            ) || (await log.ApplyAsync(new TransactionChange.Register(id, [partition]))).IsOk;
     }
 
     public async ValueTask<Error> CheckAsync(TransactionReference transaction, CancellationToken cancellationToken)
@@ -154,13 +180,17 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         Error known = Check(transaction);
         return known.Code is ErrorCode.None or ErrorCode.ConcurrentTransactions ? default
             : await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure // reject only after a quorum read
-            : Check(transaction) is var now && now.Code == ErrorCode.ConcurrentTransactions ? default : now;
+            : Check(transaction) is var now && now.Code == ErrorCode.ConcurrentTransactions ? default
+            : now;
     }
 
     public async ValueTask<Result<TransactionImage?>> HeartbeatAsync(ProducerIdentity producer, CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
-        if (!image.Transactions.TryGet(producer.Id, out TransactionImage? known) && await environment.CatchUpAsync(cancellationToken) is { } unsure)
+        if (
+            !image.Transactions.TryGet(producer.Id, out TransactionImage? known)
+            && await environment.CatchUpAsync(cancellationToken) is { } unsure
+        )
         {
             return unsure;
         }
@@ -174,12 +204,19 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
 
         // Persist heartbeats only a few times per session timeout, however often the client sends them.
         UnixMillis now = UnixMillis.From(Time);
-        if (known.Current == IdOf(producer) && (known.State != TransactionState.Ongoing || now.Value - known.LastHeartbeat.Value < options.SessionTimeout.TotalMilliseconds / 10))
+        if (
+            known.Current == IdOf(producer)
+            && (
+                known.State != TransactionState.Ongoing
+                || now.Value - known.LastHeartbeat.Value < options.SessionTimeout.TotalMilliseconds / 10
+            )
+        )
         {
             return known;
         }
 
-        Result<TransactionImage> heard = await log.ApplyAsync(new TransactionChange.RecordHeartbeat(IdOf(producer))).UnlessCancelledAsync(cancellationToken);
+        Result<TransactionImage> heard = await log.ApplyAsync(new TransactionChange.RecordHeartbeat(IdOf(producer)))
+            .UnlessCancelledAsync(cancellationToken);
         return heard.IsOk ? heard.Value : heard.Error;
     }
 
@@ -191,12 +228,14 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         }
 
         return !log.Newest.TryGet(transactionalId, out TransactionImage? known) ? Unknown(transactionalId)
-            : !known.IsOpen && known.State != TransactionState.Ready ? new Error(ErrorCode.TransactionEnded, $"no transaction of {transactionalId} is open")
+            : !known.IsOpen && known.State != TransactionState.Ready
+                ? new Error(ErrorCode.TransactionEnded, $"no transaction of {transactionalId} is open")
             : known.IsEnding ? await FinishAsync(known, cancellationToken)
             : await EndAsync(known.Current, TransactionEnd.Cancelled, cancellationToken);
     }
 
-    public async ValueTask<Result<TransactionRegistry>> ListAsync(CancellationToken cancellationToken) => await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure : log.Newest;
+    public async ValueTask<Result<TransactionRegistry>> ListAsync(CancellationToken cancellationToken) =>
+        await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure : log.Newest;
 
     public async Task CloseAsync()
     {
@@ -204,7 +243,8 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         await keeping;
     }
 
-    private ValueTask<Result<TransactionImage>> EndAsync(TransactionId id, TransactionEnd how, CancellationToken cancellationToken) => EndAsync(new TransactionChange.End(id, how), cancellationToken);
+    private ValueTask<Result<TransactionImage>> EndAsync(TransactionId id, TransactionEnd how, CancellationToken cancellationToken) =>
+        EndAsync(new TransactionChange.End(id, how), cancellationToken);
 
     private async ValueTask<Result<TransactionImage>> EndAsync(TransactionChange.End end, CancellationToken cancellationToken)
     {
@@ -223,15 +263,22 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         (await ApplyAfterEndAsync(register, register.Id.Producer, WriteWait, cancellationToken)).Error;
 
     /// <summary>Applies a change. If the producer's previous transaction is still completing, waits for it and retries.</summary>
-    private async ValueTask<Result<TransactionImage>> ApplyAfterEndAsync(TransactionChange change, ProducerId producer, TimeSpan atMost, CancellationToken cancellationToken)
+    private async ValueTask<Result<TransactionImage>> ApplyAfterEndAsync(
+        TransactionChange change,
+        ProducerId producer,
+        TimeSpan atMost,
+        CancellationToken cancellationToken
+    )
     {
         long started = Time.GetTimestamp();
         Result<TransactionImage> applied;
         do
         {
             applied = await log.ApplyAsync(change).UnlessCancelledAsync(cancellationToken);
-        }
-        while (applied.Error.Code == ErrorCode.ConcurrentTransactions && await log.Ends.WaitAsync(producer, atMost - Time.GetElapsedTime(started), cancellationToken));
+        } while (
+            applied.Error.Code == ErrorCode.ConcurrentTransactions
+            && await log.Ends.WaitAsync(producer, atMost - Time.GetElapsedTime(started), cancellationToken)
+        );
 
         return applied;
     }
@@ -255,15 +302,16 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     }
 
     private Error Check(TransactionReference transaction) =>
-        !log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known) ? Unknown(transaction.TransactionalId)
-        : CheckName(transaction) ?? known.CheckUse(IdOf(transaction.Producer)) ?? default;
+        !log.Newest.TryGet(transaction.TransactionalId, out TransactionImage? known)
+            ? Unknown(transaction.TransactionalId)
+            : CheckName(transaction) ?? known.CheckUse(IdOf(transaction.Producer)) ?? default;
 
     /// <summary>Returns an error if the transactional id is invalid or the producer belongs to another one.</summary>
     private Error? CheckName(TransactionReference transaction) =>
         TransactionName.Validate(transaction.TransactionalId) is { } wrong ? wrong
         : log.Newest.TryGet(transaction.Producer.Id, out TransactionImage? known) && known.Name != transaction.TransactionalId
             ? WrongProducer(transaction)
-            : null;
+        : null;
 
     /// <summary>
     /// Callers are authorized for the transactional id, but a proposed change names only the producer. A producer that this node does not
@@ -276,21 +324,25 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             return unsure;
         }
 
-        return log.Newest.TryGet(transaction.Producer.Id, out _) ? CheckName(transaction)
+        return log.Newest.TryGet(transaction.Producer.Id, out _)
+            ? CheckName(transaction)
             : TransactionName.Validate(transaction.TransactionalId) ?? WrongProducer(transaction);
     }
 
-    private static Error WrongProducer(TransactionReference transaction) => new(
-        ErrorCode.UnknownTransaction,
-        $"producer {transaction.Producer.Id} does not belong to the transactional id {transaction.TransactionalId}; "
-        + "use the transactional id, producer id and epoch that begin returned");
+    private static Error WrongProducer(TransactionReference transaction) =>
+        new(
+            ErrorCode.UnknownTransaction,
+            $"producer {transaction.Producer.Id} does not belong to the transactional id {transaction.TransactionalId}; "
+                + "use the transactional id, producer id and epoch that begin returned"
+        );
 
-    private static Error Unknown(string transactionalId) => new(ErrorCode.UnknownTransaction,
-        $"the transactional id {transactionalId} is unknown or has expired");
+    private static Error Unknown(string transactionalId) =>
+        new(ErrorCode.UnknownTransaction, $"the transactional id {transactionalId} is unknown or has expired");
 
     private static TransactionId IdOf(ProducerIdentity producer) => new(producer.Id, producer.Epoch);
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
 
-    private static string SanitizeHost(string host) => host.Length <= TransactionImage.MaxHostLength && Ascii.IsValid(host) && !host.Any(char.IsControl) ? host : string.Empty;
+    private static string SanitizeHost(string host) =>
+        host.Length <= TransactionImage.MaxHostLength && Ascii.IsValid(host) && !host.Any(char.IsControl) ? host : string.Empty;
 }

@@ -11,7 +11,14 @@ namespace GoQueue.Broker.Transactions;
 /// heartbeats (T9), writes markers that another node left unwritten, and expires idle ids. All its input is in the metadata, so another
 /// node can take over.
 /// </summary>
-internal sealed class TransactionKeeper(NodeId self, TransactionOptions options, BrokerEnvironment environment, IMetadataLog metadata, TransactionLog log, TransactionMarkers markers)
+internal sealed class TransactionKeeper(
+    NodeId self,
+    TransactionOptions options,
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    TransactionLog log,
+    TransactionMarkers markers
+)
 {
     /// <summary>Checks for idle ids per retention period, and the maximum number expired per check.</summary>
     private const int ChecksPerRetention = 1000;
@@ -74,10 +81,20 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
     {
         if (seen.TryGetValue((transaction.Current, transaction.State), out Seen known))
         {
-            return known.HeartbeatTimestamp == transaction.LastHeartbeat ? known : known with { HeartbeatTimestamp = transaction.LastHeartbeat, LastHeartbeat = Since(transaction.LastHeartbeat) };
+            return known.HeartbeatTimestamp == transaction.LastHeartbeat
+                ? known
+                : known with
+                {
+                    HeartbeatTimestamp = transaction.LastHeartbeat,
+                    LastHeartbeat = Since(transaction.LastHeartbeat),
+                };
         }
 
-        return new Seen(Since(transaction.State == TransactionState.Ongoing ? transaction.StartedAt : transaction.LastUsed), transaction.LastHeartbeat, Since(transaction.LastHeartbeat));
+        return new Seen(
+            Since(transaction.State == TransactionState.Ongoing ? transaction.StartedAt : transaction.LastUsed),
+            transaction.LastHeartbeat,
+            Since(transaction.LastHeartbeat)
+        );
     }
 
     private TimeSpan Since(UnixMillis at)
@@ -86,13 +103,15 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
         return Now - TimeSpan.FromMilliseconds(Math.Clamp(UnixMillis.From(environment.Time).Value - at.Value, 0, longest));
     }
 
-    private bool IsDue(TransactionImage transaction, Seen since) => transaction.State switch
-    {
-        TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis) || (!transaction.LastHeartbeat.IsNone && Now - since.LastHeartbeat >= options.SessionTimeout),
-        // the client may have begun it without writing yet
-        TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis),
-        _ => Now - since.Began >= options.TakeOverDelay,
-    };
+    private bool IsDue(TransactionImage transaction, Seen since) =>
+        transaction.State switch
+        {
+            TransactionState.Ongoing => Now - since.Began >= TimeSpan.FromMilliseconds(transaction.TimeoutMillis)
+                || (!transaction.LastHeartbeat.IsNone && Now - since.LastHeartbeat >= options.SessionTimeout),
+            // the client may have begun it without writing yet
+            TransactionState.Ready => Now - since.Began >= options.NextWait + TimeSpan.FromMilliseconds(transaction.TimeoutMillis),
+            _ => Now - since.Began >= options.TakeOverDelay,
+        };
 
     private bool IsMine(MetadataImage image, TransactionImage transaction) => coordinators.Of(image, transaction.Name) == self;
 
@@ -107,7 +126,12 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
             }
         }
 
-        Result<TransactionImage> ended = await log.ApplyAsync(new TransactionChange.End(transaction.Current, transaction.State == TransactionState.Ready ? TransactionEnd.Lapsed : TransactionEnd.TimedOut));
+        Result<TransactionImage> ended = await log.ApplyAsync(
+            new TransactionChange.End(
+                transaction.Current,
+                transaction.State == TransactionState.Ready ? TransactionEnd.Lapsed : TransactionEnd.TimedOut
+            )
+        );
         lock (ending)
         {
             ending.Remove(transaction.Current);
@@ -120,7 +144,14 @@ internal sealed class TransactionKeeper(NodeId self, TransactionOptions options,
 
         if (ended.Value.EndedAs == TransactionEnd.TimedOut)
         {
-            Log.TransactionTimedOut(environment.Logger, transaction.Name, transaction.Current.ToString(), transaction.ClientHost, transaction.Partitions.Count, transaction.TimeoutMillis);
+            Log.TransactionTimedOut(
+                environment.Logger,
+                transaction.Name,
+                transaction.Current.ToString(),
+                transaction.ClientHost,
+                transaction.Partitions.Count,
+                transaction.TimeoutMillis
+            );
             environment.Metrics.Transactions.Ended(TransactionEnd.TimedOut, TimeSpan.Zero);
         }
 

@@ -44,8 +44,9 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         {
             if (waiting.Count >= MaxWaiting)
             {
-                return Task.FromResult<Result<TransactionImage>>(new Error(ErrorCode.Overloaded,
-                    $"{MaxWaiting} transaction changes are already waiting for the metadata log"));
+                return Task.FromResult<Result<TransactionImage>>(
+                    new Error(ErrorCode.Overloaded, $"{MaxWaiting} transaction changes are already waiting for the metadata log")
+                );
             }
 
             waiting.Enqueue(mine);
@@ -95,16 +96,23 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             Result<MetadataOutcome> decided;
             try
             {
-                decided = await metadata.ProposeAsync(new AlterTransactionsCommand(group.ConvertAll(static one => one.Change), UnixMillis.From(time)), CancellationToken.None);
+                decided = await metadata.ProposeAsync(
+                    new AlterTransactionsCommand(group.ConvertAll(static one => one.Change), UnixMillis.From(time)),
+                    CancellationToken.None
+                );
             }
             catch (ObjectDisposedException)
             {
                 decided = new Error(ErrorCode.ShuttingDown, "this node is shutting down");
             }
 
-            IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results : null;
-            Error error = !decided.IsOk ? decided.Error : decided.Value.Error ?? new Error(ErrorCode.Internal,
-                "the metadata log returned an unexpected response to a transaction change");
+            IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk
+                ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results
+                : null;
+            Error error = !decided.IsOk
+                ? decided.Error
+                : decided.Value.Error
+                    ?? new Error(ErrorCode.Internal, "the metadata log returned an unexpected response to a transaction change");
             for (int i = 0; i < group.Count; i++)
             {
                 group[i].Completion.SetResult(results is null ? error : results[i]);
@@ -165,5 +173,9 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
         return group;
     }
 
-    private readonly record struct Waiting(TransactionChange Change, TaskCompletionSource<Result<TransactionImage>> Completion, bool IsDeferrable);
+    private readonly record struct Waiting(
+        TransactionChange Change,
+        TaskCompletionSource<Result<TransactionImage>> Completion,
+        bool IsDeferrable
+    );
 }

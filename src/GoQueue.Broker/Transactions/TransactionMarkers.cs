@@ -16,7 +16,13 @@ namespace GoQueue.Broker.Transactions;
 /// Writes a decided transaction's markers to all its partitions, then records completion in the metadata log. Retries until it succeeds,
 /// because the decision is final (T1) and consumers wait for the markers. Two nodes can safely do this concurrently.
 /// </summary>
-internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog log, IPartitionRoutes routes, TimeProvider time, CancellationToken stopping)
+internal sealed class TransactionMarkers(
+    IMetadataLog metadata,
+    TransactionLog log,
+    IPartitionRoutes routes,
+    TimeProvider time,
+    CancellationToken stopping
+)
 {
     /// <summary>Maximum concurrent marker requests per transaction.</summary>
     private const int MaxConcurrentPartitions = 64;
@@ -52,7 +58,9 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
     /// </summary>
     public void CatchUp(MetadataImage image, Func<string, bool> isMine)
     {
-        foreach (IGrouping<TopicId, MissedMarker> missed in image.DeletedTopics.MissedMarkers.GroupBy(static marker => marker.Partition.Topic))
+        foreach (
+            IGrouping<TopicId, MissedMarker> missed in image.DeletedTopics.MissedMarkers.GroupBy(static marker => marker.Partition.Topic)
+        )
         {
             if (image.TryGetTopic(missed.Key, out TopicImage? topic) && isMine(topic.Name) && restored.TryAdd(topic.Id, true))
             {
@@ -67,7 +75,11 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         bool areWritten = true;
         foreach (MissedMarker marker in missed)
         {
-            EndOperation operation = new(new ProducerIdentity(marker.Markers.Producer, marker.Markers.Epoch), marker.IsCommit, marker.KeepsSequence);
+            EndOperation operation = new(
+                new ProducerIdentity(marker.Markers.Producer, marker.Markers.Epoch),
+                marker.IsCommit,
+                marker.KeepsSequence
+            );
             Error error = await new MarkerBatcher(marker.Partition, routes, stopping).SendAsync(operation);
             // InvalidProducerEpoch: a newer epoch is already there
             areWritten &= error.Code is ErrorCode.None or ErrorCode.InvalidProducerEpoch;
@@ -83,17 +95,25 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
 
     private async Task WriteAllAsync(TransactionImage ending, TransactionId markers, TaskCompletionSource done)
     {
-        EndOperation operation = new(new ProducerIdentity(markers.Producer, markers.Epoch), ending.State == TransactionState.Committing, ending.KeptAs == KeptIdentity.Valid);
+        EndOperation operation = new(
+            new ProducerIdentity(markers.Producer, markers.Epoch),
+            ending.State == TransactionState.Committing,
+            ending.KeptAs == KeptIdentity.Valid
+        );
         int next = -1;
         try
         {
-            await TaskWaiting.AllAsync(Enumerable.Range(0, Math.Min(MaxConcurrentPartitions, ending.Partitions.Count)).Select(async _ =>
-            {
-                while (Interlocked.Increment(ref next) is var at && at < ending.Partitions.Count)
-                {
-                    await WriteAsync(ending.Partitions[at], operation, ending);
-                }
-            }));
+            await TaskWaiting.AllAsync(
+                Enumerable
+                    .Range(0, Math.Min(MaxConcurrentPartitions, ending.Partitions.Count))
+                    .Select(async _ =>
+                    {
+                        while (Interlocked.Increment(ref next) is var at && at < ending.Partitions.Count)
+                        {
+                            await WriteAsync(ending.Partitions[at], operation, ending);
+                        }
+                    })
+            );
 
             // Consumers now see the outcome. The next transaction waits for this last step unless it reuses the same partitions. The
             // coordinator retries the step if it fails.
@@ -118,7 +138,11 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
         TimeSpan pause = InitialBackoff;
         while (true)
         {
-            MarkerBatcher batcher = batchers.GetOrAdd(partition, static (id, way) => new MarkerBatcher(id, way.routes, way.stopping), (routes, stopping));
+            MarkerBatcher batcher = batchers.GetOrAdd(
+                partition,
+                static (id, way) => new MarkerBatcher(id, way.routes, way.stopping),
+                (routes, stopping)
+            );
             Error error = await batcher.SendAsync(operation);
             if (!metadata.Image.TryGetPartition(partition, out _) && error.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)
             {
@@ -138,5 +162,8 @@ internal sealed class TransactionMarkers(IMetadataLog metadata, TransactionLog l
 
     /// <summary>Returns whether the transaction is already complete, for example through another node.</summary>
     private bool IsComplete(TransactionImage ending) =>
-        !log.Newest.TryGet(ending.Name, out TransactionImage? now) || !now.IsEnding || now.ProducerId != ending.ProducerId || now.Epoch != ending.Epoch;
+        !log.Newest.TryGet(ending.Name, out TransactionImage? now)
+        || !now.IsEnding
+        || now.ProducerId != ending.ProducerId
+        || now.Epoch != ending.Epoch;
 }

@@ -22,5 +22,6 @@ internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, Transac
     }
 
     private bool IsDeadLettering(ProducerId producer) =>
-        coordinator.FindTransactionalId(producer) is { } id && id.StartsWith(DeadLetterBatcher.TransactionalIdPrefix, StringComparison.Ordinal);
+        coordinator.FindTransactionalId(producer) is { } id
+        && id.StartsWith(DeadLetterBatcher.TransactionalIdPrefix, StringComparison.Ordinal);
 }

@@ -17,7 +17,14 @@ namespace GoQueue.Broker.Transactions;
 /// Handles transactions on locally led partitions: registers them with the coordinator before their first write, and appends their end
 /// markers.
 /// </summary>
-internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvironment environment, DeliveryTable deliveries, ScheduleTable schedules, ReplicaOptions options, TransactionStorageQuota quota)
+internal sealed class TransactionTable(
+    ITransactionRegistry registry,
+    BrokerEnvironment environment,
+    DeliveryTable deliveries,
+    ScheduleTable schedules,
+    ReplicaOptions options,
+    TransactionStorageQuota quota
+)
 {
     /// <summary>The delay before an open transaction is reported to its coordinator. Most transactions end sooner.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromMilliseconds(250);
@@ -27,7 +34,8 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
     /// <summary>Returns whether the batch has the transactional flag. The batch need not be validated yet.</summary>
-    public static bool Concerns(ReadOnlySpan<byte> batch) => batch.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(batch).IsTransactional;
+    public static bool Concerns(ReadOnlySpan<byte> batch) =>
+        batch.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(batch).IsTransactional;
 
     /// <summary>
     /// Publishes a transactional batch. Takes ownership of one reference, like <see cref="IPartitionRequests.PublishAsync"/>.
@@ -39,10 +47,13 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (leadership == LeaderEpoch.None || transaction.Id.IsNone || transaction.Epoch < 0)
         {
-            Error reason = leadership == LeaderEpoch.None
-                ? partition.Status.NotLeaderError
-                : new Error(ErrorCode.InvalidArgument,
-                    "a transactional batch (attributes bit 4) requires a producer id and epoch; begin a transaction to get them");
+            Error reason =
+                leadership == LeaderEpoch.None
+                    ? partition.Status.NotLeaderError
+                    : new Error(
+                        ErrorCode.InvalidArgument,
+                        "a transactional batch (attributes bit 4) requires a producer id and epoch; begin a transaction to get them"
+                    );
             request.Batch.Release();
             return new(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
@@ -54,13 +65,22 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
         // sorted for deterministic simulation
-        foreach (KeyValuePair<(TopicPartition Partition, ProducerId Producer), Registration> entry in registrations.ToArray().OrderBy(static entry => entry.Key))
+        foreach (
+            KeyValuePair<(TopicPartition Partition, ProducerId Producer), Registration> entry in registrations
+                .ToArray()
+                .OrderBy(static entry => entry.Key)
+        )
         {
             if (leadershipOf(entry.Key.Partition) != entry.Value.Leadership)
             {
                 registrations.TryRemove(entry);
             }
-            else if (!entry.Value.IsReported && Now - entry.Value.Began >= ReportAfter && entry.Value.Outcome.IsCompleted && !options.Has(DeliberateBugs.SkipPartitionCheck))
+            else if (
+                !entry.Value.IsReported
+                && Now - entry.Value.Began >= ReportAfter
+                && entry.Value.Outcome.IsCompleted
+                && !options.Has(DeliberateBugs.SkipPartitionCheck)
+            )
             {
                 entry.Value.IsReported = true;
                 _ = ReportAsync(entry.Key.Partition, entry.Value);
@@ -70,12 +90,14 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
 
     public void AddOperations(OperationTable operations)
     {
-        operations.Add(OperationKind.EndTransaction, call => EndOperation.Read(call.Body) is { } orders
-            ? EndAllAsync(call.Partition, orders)
-            : call.RejectAsync());
-        operations.Add(OperationKind.Enlist, call => Enlistment.Read(call.Operation) is { } enlistment
-            ? EnlistAsync(operations, call.Partition, enlistment, call.Cancellation)
-            : call.RejectAsync());
+        operations.Add(OperationKind.EndTransaction, call =>
+            EndOperation.Read(call.Body) is { } orders ? EndAllAsync(call.Partition, orders) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.Enlist, call =>
+            Enlistment.Read(call.Operation) is { } enlistment
+                ? EnlistAsync(operations, call.Partition, enlistment, call.Cancellation)
+                : call.RejectAsync()
+        );
     }
 
     /// <summary>Appends several markers with one write and one fsync.</summary>
@@ -87,7 +109,20 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
 
         UnixMillis now = UnixMillis.From(environment.Time);
-        ValueTask<PublishReceipt>[] markers = partition.AppendStates([.. orders.Select(operation => TransactionRecords.Marker(operation.Producer.Id, operation.Producer.Epoch, operation.IsCommit, now, operation.KeepsSequence))], partition.LeadingEpoch);
+        ValueTask<PublishReceipt>[] markers = partition.AppendStates(
+            [
+                .. orders.Select(operation =>
+                    TransactionRecords.Marker(
+                        operation.Producer.Id,
+                        operation.Producer.Epoch,
+                        operation.IsCommit,
+                        now,
+                        operation.KeepsSequence
+                    )
+                ),
+            ],
+            partition.LeadingEpoch
+        );
         Task<Error>[] ending = [.. orders.Select((endOperation, i) => EndAsync(partition, endOperation, markers[i]).AsTask())];
         Error refused = default;
         foreach (Task<Error> one in ending)
@@ -109,7 +144,11 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
 
         schedules.TransactionEnded(partition);
         (TopicPartition, ProducerId) key = (partition.Partition, operation.Producer.Id);
-        if (registrations.TryGetValue(key, out Registration? registration) && registration.Transaction.Epoch < operation.Producer.Epoch && registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>(key, registration)))
+        if (
+            registrations.TryGetValue(key, out Registration? registration)
+            && registration.Transaction.Epoch < operation.Producer.Epoch
+            && registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>(key, registration))
+        )
         {
             await TaskWaiting.AllAsync(registration.Groups.Select(group => deliveries.DecideAsync(partition.Partition, group)));
         }
@@ -118,7 +157,12 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     }
 
     /// <summary>Runs an operation whose records become part of the transaction, and returns its response.</summary>
-    private async ValueTask<OperationReply> EnlistAsync(OperationTable operations, PartitionLoop partition, Enlistment enlistment, CancellationToken cancellationToken)
+    private async ValueTask<OperationReply> EnlistAsync(
+        OperationTable operations,
+        PartitionLoop partition,
+        Enlistment enlistment,
+        CancellationToken cancellationToken
+    )
     {
         OperationCall enlisted = new(partition, enlistment.Operation, cancellationToken) { Transaction = enlistment.Transaction };
         LeaderEpoch leadership = partition.LeadingEpoch;
@@ -142,7 +186,10 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
             case OperationKind.ScheduleMessages or OperationKind.ChangeScheduled:
                 return await operations.HandleAsync(enlisted);
             default:
-                return OperationReply.Refused(ErrorCode.InvalidArgument, $"operation {enlistment.Operation.Kind} cannot be part of a transaction");
+                return OperationReply.Refused(
+                    ErrorCode.InvalidArgument,
+                    $"operation {enlistment.Operation.Kind} cannot be part of a transaction"
+                );
         }
     }
 
@@ -155,7 +202,9 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
         }
 
         Registration fresh = new(transaction, leadership, Now, quota);
-        Registration used = registrations.AddOrUpdate(key, fresh, (_, other) => other.IsOf(transaction, leadership) || other.IsNewerThan(transaction, leadership) ? other : fresh);
+        Registration used = registrations.AddOrUpdate(key, fresh, (_, other) =>
+            other.IsOf(transaction, leadership) || other.IsNewerThan(transaction, leadership) ? other : fresh
+        );
         if (used.IsOf(transaction, leadership) && !ReferenceEquals(used, fresh))
         {
             return used;
@@ -166,16 +215,21 @@ internal sealed class TransactionTable(ITransactionRegistry registry, BrokerEnvi
     }
 
     /// <summary>Reports an open transaction. Never throws; the next sweep retries on failure.</summary>
-    private async Task ReportAsync(TopicPartition partition, Registration registration) => registration.IsReported = await registry.ReportAsync(registration.Transaction, partition);
+    private async Task ReportAsync(TopicPartition partition, Registration registration) =>
+        registration.IsReported = await registry.ReportAsync(registration.Transaction, partition);
 
     /// <summary>Registers the partition with the coordinator. Never throws.</summary>
     private async Task RegisterAsync(PartitionLoop partition, ProducerIdentity transaction, Registration registration)
     {
-        Error error = options.Has(DeliberateBugs.SkipPartitionCheck) ? default : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
+        Error error = options.Has(DeliberateBugs.SkipPartitionCheck)
+            ? default
+            : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
         if (error.Code != ErrorCode.None)
         {
             // the next write registers again
-            registrations.TryRemove(new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration));
+            registrations.TryRemove(
+                new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration)
+            );
         }
 
         registration.End(partition, error);

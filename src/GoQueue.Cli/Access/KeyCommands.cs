@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Google.Protobuf;
 using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
@@ -6,7 +7,6 @@ using GoQueue.Cli.Output;
 using GoQueue.Cli.Plans;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 
 namespace GoQueue.Cli.Access;
 
@@ -20,7 +20,9 @@ internal static class KeyCommands
             new Command("key", "Manage API keys, which authenticate clients when auth.enabled is set."),
             new CommandText(
                 "The server creates the first key and writes it to admin.key in its data directory. A key's secret is shown only once, "
-                + "when the key is created."));
+                    + "when the key is created."
+            )
+        );
         AddCreate(tree, group);
         AddList(tree, group);
         AddRotate(tree, group);
@@ -36,75 +38,92 @@ internal static class KeyCommands
             "--role",
             [],
             "Role to grant: admin, operator, producer, consumer, viewer, or a custom role used in your ACLs. Without a role, only ACLs "
-            + "grant access.",
-            "ROLE");
+                + "grant access.",
+            "ROLE"
+        );
         Option<string?> tenant = OptionOf.Text(
-            "--tenant", "Tenant that the key belongs to (see goqueue tenant). Default: no tenant.", "NAME");
+            "--tenant",
+            "Tenant that the key belongs to (see goqueue tenant). Default: no tenant.",
+            "NAME"
+        );
         Option<string?> certificate = OptionOf.Text(
-            "--certificate", "Create no secret. Client certificates with this common name authenticate as the key.", "NAME");
+            "--certificate",
+            "Create no secret. Client certificates with this common name authenticate as the key.",
+            "NAME"
+        );
         Option<TimeSpan?> lifetime = OptionOf.Duration("--expires-in", "Expire the key after this duration. Default: never.");
         Option<string?> file = OptionOf.Text(
-            "--write", "Write the key to this new file instead of printing it. Only you can read the file.", "FILE");
+            "--write",
+            "Write the key to this new file instead of printing it. Only you can read the file.",
+            "FILE"
+        );
         tree.Add(
             group,
             new Command("create", "Create an API key and print it once.") { user, roles, tenant, certificate, lifetime, file },
             new CommandText(
                 string.Empty,
                 ("goqueue key create billing --role producer", "create a key that can publish to any topic"),
-                ("goqueue key create billing --tenant acme --role producer --certificate billing.acme",
-                    "authenticate that client certificate as user billing of tenant acme"),
-                ("goqueue key create ops --role admin --write ops.key", "create another admin key and write it to a file")),
-            session => session.WithClientAsync(async client =>
-            {
-                session.Exclusive(certificate, file);
-                CreateKeyRequest request = new() { User = session.Get(user) };
-                request.Roles.Add(session.Get(roles) ?? []);
-                if (session.Get(tenant) is { } owner)
+                (
+                    "goqueue key create billing --tenant acme --role producer --certificate billing.acme",
+                    "authenticate that client certificate as user billing of tenant acme"
+                ),
+                ("goqueue key create ops --role admin --write ops.key", "create another admin key and write it to a file")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    request.Tenant = owner;
-                }
+                    session.Exclusive(certificate, file);
+                    CreateKeyRequest request = new() { User = session.Get(user) };
+                    request.Roles.Add(session.Get(roles) ?? []);
+                    if (session.Get(tenant) is { } owner)
+                    {
+                        request.Tenant = owner;
+                    }
 
-                if (session.Get(lifetime) is { } time)
-                {
-                    request.LifetimeMs = (long)time.TotalMilliseconds;
-                }
+                    if (session.Get(lifetime) is { } time)
+                    {
+                        request.LifetimeMs = (long)time.TotalMilliseconds;
+                    }
 
-                if (session.Get(certificate) is { } named)
-                {
-                    request.Certificate = named;
-                    ApiKey key = (await client.Access.CreateKeyAsync(request, session.Cancel)).Key;
-                    session.Notices.Info(
-                        $"certificates with common name {named} now authenticate as user {key.User} of tenant {key.Tenant}; revoke them "
-                        + $"with `goqueue key revoke {key.Id}`");
+                    if (session.Get(certificate) is { } named)
+                    {
+                        request.Certificate = named;
+                        ApiKey key = (await client.Access.CreateKeyAsync(request, session.Cancel)).Key;
+                        session.Notices.Info(
+                            $"certificates with common name {named} now authenticate as user {key.User} of tenant {key.Tenant}; revoke them "
+                                + $"with `goqueue key revoke {key.Id}`"
+                        );
+                        return ExitCode.Ok;
+                    }
+
+                    // Open the file first, so that a failure cannot lose the new key's secret.
+                    using FileStream? target = Open(session.Get(file));
+                    CreateKeyResponse made = await client.Access.CreateKeyAsync(request, session.Cancel);
+                    Show(session, made, made.Key, made.Secret, target);
                     return ExitCode.Ok;
-                }
-
-                // Open the file first, so that a failure cannot lose the new key's secret.
-                using FileStream? target = Open(session.Get(file));
-                CreateKeyResponse made = await client.Access.CreateKeyAsync(request, session.Cancel);
-                Show(session, made, made.Key, made.Secret, target);
-                return ExitCode.Ok;
-            }));
+                })
+        );
     }
 
-    private static void AddList(CommandTree tree, Command group) => tree.Add(
-        group,
-        new Command("list", "List API keys without their secrets."),
-        CommandText.None,
-        session => session.WithClientAsync(async client =>
-        {
-            ListKeysResponse all = await client.Access.ListKeysAsync(session.Cancel);
-            session.Results.Write(new ResultList<ApiKey>(all.Keys)
-                .Column("ID", static key => key.Id)
-                .Column("USER", static key => key.User)
-                .Column("TENANT", static key => key.Tenant)
-                .Column("ROLES", static key => key.Roles.Count == 0 ? "-" : string.Join(',', key.Roles))
-                .Column("CREATED", static key => TimeText(key.CreatedMs))
-                .Column("EXPIRES", static key => key.HasExpiresMs ? TimeText(key.ExpiresMs) : "never")
-                .Column("CERTIFICATE", static key => key.HasCertificate ? key.Certificate : "-")
-                .ToResult(ClusterResult.Document(all)));
-            return ExitCode.Ok;
-        }));
+    private static void AddList(CommandTree tree, Command group) =>
+        tree.Add(group, new Command("list", "List API keys without their secrets."), CommandText.None, session => session.WithClientAsync(
+                async client =>
+                {
+                    ListKeysResponse all = await client.Access.ListKeysAsync(session.Cancel);
+                    session.Results.Write(
+                        new ResultList<ApiKey>(all.Keys)
+                            .Column("ID", static key => key.Id)
+                            .Column("USER", static key => key.User)
+                            .Column("TENANT", static key => key.Tenant)
+                            .Column("ROLES", static key => key.Roles.Count == 0 ? "-" : string.Join(',', key.Roles))
+                            .Column("CREATED", static key => TimeText(key.CreatedMs))
+                            .Column("EXPIRES", static key => key.HasExpiresMs ? TimeText(key.ExpiresMs) : "never")
+                            .Column("CERTIFICATE", static key => key.HasCertificate ? key.Certificate : "-")
+                            .ToResult(ClusterResult.Document(all))
+                    );
+                    return ExitCode.Ok;
+                }
+            ));
 
     private static void AddRotate(CommandTree tree, Command group)
     {
@@ -117,25 +136,29 @@ internal static class KeyCommands
             group,
             command,
             new CommandText(
-                string.Empty, ("goqueue key rotate Ab3dEf9hIj2L --overlap 1h", "give applications one hour to switch to the new key")),
-            session => session.WithClientAsync(async client =>
-            {
-                RotateKeyRequest request = plans.ApplyTo(session, new RotateKeyRequest { Id = session.Get(id) });
-                if (session.Get(overlap) is { } time)
+                string.Empty,
+                ("goqueue key rotate Ab3dEf9hIj2L --overlap 1h", "give applications one hour to switch to the new key")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    request.OverlapMs = (long)time.TotalMilliseconds;
-                }
+                    RotateKeyRequest request = plans.ApplyTo(session, new RotateKeyRequest { Id = session.Get(id) });
+                    if (session.Get(overlap) is { } time)
+                    {
+                        request.OverlapMs = (long)time.TotalMilliseconds;
+                    }
 
-                using FileStream? target = request.DryRun ? null : Open(session.Get(file));
-                RotateKeyResponse made = await client.Access.RotateKeyAsync(request, session.Cancel);
-                if (PlanOptions.Show(session, made))
-                {
+                    using FileStream? target = request.DryRun ? null : Open(session.Get(file));
+                    RotateKeyResponse made = await client.Access.RotateKeyAsync(request, session.Cancel);
+                    if (PlanOptions.Show(session, made))
+                    {
+                        return ExitCode.Ok;
+                    }
+
+                    Show(session, made, made.Key, made.Secret, target);
                     return ExitCode.Ok;
-                }
-
-                Show(session, made, made.Key, made.Secret, target);
-                return ExitCode.Ok;
-            }));
+                })
+        );
     }
 
     private static void AddRevoke(CommandTree tree, Command group)
@@ -144,15 +167,16 @@ internal static class KeyCommands
         Option<bool> force = OptionOf.Flag("--force", "Revoke the key even if it is the last admin key.");
         Command command = new("revoke", "Revoke an API key immediately.") { id, force };
         PlanOptions plans = PlanOptions.Of(command);
-        tree.Add(
-            group,
-            command,
-            CommandText.None,
-            session => session.WithClientAsync(client => plans.RunAsync(
-                session,
-                new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) },
-                (request, cancel) => Removal.RunAsync(client.Access.RevokeKeyAsync(request, cancel), "goqueue key list"),
-                _ => session.Notices.Info($"key {session.Get(id)} revoked"))));
+        tree.Add(group, command, CommandText.None, session =>
+            session.WithClientAsync(client =>
+                plans.RunAsync(
+                    session,
+                    new RevokeKeyRequest { Id = session.Get(id), Force = session.Get(force) },
+                    (request, cancel) => Removal.RunAsync(client.Access.RevokeKeyAsync(request, cancel), "goqueue key list"),
+                    _ => session.Notices.Info($"key {session.Get(id)} revoked")
+                )
+            )
+        );
     }
 
     private static void Show(Session session, IMessage response, ApiKey key, string secret, FileStream? target)
@@ -167,7 +191,8 @@ internal static class KeyCommands
         target.Write(System.Text.Encoding.ASCII.GetBytes(secret + "\n"));
         session.Notices.Info(
             $"key {key.Id} for user {key.User} written to {target.Name}; use it with --key-file or `goqueue context set NAME --key-file "
-            + $"{target.Name}`");
+                + $"{target.Name}`"
+        );
     }
 
     private static FileStream? Open(string? path)

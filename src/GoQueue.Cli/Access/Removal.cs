@@ -19,7 +19,10 @@ internal static class Removal
         catch (GoQueueException refused) when (refused.Code == ErrorCode.PreconditionFailed)
         {
             throw CommandFailure.Refused(
-                refused.Detail, $"check the existing entries with `{list}`; use --force to remove the last admin's access", refused);
+                refused.Detail,
+                $"check the existing entries with `{list}`; use --force to remove the last admin's access",
+                refused
+            );
         }
     }
 }

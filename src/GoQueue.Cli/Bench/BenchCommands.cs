@@ -13,8 +13,10 @@ internal static class BenchCommands
             new Command("bench", "Benchmark publishing, consuming, end-to-end latency and queues."),
             new CommandText(
                 "Every result includes its test conditions: acks, flush mode, sizes, clients and hardware. With --probe, it also includes "
-                + "the fsync rate of the disk. Compare results only under equal conditions. A client and a broker on the same machine "
-                + "compete for its CPUs."));
+                    + "the fsync rate of the disk. Compare results only under equal conditions. A client and a broker on the same machine "
+                    + "compete for its CPUs."
+            )
+        );
         BenchProduceCommand.AddTo(tree, group);
         BenchConsumeCommand.AddTo(tree, group);
         BenchLatencyCommand.AddTo(tree, group);

@@ -13,7 +13,13 @@ internal sealed class BenchLatencyCommand
 
     private readonly BenchOptions options = new();
     private readonly Option<long?> consumers = OptionOf.Whole(
-        "--consumers", [], "Number of consumers, each with a share of the partitions. Default: 1.", "COUNT", 1, 1024);
+        "--consumers",
+        [],
+        "Number of consumers, each with a share of the partitions. Default: 1.",
+        "COUNT",
+        1,
+        1024
+    );
 
     public static void AddTo(CommandTree tree, Command group)
     {
@@ -32,9 +38,11 @@ internal sealed class BenchLatencyCommand
             command,
             new CommandText(
                 "By default, the benchmark sends 1,000 messages per second for 10 s with --linger 0. Latency is measured from the "
-                + "scheduled send time of each message. The producer and the consumers run in this process and share one clock.",
-                ("goqueue bench latency --rate 10000 --duration 30s", "measure end-to-end latency at 10,000 messages per second")),
-            session => session.WithClientAsync(client => latency.RunAsync(session, client)));
+                    + "scheduled send time of each message. The producer and the consumers run in this process and share one clock.",
+                ("goqueue bench latency --rate 10000 --duration 30s", "measure end-to-end latency at 10,000 messages per second")
+            ),
+            session => session.WithClientAsync(client => latency.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
@@ -49,7 +57,15 @@ internal sealed class BenchLatencyCommand
             ends[partition.Index] = (await client.Admin.GetOffsetsAsync(topic.Name, partition.Index, null, session.Cancel)).HighWatermark;
         }
 
-        await using ReaderGroup readers = new(session, (int)(session.Get(consumers) ?? 1), copies: 1, topic, StartPosition.Earliest, ends, stopAtEnd: false);
+        await using ReaderGroup readers = new(
+            session,
+            (int)(session.Get(consumers) ?? 1),
+            copies: 1,
+            topic,
+            StartPosition.Earliest,
+            ends,
+            stopAtEnd: false
+        );
         await using LoadGenerator load = new(session, plan, producerOptions);
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(session.Cancel);
         load.Schedule();
@@ -60,7 +76,13 @@ internal sealed class BenchLatencyCommand
 
         Task reading = readers.RunAsync(enough.Token);
         await ProgressDisplay.RunAsync(
-            session, "read", plan.Messages, quiet: false, () => readers.Messages, () => load.RunAsync(() => Begin(meter), session.Cancel));
+            session,
+            "read",
+            plan.Messages,
+            quiet: false,
+            () => readers.Messages,
+            () => load.RunAsync(() => Begin(meter), session.Cancel)
+        );
         await Task.WhenAny(readers.ReachAsync(load.Acknowledged, session.Cancel), reading);
         meter.Stop();
         await enough.CancelAsync();
@@ -75,7 +97,14 @@ internal sealed class BenchLatencyCommand
     }
 
     private async Task<ExitCode> ReportAsync(
-        Session session, BenchTopic topic, LoadPlan plan, ProducerOptions producerOptions, LoadGenerator load, ReaderGroup readers, ResourceMeter meter)
+        Session session,
+        BenchTopic topic,
+        LoadPlan plan,
+        ProducerOptions producerOptions,
+        LoadGenerator load,
+        ReaderGroup readers,
+        ResourceMeter meter
+    )
     {
         FlushProbe? probe = await options.ProbeAsync(session);
         LatencyHistogram endToEnd = new();
@@ -91,7 +120,10 @@ internal sealed class BenchLatencyCommand
         }
 
         BenchReport report = new();
-        report.Add("result").Number("messages", endToEnd.Count, 0).Number("errors", load.Recorders.Sum(recorder => recorder.Tally.Failed), 0);
+        report
+            .Add("result")
+            .Number("messages", endToEnd.Count, 0)
+            .Number("errors", load.Recorders.Sum(recorder => recorder.Tally.Failed), 0);
         report.Latency("endToEndMs", endToEnd).Latency("acknowledgedMs", acknowledged);
         bool complete = readers.AddVerification(report, load.Acknowledged);
         meter.AddTo(report, endToEnd.Count);
@@ -103,12 +135,17 @@ internal sealed class BenchLatencyCommand
         }
 
         GoQueueException? error = load.Recorders.Select(recorder => recorder.Tally.FirstError).FirstOrDefault(first => first is not null);
-        return error is null && complete ? ExitCode.Ok : throw (error is null
-            ? new CommandFailure(
-                ExitCode.PartlyDone,
-                $"verification failed: read {readers.Messages} of {load.Acknowledged} messages; messages are missing, duplicated or out of "
-                + $"order",
-                "see `verification` above")
-            : FailureTranslation.OfServer(error, session.Server));
+        return error is null && complete
+            ? ExitCode.Ok
+            : throw (
+                error is null
+                    ? new CommandFailure(
+                        ExitCode.PartlyDone,
+                        $"verification failed: read {readers.Messages} of {load.Acknowledged} messages; messages are missing, duplicated or out of "
+                            + $"order",
+                        "see `verification` above"
+                    )
+                    : FailureTranslation.OfServer(error, session.Server)
+            );
     }
 }

@@ -29,7 +29,11 @@ internal sealed class BenchPrioritiesCommand
     {
         BenchPrioritiesCommand priorities = new();
         Command command = new("priorities", "Measure each priority's share of the deliveries to a consumer group.");
-        foreach (Option option in priorities.options.OfTopic.Concat([priorities.options.Messages, priorities.options.Size]).Concat(priorities.options.OfMachine))
+        foreach (
+            Option option in priorities
+                .options.OfTopic.Concat([priorities.options.Messages, priorities.options.Size])
+                .Concat(priorities.options.OfMachine)
+        )
         {
             command.Options.Add(option);
         }
@@ -39,9 +43,11 @@ internal sealed class BenchPrioritiesCommand
             command,
             new CommandText(
                 "The benchmark publishes the same number of messages for each priority. One worker then consumes until most messages of "
-                + "one priority are delivered. The shares should match the weights 50, 25, 15, 7 and 3.",
-                ("goqueue bench priorities --messages 1000000", "use 200,000 messages per priority")),
-            session => session.WithClientAsync(client => priorities.RunAsync(session, client)));
+                    + "one priority are delivered. The shares should match the weights 50, 25, 15, 7 and 3.",
+                ("goqueue bench priorities --messages 1000000", "use 200,000 messages per priority")
+            ),
+            session => session.WithClientAsync(client => priorities.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
@@ -54,12 +60,25 @@ internal sealed class BenchPrioritiesCommand
         string name = $"bench-{Guid.NewGuid():N}";
         meter.Start();
         long began = Stopwatch.GetTimestamp();
-        await using (GoQueueGroupConsumer consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = name, Topics = [topic.Name], Start = StartPosition.Earliest }))
+        await using (
+            GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = name,
+                    Topics = [topic.Name],
+                    Start = StartPosition.Earliest,
+                }
+            )
+        )
         {
             await foreach (GroupMessage message in consumer.ReadAsync(session.Cancel))
             {
                 message.Ack();
-                if (StampedPayload.TryRead(message.Value, out StampedPayload stamp) && stamp.Producer is >= 0 and < Lanes && ++taken[stamp.Producer] >= perLane * Measured)
+                if (
+                    StampedPayload.TryRead(message.Value, out StampedPayload stamp)
+                    && stamp.Producer is >= 0 and < Lanes
+                    && ++taken[stamp.Producer] >= perLane * Measured
+                )
                 {
                     break;
                 }
@@ -73,7 +92,11 @@ internal sealed class BenchPrioritiesCommand
         long all = taken.Sum();
         double[] shares = [.. taken.Select(count => 100.0 * count / all)];
         BenchReport report = new();
-        report.Add("result").Number("messages", all, 0).Number("seconds", seconds, 3).Number("messagesPerSecond", all / seconds, 0)
+        report
+            .Add("result")
+            .Number("messages", all, 0)
+            .Number("seconds", seconds, 3)
+            .Number("messagesPerSecond", all / seconds, 0)
             .Number("largestDeviation", shares.Select(static (share, lane) => Math.Abs(share - DefaultWeights[lane])).Max(), 2);
         BenchReport.Section percent = report.Add("sharesPercent");
         for (int lane = 0; lane < Lanes; lane++)
@@ -82,7 +105,8 @@ internal sealed class BenchPrioritiesCommand
         }
 
         meter.AddTo(report, all);
-        report.Add("conditions")
+        report
+            .Add("conditions")
             .Text("server", session.Server.ToString())
             .Text("topic", topic.Name)
             .Number("messagesPerPriority", perLane, 0)
@@ -99,26 +123,44 @@ internal sealed class BenchPrioritiesCommand
         long stored = 0;
         GoQueueException? failure = null;
         byte[] value = StampedPayload.NewValue(options.SizeOf(session), seed: 1);
-        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions
-        {
-            KeepOrderAcrossPriorities = false,
-            OnDelivery = (in BatchDelivery delivery) =>
+        await using GoQueueProducer producer = client.CreateProducer(
+            new ProducerOptions
             {
-                failure ??= delivery.Error;
-                Interlocked.Add(ref stored, delivery.Error is null ? delivery.Count : 0);
-            },
-        });
-        await ProgressDisplay.RunAsync(session, "written", perLane * Lanes, quiet: false, () => Interlocked.Read(ref stored), async () =>
-        {
-            for (long n = 0; n < perLane * Lanes; n++)
-            {
-                int lane = (int)(n % Lanes);
-                new StampedPayload(lane, n / Lanes, 0).WriteTo(value);
-                await producer.EnqueueAsync(topic.Name, new ProducerMessage(null, value) { Priority = PriorityText.All[lane].Value, Partition = (int)(n / Lanes % topic.Partitions) }, 0, session.Cancel);
+                KeepOrderAcrossPriorities = false,
+                OnDelivery = (in BatchDelivery delivery) =>
+                {
+                    failure ??= delivery.Error;
+                    Interlocked.Add(ref stored, delivery.Error is null ? delivery.Count : 0);
+                },
             }
+        );
+        await ProgressDisplay.RunAsync(
+            session,
+            "written",
+            perLane * Lanes,
+            quiet: false,
+            () => Interlocked.Read(ref stored),
+            async () =>
+            {
+                for (long n = 0; n < perLane * Lanes; n++)
+                {
+                    int lane = (int)(n % Lanes);
+                    new StampedPayload(lane, n / Lanes, 0).WriteTo(value);
+                    await producer.EnqueueAsync(
+                        topic.Name,
+                        new ProducerMessage(null, value)
+                        {
+                            Priority = PriorityText.All[lane].Value,
+                            Partition = (int)(n / Lanes % topic.Partitions),
+                        },
+                        0,
+                        session.Cancel
+                    );
+                }
 
-            await producer.FlushAsync(session.Cancel);
-        });
+                await producer.FlushAsync(session.Cancel);
+            }
+        );
         if (failure is not null)
         {
             throw failure;

@@ -27,12 +27,16 @@ internal sealed class BenchProduceCommand
             command,
             new CommandText(
                 "Without --rate, messages are sent as fast as the client's buffer accepts them, and latency is mostly time spent in that "
-                + "buffer. With --rate, the load is open loop: each message has a scheduled send time, and its latency is measured from "
-                + "that time.",
+                    + "buffer. With --rate, the load is open loop: each message has a scheduled send time, and its latency is measured from "
+                    + "that time.",
                 ("goqueue bench produce --duration 30s --producers 2", "measure maximum throughput"),
-                ("goqueue bench produce --rate 100000 --duration 30s --linger 1ms --probe ./goqueue-data -o json",
-                    "measure latency at 100,000 messages per second, and the fsync rate of the disk")),
-            session => session.WithClientAsync(client => produce.RunAsync(session, client)));
+                (
+                    "goqueue bench produce --rate 100000 --duration 30s --linger 1ms --probe ./goqueue-data -o json",
+                    "measure latency at 100,000 messages per second, and the fsync rate of the disk"
+                )
+            ),
+            session => session.WithClientAsync(client => produce.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
@@ -43,7 +47,13 @@ internal sealed class BenchProduceCommand
         ResourceMeter meter = new((int?)session.Get(options.ServerProcess));
         await using LoadGenerator load = new(session, plan, producerOptions);
         await ProgressDisplay.RunAsync(
-            session, "acknowledged", plan.Messages, quiet: false, () => load.Acknowledged, () => load.RunAsync(() => Begin(meter), session.Cancel));
+            session,
+            "acknowledged",
+            plan.Messages,
+            quiet: false,
+            () => load.Acknowledged,
+            () => load.RunAsync(() => Begin(meter), session.Cancel)
+        );
         meter.Stop();
 
         FlushProbe? probe = await options.ProbeAsync(session);
@@ -59,7 +69,14 @@ internal sealed class BenchProduceCommand
     }
 
     private BenchReport Report(
-        Session session, BenchTopic topic, LoadPlan plan, ProducerOptions producerOptions, LoadGenerator load, ResourceMeter meter, FlushProbe? probe)
+        Session session,
+        BenchTopic topic,
+        LoadPlan plan,
+        ProducerOptions producerOptions,
+        LoadGenerator load,
+        ResourceMeter meter,
+        FlushProbe? probe
+    )
     {
         LatencyHistogram latency = new();
         foreach (AckRecorder recorder in load.Recorders)
@@ -70,7 +87,8 @@ internal sealed class BenchProduceCommand
         double seconds = Math.Max(0, load.Recorders.Max(recorder => recorder.LastTicks) - load.MeasureFrom) / (double)Stopwatch.Frequency;
         double rate = latency.Count / Math.Max(1e-9, seconds);
         BenchReport report = new();
-        report.Add("result")
+        report
+            .Add("result")
             .Number("messages", latency.Count, 0)
             .Number("seconds", seconds, 3)
             .Number("messagesPerSecond", rate, 0)
@@ -80,7 +98,10 @@ internal sealed class BenchProduceCommand
         report.Latency("latencyMs", latency);
         meter.AddTo(report, latency.Count);
         (int replicas, bool flushed) = load.Recorders[0].Durability;
-        BenchConditions.Add(report, session, topic, plan, producerOptions).Number("replicas", replicas, 0).Flag("flushedBeforeAck", flushed);
+        BenchConditions
+            .Add(report, session, topic, plan, producerOptions)
+            .Number("replicas", replicas, 0)
+            .Flag("flushedBeforeAck", flushed);
         return report.Machine(MachineFacts.Read()).Probe(probe);
     }
 

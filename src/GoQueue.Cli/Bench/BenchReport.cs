@@ -34,7 +34,11 @@ internal sealed class BenchReport
 
     public BenchReport Machine(MachineFacts facts)
     {
-        Add("machine").Number("cores", facts.Cores, 0).Text("processor", facts.Processor).Text("kernel", facts.Kernel).Text("runtime", facts.Runtime)
+        Add("machine")
+            .Number("cores", facts.Cores, 0)
+            .Text("processor", facts.Processor)
+            .Text("kernel", facts.Kernel)
+            .Text("runtime", facts.Runtime)
             .Text("memory", ByteSizeText.Approximate(facts.MemoryBytes));
         return this;
     }
@@ -43,8 +47,12 @@ internal sealed class BenchReport
     {
         if (probe is not null)
         {
-            Add("flushProbe").Number("flushes", probe.Flushes, 0).Number("flushesPerSecond", probe.FlushesPerSecond, 0)
-                .Number("p50Ms", probe.P50Millis, 3).Number("p99Ms", probe.P99Millis, 3).Number("maxMs", probe.MaxMillis, 3);
+            Add("flushProbe")
+                .Number("flushes", probe.Flushes, 0)
+                .Number("flushesPerSecond", probe.FlushesPerSecond, 0)
+                .Number("p50Ms", probe.P50Millis, 3)
+                .Number("p99Ms", probe.P99Millis, 3)
+                .Number("maxMs", probe.MaxMillis, 3);
         }
 
         return this;
@@ -79,9 +87,15 @@ internal sealed class BenchReport
         public Section Number(string name, double value, int decimals)
         {
             double rounded = Math.Round(value, decimals);
-            Facts.Add(double.IsFinite(value)
-                ? (name, decimals == 0 ? JsonValue.Create((long)rounded) : JsonValue.Create(rounded), rounded.ToString("N" + decimals, CultureInfo.InvariantCulture))
-                : (name, null, "-"));
+            Facts.Add(
+                double.IsFinite(value)
+                    ? (
+                        name,
+                        decimals == 0 ? JsonValue.Create((long)rounded) : JsonValue.Create(rounded),
+                        rounded.ToString("N" + decimals, CultureInfo.InvariantCulture)
+                    )
+                    : (name, null, "-")
+            );
             return this;
         }
 

@@ -34,7 +34,14 @@ internal sealed class BenchTopic : IAsyncDisposable
     /// <param name="partitions">Partitions of a created topic.</param>
     /// <param name="configuration">Settings of a created topic.</param>
     /// <param name="keep">Whether to keep a temporary topic.</param>
-    public static async Task<BenchTopic> OpenAsync(Session session, GoQueueClient client, string? named, int partitions, TopicConfiguration configuration, bool keep)
+    public static async Task<BenchTopic> OpenAsync(
+        Session session,
+        GoQueueClient client,
+        string? named,
+        int partitions,
+        TopicConfiguration configuration,
+        bool keep
+    )
     {
         if (named is not null)
         {
@@ -48,7 +55,8 @@ internal sealed class BenchTopic : IAsyncDisposable
             }
         }
 
-        string name = named ?? string.Create(CultureInfo.InvariantCulture, $"bench-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}-{Environment.ProcessId}");
+        string name = named
+            ?? string.Create(CultureInfo.InvariantCulture, $"bench-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}-{Environment.ProcessId}");
         TopicDescription created = await client.Admin.CreateTopicAsync(name, partitions, configuration, session.Cancel);
         return new BenchTopic(session, client, created, deleteAtEnd: named is null && !keep);
     }

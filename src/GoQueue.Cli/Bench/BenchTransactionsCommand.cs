@@ -20,13 +20,21 @@ internal sealed class BenchTransactionsCommand
         "Number of messages per transaction, spread over the partitions. Default: 10.",
         "COUNT",
         1,
-        10_000);
+        10_000
+    );
     private readonly Option<long?> clients = OptionOf.Whole(
-        "--producers", [], "Number of producers, each with its own connection and transactional ID. Default: 32.", "COUNT", 1, 1024);
+        "--producers",
+        [],
+        "Number of producers, each with its own connection and transactional ID. Default: 32.",
+        "COUNT",
+        1,
+        1024
+    );
 
     private readonly Option<bool> compare = OptionOf.Flag(
         "--compare",
-        "Also publish without transactions for half the duration before and after the run, and compare committed with uncommitted reads.");
+        "Also publish without transactions for half the duration before and after the run, and compare committed with uncommitted reads."
+    );
 
     private long committed;
     private long published;
@@ -37,9 +45,15 @@ internal sealed class BenchTransactionsCommand
         BenchTransactionsCommand transactions = new();
         Command command = new("transactions", "Measure transaction throughput and commit latency.")
         {
-            transactions.batch, transactions.clients, transactions.compare,
+            transactions.batch,
+            transactions.clients,
+            transactions.compare,
         };
-        foreach (Option option in transactions.options.OfTopic.Concat([transactions.options.Duration, transactions.options.WarmUp, transactions.options.Size]).Concat(transactions.options.OfMachine))
+        foreach (
+            Option option in transactions
+                .options.OfTopic.Concat([transactions.options.Duration, transactions.options.WarmUp, transactions.options.Size])
+                .Concat(transactions.options.OfMachine)
+        )
         {
             command.Options.Add(option);
         }
@@ -49,11 +63,15 @@ internal sealed class BenchTransactionsCommand
             command,
             new CommandText(
                 "Each producer repeatedly begins a transaction, publishes its messages in one request and commits. Finally, the benchmark "
-                + "reads the topic and verifies the number of committed messages.",
+                    + "reads the topic and verifies the number of committed messages.",
                 ("goqueue bench transactions --duration 30s", "run 32 producers with 10 messages per transaction over 3 partitions"),
-                ("goqueue bench transactions --producers 4 --messages-per-transaction 1000 --compare",
-                    "compare large transactions with non-transactional publishing and reading")),
-            session => session.WithClientAsync(client => transactions.RunAsync(session, client)));
+                (
+                    "goqueue bench transactions --producers 4 --messages-per-transaction 1000 --compare",
+                    "compare large transactions with non-transactional publishing and reading"
+                )
+            ),
+            session => session.WithClientAsync(client => transactions.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
@@ -67,7 +85,16 @@ internal sealed class BenchTransactionsCommand
         string run = Guid.NewGuid().ToString("N")[..12];
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(session.Cancel);
         double before = session.Get(compare) ? await PublishAsync(session, topic, perTransaction, commits.Length, duration / 2) : 0;
-        Task[] working = [.. commits.Select((histogram, i) => Task.Run(() => WorkAsync(session, topic, $"bench-{run}-{i}", perTransaction, histogram, enough.Token), CancellationToken.None))];
+        Task[] working =
+        [
+            .. commits.Select(
+                (histogram, i) =>
+                    Task.Run(
+                        () => WorkAsync(session, topic, $"bench-{run}-{i}", perTransaction, histogram, enough.Token),
+                        CancellationToken.None
+                    )
+            ),
+        ];
         await Task.Delay(warmUp, session.Cancel);
         long first = Interlocked.Read(ref committed);
         long began = Stopwatch.GetTimestamp();
@@ -80,14 +107,17 @@ internal sealed class BenchTransactionsCommand
         await enough.CancelAsync();
         await Task.WhenAll(working);
 
-        double? plain = session.Get(compare) ? (before + await PublishAsync(session, topic, perTransaction, commits.Length, duration / 2)) / 2 : null;
+        double? plain = session.Get(compare)
+            ? (before + await PublishAsync(session, topic, perTransaction, commits.Length, duration / 2)) / 2
+            : null;
         long expected = Interlocked.Read(ref committed) * perTransaction + published;
         long stored = await CountAsync(client, topic, session.Cancel);
         LatencyHistogram all = new();
         Array.ForEach(commits, all.Add);
         FlushProbe? probe = await options.ProbeAsync(session);
         BenchReport report = new();
-        report.Add("result")
+        report
+            .Add("result")
             .Number("transactions", measured, 0)
             .Number("seconds", seconds, 3)
             .Number("transactionsPerSecond", measured / seconds, 0)
@@ -96,15 +126,23 @@ internal sealed class BenchTransactionsCommand
         if (plain is { } perSecond)
         {
             double uncommitted = await ReadAsync(client, topic, Isolation.Uncommitted, session.Cancel);
-            report.Add("withoutTransactions").Number("messagesPerSecond", perSecond, 0).Number("transactionalPercent", 100 * measured * perTransaction / seconds / perSecond, 1);
+            report
+                .Add("withoutTransactions")
+                .Number("messagesPerSecond", perSecond, 0)
+                .Number("transactionalPercent", 100 * measured * perTransaction / seconds / perSecond, 1);
             double read = await ReadAsync(client, topic, Isolation.Committed, session.Cancel);
             uncommitted = (uncommitted + await ReadAsync(client, topic, Isolation.Uncommitted, session.Cancel)) / 2;
-            report.Add("reading").Number("committedPerSecond", read, 0).Number("uncommittedPerSecond", uncommitted, 0).Number("committedPercent", 100 * read / uncommitted, 1);
+            report
+                .Add("reading")
+                .Number("committedPerSecond", read, 0)
+                .Number("uncommittedPerSecond", uncommitted, 0)
+                .Number("committedPercent", 100 * read / uncommitted, 1);
         }
 
         report.Add("verification").Flag("complete", stored == expected).Number("expected", expected, 0).Number("read", stored, 0);
         meter.AddTo(report, measured * perTransaction);
-        report.Add("conditions")
+        report
+            .Add("conditions")
             .Text("server", session.Server.ToString())
             .Number("producers", commits.Length, 0)
             .Number("messagesPerTransaction", perTransaction, 0)
@@ -114,18 +152,33 @@ internal sealed class BenchTransactionsCommand
             .Text("warmUp", DurationText.Format(warmUp))
             .Text("client", VersionCommand.Number);
         session.Results.Write(report.Machine(MachineFacts.Read()).Probe(probe).ToResult());
-        return session.Interruption.Happened ? ExitCode.Interrupted : stored == expected ? ExitCode.Ok : ExitCode.PartlyDone;
+        return session.Interruption.Happened ? ExitCode.Interrupted
+            : stored == expected ? ExitCode.Ok
+            : ExitCode.PartlyDone;
     }
 
     /// <summary>Runs transactions until cancelled, and finishes the current one before returning.</summary>
-    private async Task WorkAsync(Session session, BenchTopic topic, string id, int perTransaction, LatencyHistogram commits, CancellationToken enough)
+    private async Task WorkAsync(
+        Session session,
+        BenchTopic topic,
+        string id,
+        int perTransaction,
+        LatencyHistogram commits,
+        CancellationToken enough
+    )
     {
         await using GoQueueClient client = Connection.Open(session);
         byte[] value = new byte[options.SizeOf(session)];
-        ProducerMessage[] messages = [.. Enumerable.Range(0, perTransaction).Select(i => new ProducerMessage(BitConverter.GetBytes(i * 7919), value))];
+        ProducerMessage[] messages =
+        [
+            .. Enumerable.Range(0, perTransaction).Select(i => new ProducerMessage(BitConverter.GetBytes(i * 7919), value)),
+        ];
         while (!enough.IsCancellationRequested)
         {
-            await using GoQueueTransaction transaction = await client.Transactions.BeginAsync(id, cancellationToken: CancellationToken.None);
+            await using GoQueueTransaction transaction = await client.Transactions.BeginAsync(
+                id,
+                cancellationToken: CancellationToken.None
+            );
             await transaction.PublishAsync(topic.Name, messages, CancellationToken.None);
             long began = Stopwatch.GetTimestamp();
             await transaction.CommitAsync(CancellationToken.None);
@@ -142,29 +195,48 @@ internal sealed class BenchTransactionsCommand
     {
         long began = Stopwatch.GetTimestamp();
         long already = published;
-        await Task.WhenAll(Enumerable.Range(0, producers).Select(_ => Task.Run(async () =>
-        {
-            await using GoQueueClient client = Connection.Open(session);
-            await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero });
-            byte[] value = new byte[options.SizeOf(session)];
-            while (Stopwatch.GetElapsedTime(began) < duration)
-            {
-                for (int i = 0; i < together; i++)
-                {
-                    await producer.EnqueueAsync(topic.Name, new ProducerMessage(BitConverter.GetBytes(i * 7919), value), 0, CancellationToken.None);
-                }
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, producers)
+                .Select(_ =>
+                    Task.Run(async () =>
+                    {
+                        await using GoQueueClient client = Connection.Open(session);
+                        await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero });
+                        byte[] value = new byte[options.SizeOf(session)];
+                        while (Stopwatch.GetElapsedTime(began) < duration)
+                        {
+                            for (int i = 0; i < together; i++)
+                            {
+                                await producer.EnqueueAsync(
+                                    topic.Name,
+                                    new ProducerMessage(BitConverter.GetBytes(i * 7919), value),
+                                    0,
+                                    CancellationToken.None
+                                );
+                            }
 
-                await producer.FlushAsync(CancellationToken.None);
-                Interlocked.Add(ref published, together);
-            }
-        })));
+                            await producer.FlushAsync(CancellationToken.None);
+                            Interlocked.Add(ref published, together);
+                        }
+                    })
+                )
+        );
         return (published - already) / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
     /// <summary>Reads the whole topic and returns messages per second.</summary>
     private static async Task<double> ReadAsync(GoQueueClient client, BenchTopic topic, Isolation isolation, CancellationToken cancel)
     {
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic.Name, Start = StartPosition.Earliest, StopAtEnd = true, Isolation = isolation });
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic.Name,
+                Start = StartPosition.Earliest,
+                StopAtEnd = true,
+                Isolation = isolation,
+            }
+        );
         long began = Stopwatch.GetTimestamp();
         long count = 0;
         await foreach (MessageBatch batch in consumer.ReadBatchesAsync(cancel))
@@ -189,7 +261,14 @@ internal sealed class BenchTransactionsCommand
     /// <summary>Counts the messages visible to a read-committed consumer.</summary>
     private static async Task<long> CountAsync(GoQueueClient client, BenchTopic topic, CancellationToken cancel)
     {
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic.Name, Start = StartPosition.Earliest, StopAtEnd = true });
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic.Name,
+                Start = StartPosition.Earliest,
+                StopAtEnd = true,
+            }
+        );
         long count = 0;
         await foreach (ConsumedMessage _ in consumer.ReadAsync(cancel))
         {

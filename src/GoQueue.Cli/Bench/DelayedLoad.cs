@@ -22,12 +22,17 @@ internal sealed class DelayedLoad(long messages, int perCall, DateTimeOffset fir
         return [.. Enumerable.Range(0, perCall).Select(i => (new ProducerMessage(null, values.AsMemory(i * size, size)), first))];
     }
 
-    public ArraySegment<(ProducerMessage Message, DateTimeOffset DeliverAt)> Fill((ProducerMessage Message, DateTimeOffset DeliverAt)[] call, long number)
+    public ArraySegment<(ProducerMessage Message, DateTimeOffset DeliverAt)> Fill(
+        (ProducerMessage Message, DateTimeOffset DeliverAt)[] call,
+        long number
+    )
     {
         int count = 0;
         for (long n = number; n < messages; n += Calls, count++)
         {
-            DateTimeOffset dueAt = DateTimeOffset.FromUnixTimeMilliseconds(first.ToUnixTimeMilliseconds() + (long)(n / duePerSecond * 1000));
+            DateTimeOffset dueAt = DateTimeOffset.FromUnixTimeMilliseconds(
+                first.ToUnixTimeMilliseconds() + (long)(n / duePerSecond * 1000)
+            );
             new StampedPayload(0, n, dueAt.Ticks).WriteTo(MemoryMarshal.AsMemory(call[count].Message.Value!.Value).Span);
             call[count].DeliverAt = dueAt;
         }

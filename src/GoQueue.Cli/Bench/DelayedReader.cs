@@ -24,7 +24,14 @@ internal sealed class DelayedReader : IAsyncDisposable
     public DelayedReader(Session session, BenchTopic topic, IReadOnlyDictionary<int, long> offsets)
     {
         client = Connection.Open(session);
-        consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic.Name, Start = StartPosition.Earliest, StartOffsets = offsets });
+        consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic.Name,
+                Start = StartPosition.Earliest,
+                StartOffsets = offsets,
+            }
+        );
     }
 
     public long Distinct => check.Distinct;
@@ -58,7 +65,11 @@ internal sealed class DelayedReader : IAsyncDisposable
     public async Task ReachAsync(long wanted, DateTimeOffset firstDue, CancellationToken cancel)
     {
         long seen = -1;
-        for (long since = Stopwatch.GetTimestamp(); Distinct < wanted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < IdleTimeout;)
+        for (
+            long since = Stopwatch.GetTimestamp();
+            Distinct < wanted && !cancel.IsCancellationRequested && Stopwatch.GetElapsedTime(since) < IdleTimeout;
+
+        )
         {
             if (Distinct != seen || DateTimeOffset.UtcNow < firstDue)
             {
@@ -74,7 +85,13 @@ internal sealed class DelayedReader : IAsyncDisposable
     {
         report.Latency("latenessMs", lateness);
         bool isComplete = Distinct == expected && check.Repeated == 0 && early == 0;
-        report.Add("verification").Flag("complete", isComplete).Number("expected", expected, 0).Number("received", Distinct, 0).Number("again", check.Repeated, 0).Number("early", early, 0);
+        report
+            .Add("verification")
+            .Flag("complete", isComplete)
+            .Number("expected", expected, 0)
+            .Number("received", Distinct, 0)
+            .Number("again", check.Repeated, 0)
+            .Number("early", early, 0);
         return isComplete;
     }
 

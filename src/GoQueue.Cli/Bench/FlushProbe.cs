@@ -31,7 +31,8 @@ internal sealed record FlushProbe(long Flushes, double P50Millis, double P99Mill
             throw CommandFailure.Refused(
                 $"the fsync probe cannot write to {folder}: {e.Message}",
                 "specify a directory on the broker's disk with --probe DIR, or omit --probe",
-                e);
+                e
+            );
         }
     }
 
@@ -61,6 +62,7 @@ internal sealed record FlushProbe(long Flushes, double P50Millis, double P99Mill
             histogram.PercentileNanos(50) / 1e6,
             histogram.PercentileNanos(99) / 1e6,
             histogram.MaxNanos / 1e6,
-            histogram.Count / seconds);
+            histogram.Count / seconds
+        );
     }
 }

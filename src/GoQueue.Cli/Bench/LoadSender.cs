@@ -183,15 +183,21 @@ internal sealed class LoadSender
     {
         long sequence = sequences[partition]++;
         new StampedPayload(number, sequence, due).WriteTo(value);
-        return new ProducerMessage { Value = value, Partition = partition, MessageId = plan.HasIds ? IdOf(partition, sequence) : null };
+        return new ProducerMessage
+        {
+            Value = value,
+            Partition = partition,
+            MessageId = plan.HasIds ? IdOf(partition, sequence) : null,
+        };
     }
 
-    private string IdOf(int partition, long sequence) => string.Create(idsOf[partition].Length + IdDigits, (Start: idsOf[partition], Sequence: sequence), static (text, id) =>
-    {
-        id.Start.CopyTo(text);
-        for (int digit = 0; digit < IdDigits; digit++)
+    private string IdOf(int partition, long sequence) =>
+        string.Create(idsOf[partition].Length + IdDigits, (Start: idsOf[partition], Sequence: sequence), static (text, id) =>
         {
-            text[^(digit + 1)] = "0123456789abcdef"[(int)(id.Sequence >> (4 * digit)) & 15];
-        }
-    });
+            id.Start.CopyTo(text);
+            for (int digit = 0; digit < IdDigits; digit++)
+            {
+                text[^(digit + 1)] = "0123456789abcdef"[(int)(id.Sequence >> (4 * digit)) & 15];
+            }
+        });
 }

@@ -11,7 +11,15 @@ internal readonly record struct MachineTime(long Idle, long Total)
         try
         {
             // cpu  user nice system idle iowait irq softirq steal guest guest_nice; the guests' are in the first two
-            long[] ticks = [.. File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8).Select(static field => long.Parse(field, CultureInfo.InvariantCulture))];
+            long[] ticks =
+            [
+                .. File.ReadLines("/proc/stat")
+                    .First()
+                    .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                    .Skip(1)
+                    .Take(8)
+                    .Select(static field => long.Parse(field, CultureInfo.InvariantCulture)),
+            ];
             return new MachineTime(ticks[3] + ticks[4], ticks.Sum());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -32,7 +32,8 @@ internal sealed class OpenLoopPacer
     /// <summary>
     /// How long from now until message <paramref name="number"/> is due, in whole milliseconds; zero or less when it is late.
     /// </summary>
-    public TimeSpan TimeUntil(long number) => TimeSpan.FromMilliseconds(Math.Floor((DueAt(number) - Stopwatch.GetTimestamp()) * 1000.0 / Stopwatch.Frequency));
+    public TimeSpan TimeUntil(long number) =>
+        TimeSpan.FromMilliseconds(Math.Floor((DueAt(number) - Stopwatch.GetTimestamp()) * 1000.0 / Stopwatch.Frequency));
 
     /// <summary>
     /// Blocks a dedicated thread until <paramref name="ticks"/> or up to about 0.2 ms later. Never spins: the broker may share the core.

@@ -22,22 +22,37 @@ internal sealed class ReaderGroup : IAsyncDisposable
     /// <param name="offsets">Per-partition start offsets that override <paramref name="start"/>.</param>
     /// <param name="stopAtEnd">Whether a reader ends at the end of the topic.</param>
     /// <param name="rack">The rack whose replicas serve the reads; null reads from the leaders.</param>
-    public ReaderGroup(Session session, int readers, int copies, BenchTopic topic, StartPosition start, IReadOnlyDictionary<int, long>? offsets, bool stopAtEnd, string? rack = null)
+    public ReaderGroup(
+        Session session,
+        int readers,
+        int copies,
+        BenchTopic topic,
+        StartPosition start,
+        IReadOnlyDictionary<int, long>? offsets,
+        bool stopAtEnd,
+        string? rack = null
+    )
     {
         int count = Math.Min(readers, topic.Partitions);
         Copies = copies;
-        this.readers = [.. Enumerable.Range(0, count * copies).Select(i => new BenchReader(
-            session,
-            new ConsumerOptions
-            {
-                Topic = topic.Name,
-                Partitions = [.. Enumerable.Range(0, topic.Partitions).Where(partition => partition % count == i % count)],
-                Start = start,
-                StartOffsets = offsets,
-                StopAtEnd = stopAtEnd,
-                Rack = rack,
-            },
-            topic.Partitions))];
+        this.readers =
+        [
+            .. Enumerable
+                .Range(0, count * copies)
+                .Select(i => new BenchReader(
+                    session,
+                    new ConsumerOptions
+                    {
+                        Topic = topic.Name,
+                        Partitions = [.. Enumerable.Range(0, topic.Partitions).Where(partition => partition % count == i % count)],
+                        Start = start,
+                        StartOffsets = offsets,
+                        StopAtEnd = stopAtEnd,
+                        Rack = rack,
+                    },
+                    topic.Partitions
+                )),
+        ];
     }
 
     public IReadOnlyList<BenchReader> Readers => readers;
@@ -46,9 +61,17 @@ internal sealed class ReaderGroup : IAsyncDisposable
 
     public long Messages => readers.Sum(reader => reader.Messages);
 
-    public double Seconds => Math.Max(1e-9, (readers.Max(reader => reader.LastTicks) - readers.Where(reader => reader.FirstTicks > 0).Select(reader => reader.FirstTicks).DefaultIfEmpty(0).Min()) / (double)Stopwatch.Frequency);
+    public double Seconds =>
+        Math.Max(
+            1e-9,
+            (
+                readers.Max(reader => reader.LastTicks)
+                - readers.Where(reader => reader.FirstTicks > 0).Select(reader => reader.FirstTicks).DefaultIfEmpty(0).Min()
+            ) / (double)Stopwatch.Frequency
+        );
 
-    public Task RunAsync(CancellationToken cancel) => Task.WhenAll(readers.Select(reader => Task.Run(() => reader.RunAsync(cancel), CancellationToken.None)));
+    public Task RunAsync(CancellationToken cancel) =>
+        Task.WhenAll(readers.Select(reader => Task.Run(() => reader.RunAsync(cancel), CancellationToken.None)));
 
     /// <summary>Waits until the given number of messages has been read. Returns false if nothing arrives for 30 seconds.</summary>
     public async Task<bool> ReachAsync(long wanted, CancellationToken cancel)
@@ -80,7 +103,8 @@ internal sealed class ReaderGroup : IAsyncDisposable
         long repeated = checks.Sum(check => check.RepeatedOrLate);
         long gaps = checks.Sum(check => check.OffsetGaps);
         bool right = lost == 0 && repeated == 0 && gaps == 0 && (expected is null || Messages == expected);
-        report.Add("verification")
+        report
+            .Add("verification")
             .Flag("complete", right)
             .Number("expected", expected ?? double.NaN, 0)
             .Number("read", Messages, 0)

@@ -54,7 +54,8 @@ internal sealed class ResourceMeter(int? serverProcess)
     public void AddTo(BenchReport report, long messages)
     {
         double million = Math.Max(1, messages) / 1e6;
-        report.Add("resources")
+        report
+            .Add("resources")
             .Number("clientCpuSecondsPerMillion", ClientProcessorSeconds / million, 3)
             .Number("clientCores", ClientProcessorSeconds / Math.Max(0.001, Seconds), 2)
             .Number("clientAllocatedBytesPerMessage", AllocatedBytes / (double)Math.Max(1, messages), 2)

@@ -40,7 +40,10 @@ internal readonly record struct StampedPayload(int Producer, long Sequence, long
         }
 
         stamp = new StampedPayload(
-            BinaryPrimitives.ReadInt32LittleEndian(value[4..]), BinaryPrimitives.ReadInt64LittleEndian(value[8..]), BinaryPrimitives.ReadInt64LittleEndian(value[16..]));
+            BinaryPrimitives.ReadInt32LittleEndian(value[4..]),
+            BinaryPrimitives.ReadInt64LittleEndian(value[8..]),
+            BinaryPrimitives.ReadInt64LittleEndian(value[16..])
+        );
         return true;
     }
 }

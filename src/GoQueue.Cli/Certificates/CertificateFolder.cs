@@ -31,12 +31,15 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
     /// <exception cref="CommandFailure">A certificate already exists.</exception>
     public void CheckIsFree(IEnumerable<string> names)
     {
-        string[] taken = mayOverwrite ? [] : [.. names.SelectMany(static name => new[] { $"{name}.pem", $"{name}.key" }).Where(name => System.IO.File.Exists(File(name)))];
+        string[] taken = mayOverwrite
+            ? []
+            : [.. names.SelectMany(static name => new[] { $"{name}.pem", $"{name}.key" }).Where(name => System.IO.File.Exists(File(name)))];
         if (taken.Length > 0)
         {
             throw CommandFailure.Refused(
                 $"{string.Join(", ", taken)} in {Path} would be overwritten",
-                "specify another directory with --out, or replace the files with --overwrite (the CAs are kept)");
+                "specify another directory with --out, or replace the files with --overwrite (the CAs are kept)"
+            );
         }
     }
 
@@ -46,7 +49,13 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
     /// <param name="hosts">The server's host names and addresses.</param>
     /// <param name="uses">The allowed uses of the certificate.</param>
     /// <param name="validity">The validity period, starting now.</param>
-    public void Issue(bool isNode, string name, IReadOnlyCollection<string> hosts, IReadOnlyCollection<CertificateUse> uses, TimeSpan validity)
+    public void Issue(
+        bool isNode,
+        string name,
+        IReadOnlyCollection<string> hosts,
+        IReadOnlyCollection<CertificateUse> uses,
+        TimeSpan validity
+    )
     {
         using X509Certificate2 authority = Authority(isNode);
         using X509Certificate2 issued = CertificateMaker.Issue(authority, name, hosts, uses, time.GetUtcNow(), validity);
@@ -60,12 +69,15 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         {
             try
             {
-                X509Certificate2 present = KeyPair.Read(StoredFile.Read(File($"{name}.pem")), StoredFile.Read(File($"{name}.key"))).Certificate;
+                X509Certificate2 present = KeyPair
+                    .Read(StoredFile.Read(File($"{name}.pem")), StoredFile.Read(File($"{name}.key")))
+                    .Certificate;
                 return new DateTimeOffset(present.NotAfter) > time.GetUtcNow()
                     ? present
                     : throw CommandFailure.Refused(
                         $"the CA certificate {File($"{name}.pem")} has expired",
-                        "create new certificates in another directory with --out, and distribute the new ca.pem to all clients");
+                        "create new certificates in another directory with --out, and distribute the new ca.pem to all clients"
+                    );
             }
             catch (CertificateException unusable)
             {
@@ -73,7 +85,11 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
             }
         }
 
-        X509Certificate2 fresh = CertificateMaker.CreateAuthority(isNode ? "GoQueue nodes" : "GoQueue", time.GetUtcNow(), AuthorityValidity);
+        X509Certificate2 fresh = CertificateMaker.CreateAuthority(
+            isNode ? "GoQueue nodes" : "GoQueue",
+            time.GetUtcNow(),
+            AuthorityValidity
+        );
         Write(name, fresh);
         return fresh;
     }
@@ -89,7 +105,10 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw CommandFailure.Refused(
-                $"cannot write to {Path}: {e.Message}", "make the directory writable, or specify another one with --out", e);
+                $"cannot write to {Path}: {e.Message}",
+                "make the directory writable, or specify another one with --out",
+                e
+            );
         }
     }
 

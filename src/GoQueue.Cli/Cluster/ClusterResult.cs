@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Google.Protobuf.Collections;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Contracts.Json;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Enum = System.Enum;
 
 namespace GoQueue.Cli.Cluster;
@@ -40,18 +40,20 @@ internal static class ClusterResult
         return new CommandResult(Document(cluster), facts, members);
     }
 
-    public static CommandResult Of(GetClusterHealthResponse health) => new(
-        Document(health),
-        new ResultTable("PROPERTY", "VALUE")
-            .Add("healthy", health.Healthy ? "yes" : "no")
-            .Add("controller", health.HasController ? "yes" : "none")
-            .Add("fenced brokers", Nodes(health.FencedBrokers) + Since(health.FencedBrokersSinceMs))
-            .Add("offline partitions", Text(health.OfflinePartitions) + Since(health.OfflineSinceMs))
-            .Add("under min ISR", Text(health.UnderMinInSyncPartitions) + Since(health.UnderMinInSyncSinceMs))
-            .Add("under-replicated", Text(health.UnderReplicatedPartitions) + Since(health.UnderReplicatedSinceMs))
-            .Add("non-preferred leaders", Text(health.NotPreferredPartitions))
-            .Add("reassigning", Text(health.ReassigningPartitions))
-            .Add("unclean events (total)", Text(health.UncleanEvents)));
+    public static CommandResult Of(GetClusterHealthResponse health) =>
+        new(
+            Document(health),
+            new ResultTable("PROPERTY", "VALUE")
+                .Add("healthy", health.Healthy ? "yes" : "no")
+                .Add("controller", health.HasController ? "yes" : "none")
+                .Add("fenced brokers", Nodes(health.FencedBrokers) + Since(health.FencedBrokersSinceMs))
+                .Add("offline partitions", Text(health.OfflinePartitions) + Since(health.OfflineSinceMs))
+                .Add("under min ISR", Text(health.UnderMinInSyncPartitions) + Since(health.UnderMinInSyncSinceMs))
+                .Add("under-replicated", Text(health.UnderReplicatedPartitions) + Since(health.UnderReplicatedSinceMs))
+                .Add("non-preferred leaders", Text(health.NotPreferredPartitions))
+                .Add("reassigning", Text(health.ReassigningPartitions))
+                .Add("unclean events (total)", Text(health.UncleanEvents))
+        );
 
     /// <param name="millis">When the problem began; 0 if there is no problem or an older node does not report the time.</param>
     private static string Since(long millis) => millis == 0 ? string.Empty : $", since {InstantText.Format(millis)}";
@@ -60,7 +62,9 @@ internal static class ClusterResult
         new ResultList<Broker>(response.Brokers)
             .Column("NODE", static broker => broker.Node)
             .Column("STATE", static broker => Word(broker.State) + (broker.Draining ? ",draining" : string.Empty))
-            .Column("QUORUM", static broker => (broker.HasQuorumRole ? Word(broker.QuorumRole) : "-") + (broker.Controller ? ",controller" : string.Empty))
+            .Column("QUORUM", static broker =>
+                (broker.HasQuorumRole ? Word(broker.QuorumRole) : "-") + (broker.Controller ? ",controller" : string.Empty)
+            )
             .NumberColumn("REPLICAS", static broker => broker.Replicas)
             .NumberColumn("LEADERS", static broker => broker.Leaders)
             .Column("RACK", static broker => broker.HasRack ? broker.Rack : "-")
@@ -92,7 +96,9 @@ internal static class ClusterResult
             .Column("LEADER", static happened => happened.Leader)
             .Column("PREVIOUS-LEADER", static happened => happened.HasBefore ? happened.Before : "-")
             .NumberColumn("EPOCH", static happened => happened.LeaderEpoch)
-            .Column("AT-RISK", static happened => happened.HasFirstOffsetAtRisk ? $"[{Text(happened.FirstOffsetAtRisk)},{Text(happened.EndOffsetAtRisk)})" : "unknown")
+            .Column("AT-RISK", static happened =>
+                happened.HasFirstOffsetAtRisk ? $"[{Text(happened.FirstOffsetAtRisk)},{Text(happened.EndOffsetAtRisk)})" : "unknown"
+            )
             .ToResult(Document);
 
     public static CommandResult Of(PlanReassignmentResponse plan) =>
@@ -108,9 +114,12 @@ internal static class ClusterResult
         ResultTable facts = new ResultTable("PROPERTY", "VALUE")
             .Add(
                 "completed",
-                reassignment.Total == 0 ? "no partitions to reassign" : $"{Text(reassignment.Done)} of {Text(reassignment.Total)}")
+                reassignment.Total == 0 ? "no partitions to reassign" : $"{Text(reassignment.Done)} of {Text(reassignment.Total)}"
+            )
             .Add(
-                "throttle per broker", reassignment.BytesPerSecond == 0 ? "none" : $"{ByteSizeText.Format(reassignment.BytesPerSecond)}/s");
+                "throttle per broker",
+                reassignment.BytesPerSecond == 0 ? "none" : $"{ByteSizeText.Format(reassignment.BytesPerSecond)}/s"
+            );
         if (reassignment.Moving.Count == 0)
         {
             return new CommandResult(Document(reassignment), facts);
@@ -118,10 +127,12 @@ internal static class ClusterResult
 
         facts.Add(
             "remaining",
-            reassignment.HasBytesLeft ? $"about {ByteSizeText.Approximate(reassignment.BytesLeft)}" : "unknown (not reported by a leader)");
+            reassignment.HasBytesLeft ? $"about {ByteSizeText.Approximate(reassignment.BytesLeft)}" : "unknown (not reported by a leader)"
+        );
         facts.Add(
             "time remaining",
-            reassignment.HasSecondsLeft ? $"about {DurationText.Format(TimeSpan.FromSeconds(reassignment.SecondsLeft))}" : "unknown");
+            reassignment.HasSecondsLeft ? $"about {DurationText.Format(TimeSpan.FromSeconds(reassignment.SecondsLeft))}" : "unknown"
+        );
 
         ResultTable moving = new ResultList<MovingPartition>(reassignment.Moving)
             .Column("TOPIC", static partition => partition.Topic)
@@ -172,7 +183,10 @@ internal static class ClusterResult
     private static string Endpoint(string endpoint) => endpoint.Length == 0 ? "-" : endpoint;
 
     private static string Word<T>(T value)
-        where T : struct, Enum => string.Concat(value.ToString().Select((c, i) => char.IsUpper(c) && i > 0 ? $"-{char.ToLowerInvariant(c)}" : $"{char.ToLowerInvariant(c)}"));
+        where T : struct, Enum =>
+        string.Concat(
+            value.ToString().Select((c, i) => char.IsUpper(c) && i > 0 ? $"-{char.ToLowerInvariant(c)}" : $"{char.ToLowerInvariant(c)}")
+        );
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

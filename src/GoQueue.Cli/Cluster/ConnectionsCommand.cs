@@ -18,33 +18,60 @@ internal static class ConnectionsCommand
     {
         Option<string?> node = OptionOf.Text("--node", "Show only connections to this node. Default: all nodes.", "ID");
         Option<long?> limit = OptionOf.Whole(
-            "--limit", [], "Maximum number of connections to show per node. Default: 1000.", "COUNT", 1, 10_000);
+            "--limit",
+            [],
+            "Maximum number of connections to show per node. Default: 1000.",
+            "COUNT",
+            1,
+            10_000
+        );
         tree.Add(
             cluster,
             new Command("connections", "List client connections and their traffic.") { node, limit },
             new CommandText(
                 "The command queries every node. If a node does not respond, the command reports it and exits with code 4. IN and OUT are "
-                + "the bytes received from and sent to the client.",
+                    + "the bytes received from and sent to the client.",
                 ("goqueue cluster connections", "list all client connections"),
-                ("goqueue cluster connections -o json | jq 'map(.connections[]) | group_by(.client) "
-                    + "| map({client: .[0].client, count: length})'",
-                    "count the connections per client")),
-            session => session.WithClientAsync(async client =>
-            {
-                int most = (int)(session.Get(limit) ?? 0);
-                IReadOnlyList<NodeAnswer<ListConnectionsResponse>> responses = session.Get(node) is { } id
-                    ? [new NodeAnswer<ListConnectionsResponse>(id, await client.Nodes.ListConnectionsAsync(id, most, session.Cancel), null)]
-                    : await client.Nodes.ListAllConnectionsAsync(most, session.Cancel);
-                session.Results.Write(Result(responses, session.Environment.Time.GetUtcNow()));
-                return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
-            }));
+                (
+                    "goqueue cluster connections -o json | jq 'map(.connections[]) | group_by(.client) "
+                        + "| map({client: .[0].client, count: length})'",
+                    "count the connections per client"
+                )
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    int most = (int)(session.Get(limit) ?? 0);
+                    IReadOnlyList<NodeAnswer<ListConnectionsResponse>> responses = session.Get(node) is { } id
+                        ?
+                        [
+                            new NodeAnswer<ListConnectionsResponse>(
+                                id,
+                                await client.Nodes.ListConnectionsAsync(id, most, session.Cancel),
+                                null
+                            ),
+                        ]
+                        : await client.Nodes.ListAllConnectionsAsync(most, session.Cancel);
+                    session.Results.Write(Result(responses, session.Environment.Time.GetUtcNow()));
+                    return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
+                })
+        );
     }
 
     private static CommandResult Result(IReadOnlyList<NodeAnswer<ListConnectionsResponse>> responses, DateTimeOffset now)
     {
         ResultTable table = new ResultTable(
-            "NODE", "ADDRESS", "LISTENER", "CLIENT", "USER", "AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS")
-            .AlignRight("AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS");
+            "NODE",
+            "ADDRESS",
+            "LISTENER",
+            "CLIENT",
+            "USER",
+            "AGE",
+            "IN",
+            "OUT",
+            "REQUESTS",
+            "SUBSCRIPTIONS"
+        ).AlignRight("AGE", "IN", "OUT", "REQUESTS", "SUBSCRIPTIONS");
         ListConnectionsResponse[] nodes = [.. responses.Select(static response => response.Answer).OfType<ListConnectionsResponse>()];
         foreach (ListConnectionsResponse node in nodes)
         {
@@ -56,11 +83,14 @@ internal static class ConnectionsCommand
                     each.Listener.ToString().ToLowerInvariant(),
                     each.HasClient ? each.Client : "-",
                     each.HasUser ? each.User : "-",
-                    DurationText.Format(TimeSpan.FromSeconds(Math.Max(0, (long)(now - DateTimeOffset.FromUnixTimeMilliseconds(each.SinceMs)).TotalSeconds))),
+                    DurationText.Format(
+                        TimeSpan.FromSeconds(Math.Max(0, (long)(now - DateTimeOffset.FromUnixTimeMilliseconds(each.SinceMs)).TotalSeconds))
+                    ),
                     each.HasReceivedBytes ? ByteSizeText.Approximate(each.ReceivedBytes) : "-",
                     each.HasSentBytes ? ByteSizeText.Approximate(each.SentBytes) : "-",
                     each.Requests.ToString(CultureInfo.InvariantCulture),
-                    each.Subscriptions.ToString(CultureInfo.InvariantCulture));
+                    each.Subscriptions.ToString(CultureInfo.InvariantCulture)
+                );
             }
         }
 

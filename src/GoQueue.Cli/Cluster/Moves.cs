@@ -23,7 +23,10 @@ internal static class Moves
     {
         int equals = text.IndexOf('=', StringComparison.Ordinal);
         int colon = equals < 0 ? -1 : text.LastIndexOf(':', equals);
-        if (colon < 1 || !int.TryParse(text.AsSpan(colon + 1, equals - colon - 1), NumberStyles.None, CultureInfo.InvariantCulture, out int partition))
+        if (
+            colon < 1
+            || !int.TryParse(text.AsSpan(colon + 1, equals - colon - 1), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+        )
         {
             throw CommandFailure.Usage($"'{text}' (--move) is not TOPIC:PARTITION=NODE,NODE,...", "for example --move orders:0=n1,n2,n3");
         }
@@ -47,7 +50,9 @@ internal static class Moves
         catch (JsonException e)
         {
             throw CommandFailure.Usage(
-                $"{path} is not a valid plan: {e.Message}", "create one with `goqueue cluster reassign plan -o json > plan.json`");
+                $"{path} is not a valid plan: {e.Message}",
+                "create one with `goqueue cluster reassign plan -o json > plan.json`"
+            );
         }
     }
 
@@ -62,7 +67,8 @@ internal static class Moves
             {
                 said = (now.Done, now.BytesLeft);
                 session.Notices.Info(
-                    string.Create(CultureInfo.InvariantCulture, $"{now.Done} of {now.Total} partitions reassigned{Left(now)}"));
+                    string.Create(CultureInfo.InvariantCulture, $"{now.Done} of {now.Total} partitions reassigned{Left(now)}")
+                );
             }
 
             await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);

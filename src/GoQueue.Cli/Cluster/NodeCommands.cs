@@ -30,44 +30,54 @@ internal static class NodeCommands
         Option<TimeSpan?> timeout = OptionOf.Duration("--timeout", "How long to wait for the node to join. Default: 60s.");
         Option<bool> noMove = OptionOf.Flag("--no-move", "Wait for the node to join, but do not move replicas to it.");
         Option<long?> rate = OptionOf.Size(
-            "--rate", "Reassignment throttle in bytes per second per broker, in each direction; 0 for unlimited. Default: unchanged.");
+            "--rate",
+            "Reassignment throttle in bytes per second per broker, in each direction; 0 for unlimited. Default: unchanged."
+        );
         Option<bool> wait = OptionOf.Flag("--wait", "Wait until the reassignment completes.");
         tree.Add(
             cluster,
             new Command("add", "Wait for a new node to join, then move a share of the replicas to it.")
             {
-                node, timeout, noMove, rate, wait,
+                node,
+                timeout,
+                noMove,
+                rate,
+                wait,
             },
             new CommandText(
                 "A node joins automatically when it is started with the address of any cluster member. If the node has not joined yet, "
-                + "this command prints how to start it. A node with an empty data directory counts as a new node. To bring back an "
-                + "existing node, start it with its previous data directory.",
-                ("goqueue cluster add n4 --wait", "move replicas to the running node n4")),
-            session => session.WithClusterAsync(async admin =>
-            {
-                string id = session.Get(node);
-                await JoinedAsync(session, admin, id, session.Get(timeout) ?? DefaultTimeout);
-                if (session.Get(noMove))
+                    + "this command prints how to start it. A node with an empty data directory counts as a new node. To bring back an "
+                    + "existing node, start it with its previous data directory.",
+                ("goqueue cluster add n4 --wait", "move replicas to the running node n4")
+            ),
+            session =>
+                session.WithClusterAsync(async admin =>
                 {
-                    session.Notices.Info($"node {id} has joined");
+                    string id = session.Get(node);
+                    await JoinedAsync(session, admin, id, session.Get(timeout) ?? DefaultTimeout);
+                    if (session.Get(noMove))
+                    {
+                        session.Notices.Info($"node {id} has joined");
+                        return ExitCode.Ok;
+                    }
+
+                    StartReassignmentRequest request = new();
+                    if (session.Get(rate) is { } bytes)
+                    {
+                        request.BytesPerSecond = bytes;
+                    }
+
+                    Reassignment now = (await admin.StartReassignmentAsync(request, session.Cancel)).Reassignment;
+                    session.Notices.Info(
+                        now.Moving.Count == 0
+                            ? $"node {id} has joined; no replicas need to move"
+                            : $"node {id} has joined; replicas are moving to it (see `goqueue cluster reassign status`)"
+                    );
+                    now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
+                    session.Results.Write(ClusterResult.Of(now));
                     return ExitCode.Ok;
-                }
-
-                StartReassignmentRequest request = new();
-                if (session.Get(rate) is { } bytes)
-                {
-                    request.BytesPerSecond = bytes;
-                }
-
-                Reassignment now = (await admin.StartReassignmentAsync(request, session.Cancel)).Reassignment;
-                session.Notices.Info(
-                    now.Moving.Count == 0
-                        ? $"node {id} has joined; no replicas need to move"
-                        : $"node {id} has joined; replicas are moving to it (see `goqueue cluster reassign status`)");
-                now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
-                session.Results.Write(ClusterResult.Of(now));
-                return ExitCode.Ok;
-            }));
+                })
+        );
     }
 
     private static void AddDrain(CommandTree tree, Command cluster)
@@ -81,22 +91,25 @@ internal static class NodeCommands
             command,
             new CommandText(
                 "You can also drain a node that has failed permanently. The command fails if too few nodes would remain for the "
-                + "replication factor of a topic.",
+                    + "replication factor of a topic.",
                 ("goqueue cluster drain n3 --dry-run", "preview the reassignments"),
-                ("goqueue cluster drain n3 --wait", "drain a node before removing it")),
-            session => session.WithClusterAsync(admin => plans.RunAsync(
-                session,
-                new DrainBrokerRequest { Node = session.Get(node) },
-                admin.DrainAsync,
-                async response =>
-                {
-                    Reassignment now = response.Reassignment;
-                    now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
-                    session.Results.Write(ClusterResult.Of(now));
-                    session.Notices.Info(now.Moving.Count == 0
-                        ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
-                        : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`");
-                })));
+                ("goqueue cluster drain n3 --wait", "drain a node before removing it")
+            ),
+            session =>
+                session.WithClusterAsync(admin =>
+                    plans.RunAsync(session, new DrainBrokerRequest { Node = session.Get(node) }, admin.DrainAsync, async response =>
+                    {
+                        Reassignment now = response.Reassignment;
+                        now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
+                        session.Results.Write(ClusterResult.Of(now));
+                        session.Notices.Info(
+                            now.Moving.Count == 0
+                                ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
+                                : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`"
+                        );
+                    })
+                )
+        );
     }
 
     private static void AddUndrain(CommandTree tree, Command cluster)
@@ -104,16 +117,15 @@ internal static class NodeCommands
         Argument<string> node = Node();
         Command command = new("undrain", "Allow a drained node to host replicas again. Replicas do not move back automatically.") { node };
         PlanOptions plans = PlanOptions.Of(command);
-        tree.Add(
-            cluster,
-            command,
-            CommandText.None,
-            session => session.WithClusterAsync(admin => plans.RunAsync(
-                session,
-                new UndrainBrokerRequest { Node = session.Get(node) },
-                admin.UndrainAsync,
-                _ => session.Notices.Info(
-                    $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`"))));
+        tree.Add(cluster, command, CommandText.None, session =>
+            session.WithClusterAsync(admin =>
+                plans.RunAsync(session, new UndrainBrokerRequest { Node = session.Get(node) }, admin.UndrainAsync, _ =>
+                    session.Notices.Info(
+                        $"node {session.Get(node)} can host replicas again; rebalance with `goqueue cluster reassign start`"
+                    )
+                )
+            )
+        );
     }
 
     private static void AddPromote(CommandTree tree, Command cluster)
@@ -124,15 +136,13 @@ internal static class NodeCommands
             node,
         };
         PlanOptions plans = PlanOptions.Of(command);
-        tree.Add(
-            cluster,
-            command,
-            CommandText.None,
-            session => session.WithClusterAsync(admin => plans.RunAsync(
-                session,
-                new PromoteBrokerRequest { Node = session.Get(node) },
-                admin.PromoteAsync,
-                _ => session.Notices.Info($"node {session.Get(node)} is now a voter"))));
+        tree.Add(cluster, command, CommandText.None, session =>
+            session.WithClusterAsync(admin =>
+                plans.RunAsync(session, new PromoteBrokerRequest { Node = session.Get(node) }, admin.PromoteAsync, _ =>
+                    session.Notices.Info($"node {session.Get(node)} is now a voter")
+                )
+            )
+        );
     }
 
     private static void AddRemove(CommandTree tree, Command cluster)
@@ -146,12 +156,15 @@ internal static class NodeCommands
             new CommandText(
                 string.Empty,
                 ("goqueue cluster drain n3 --wait", "first, move all replicas off the node"),
-                ("goqueue cluster remove n3", "then stop the node and remove it")),
-            session => session.WithClusterAsync(admin => plans.RunAsync(
-                session,
-                new RemoveBrokerRequest { Node = session.Get(node) },
-                admin.RemoveAsync,
-                _ => session.Notices.Info($"node {session.Get(node)} removed; you can delete its data directory"))));
+                ("goqueue cluster remove n3", "then stop the node and remove it")
+            ),
+            session =>
+                session.WithClusterAsync(admin =>
+                    plans.RunAsync(session, new RemoveBrokerRequest { Node = session.Get(node) }, admin.RemoveAsync, _ =>
+                        session.Notices.Info($"node {session.Get(node)} removed; you can delete its data directory")
+                    )
+                )
+        );
     }
 
     private static async Task JoinedAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)
@@ -167,7 +180,12 @@ internal static class NodeCommands
                 return;
             }
 
-            string peers = string.Join(',', response.Brokers.Where(each => each.Node != node && each.PeerEndpoint.Length > 0).Select(each => $"{each.Node}={each.PeerEndpoint}"));
+            string peers = string.Join(
+                ',',
+                response
+                    .Brokers.Where(each => each.Node != node && each.PeerEndpoint.Length > 0)
+                    .Select(each => $"{each.Node}={each.PeerEndpoint}")
+            );
             string how = $"start it with `goqueue-server --node-id {node} --peers {node}=HOST:PORT,{peers} --data DIR`";
             if (session.Environment.Time.GetElapsedTime(started) >= timeout)
             {
@@ -175,7 +193,8 @@ internal static class NodeCommands
                     broker is null
                         ? $"node {node} has not joined the cluster"
                         : $"node {node} is registered but not active ({broker.State.ToString().ToLowerInvariant()})",
-                    how);
+                    how
+                );
             }
 
             if (!isTold)

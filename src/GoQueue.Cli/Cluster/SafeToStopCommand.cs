@@ -16,7 +16,8 @@ internal static class SafeToStopCommand
     {
         Argument<string?> node = new("node")
         {
-            Description = "Node ID. Default: the node that receives the request.", Arity = ArgumentArity.ZeroOrOne,
+            Description = "Node ID. Default: the node that receives the request.",
+            Arity = ArgumentArity.ZeroOrOne,
         };
         Option<TimeSpan?> wait = OptionOf.Duration("--wait", "Wait up to this long for the node to become safe to stop.");
         tree.Add(
@@ -24,14 +25,17 @@ internal static class SafeToStopCommand
             new Command("safe-to-stop", "Check whether a node can be stopped without affecting availability.") { node, wait },
             new CommandText(
                 "A node is safe to stop if each of its partitions has enough other in-sync replicas for acks=all and the other voters form "
-                + "a quorum. The exit code is 0 if it is safe and 5 if it is not. Partitions whose only replica is on the node are "
-                + "ignored, because they are unavailable whenever the node is down.",
-                ("goqueue cluster safe-to-stop n2 --wait 2m", "run before stopping each node in a rolling restart")),
-            session => session.WithClusterAsync(async admin =>
-            {
-                string id = session.Find(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
-                return await RunAsync(session, admin, id, session.Get(wait) ?? TimeSpan.Zero);
-            }));
+                    + "a quorum. The exit code is 0 if it is safe and 5 if it is not. Partitions whose only replica is on the node are "
+                    + "ignored, because they are unavailable whenever the node is down.",
+                ("goqueue cluster safe-to-stop n2 --wait 2m", "run before stopping each node in a rolling restart")
+            ),
+            session =>
+                session.WithClusterAsync(async admin =>
+                {
+                    string id = session.Find(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
+                    return await RunAsync(session, admin, id, session.Get(wait) ?? TimeSpan.Zero);
+                })
+        );
     }
 
     private static async Task<ExitCode> RunAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)
@@ -75,15 +79,16 @@ internal static class SafeToStopCommand
         do
         {
             ListPartitionsResponse response = await admin.ListPartitionsAsync(page, session.Cancel);
-            foreach (PartitionStatus partition in response.Partitions.Where(partition => StopSafety.WouldBecomeUnavailable(partition, node)))
+            foreach (
+                PartitionStatus partition in response.Partitions.Where(partition => StopSafety.WouldBecomeUnavailable(partition, node))
+            )
             {
                 first ??= partition;
                 suffering++;
             }
 
             page.PageToken = response.NextPageToken;
-        }
-        while (page.PageToken.Length > 0);
+        } while (page.PageToken.Length > 0);
         return first is null
             ? null
             : $"{suffering} partition{(suffering == 1 ? string.Empty : "s")} would have too few in-sync replicas, including {first.Topic} "

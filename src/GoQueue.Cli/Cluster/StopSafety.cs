@@ -12,7 +12,9 @@ internal static class StopSafety
     public static bool WouldBecomeUnavailable(PartitionStatus partition, string node)
     {
         int others = partition.InSync.Count(replica => replica != node);
-        return partition.Replicas.Count > 1 && partition.Replicas.Contains(node) && others < Math.Max(1, Math.Min(partition.MinInSync, partition.Replicas.Count - 1));
+        return partition.Replicas.Count > 1
+            && partition.Replicas.Contains(node)
+            && others < Math.Max(1, Math.Min(partition.MinInSync, partition.Replicas.Count - 1));
     }
 
     /// <summary>

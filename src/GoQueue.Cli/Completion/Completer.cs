@@ -46,16 +46,16 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
 
         if (current.StartsWith('-'))
         {
-            IEnumerable<CompletionItem> options = position.Options
-                .Where(option => !option.Hidden && option.Name.StartsWith(current, StringComparison.Ordinal))
+            IEnumerable<CompletionItem> options = position
+                .Options.Where(option => !option.Hidden && option.Name.StartsWith(current, StringComparison.Ordinal))
                 .Select(option => new CompletionItem(option.Name, documentation: option.Description));
             return new CompletionResult([.. options.OrderBy(item => item.Label, StringComparer.Ordinal)], CompletionKind.Words, current);
         }
 
         if (position.Command.Subcommands.Count > 0 && position.ArgumentsTyped == 0)
         {
-            IEnumerable<CompletionItem> commands = position.Command.Subcommands
-                .Where(command => !command.Hidden && command.Name.StartsWith(current, StringComparison.Ordinal))
+            IEnumerable<CompletionItem> commands = position
+                .Command.Subcommands.Where(command => !command.Hidden && command.Name.StartsWith(current, StringComparison.Ordinal))
                 .Select(command => new CompletionItem(command.Name, documentation: command.Description));
             return new CompletionResult([.. commands], CompletionKind.Words, current);
         }
@@ -72,7 +72,9 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
             return new CompletionResult([], CompletionKind.Topics, current);
         }
 
-        return argument is null ? CompletionResult.Nothing : OfSources(argument.CompletionSources, current, string.Empty, before, files: false);
+        return argument is null
+            ? CompletionResult.Nothing
+            : OfSources(argument.CompletionSources, current, string.Empty, before, files: false);
     }
 
     private CompletionResult OfValue(Option option, string current, string prefix, List<string> before) =>
@@ -83,7 +85,8 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
         string current,
         string prefix,
         List<string> before,
-        bool files)
+        bool files
+    )
     {
         if (sources.Count == 0 || files)
         {
@@ -109,7 +112,8 @@ internal sealed class Completer(RootCommand root, Func<Symbol, bool> namesTopic,
         return position;
     }
 
-    private static bool Named(Option option, string word) => string.Equals(option.Name, word, StringComparison.Ordinal) || option.Aliases.Contains(word);
+    private static bool Named(Option option, string word) =>
+        string.Equals(option.Name, word, StringComparison.Ordinal) || option.Aliases.Contains(word);
 
     /// <summary>The parse state after the complete words: the command, its options and any option that still needs a value.</summary>
     private sealed class Position(Command command, List<Option> options)

@@ -18,20 +18,26 @@ internal static class CompletionCommand
             new Command("completion", "Print a shell completion script.") { shell },
             new CommandText(
                 "The script completes commands, options, option values, context names and topic names.",
-                ("source <(goqueue completion bash)",
-                    "enable completion in this shell; to keep it, save the script as ~/.local/share/bash-completion/completions/goqueue"),
+                (
+                    "source <(goqueue completion bash)",
+                    "enable completion in this shell; to keep it, save the script as ~/.local/share/bash-completion/completions/goqueue"
+                ),
                 ("goqueue completion zsh > \"${fpath[1]}/_goqueue\"", "install completion for zsh"),
-                ("goqueue completion fish > ~/.config/fish/completions/goqueue.fish", "install completion for fish")),
+                ("goqueue completion fish > ~/.config/fish/completions/goqueue.fish", "install completion for fish")
+            ),
             session =>
             {
-                session.Streams.WriteText(session.Get(shell) switch
-                {
-                    "zsh" => CompletionScripts.Zsh,
-                    "fish" => CompletionScripts.Fish,
-                    _ => CompletionScripts.Bash,
-                });
+                session.Streams.WriteText(
+                    session.Get(shell) switch
+                    {
+                        "zsh" => CompletionScripts.Zsh,
+                        "fish" => CompletionScripts.Fish,
+                        _ => CompletionScripts.Bash,
+                    }
+                );
                 return Task.FromResult(ExitCode.Ok);
-            });
+            }
+        );
 
         Argument<string[]> words = new("words") { Arity = ArgumentArity.ZeroOrMore, DefaultValueFactory = _ => [] };
         tree.Add(null, new Command("__complete") { words }.Hide(), CommandText.None, async session =>
@@ -45,10 +51,17 @@ internal static class CompletionCommand
                     break;
                 case CompletionKind.Topics:
                     // --server and --context of the half-typed line decide which server is asked.
-                    Session typed = new(CommandLine.Parse(tree, session.Get(words)), tree.Globals, session.Environment, session.Interruption);
+                    Session typed = new(
+                        CommandLine.Parse(tree, session.Get(words)),
+                        tree.Globals,
+                        session.Environment,
+                        session.Interruption
+                    );
                     foreach (string topic in await TopicNamesAsync(typed))
                     {
-                        session.Streams.WriteText(topic.StartsWith(result.Typed, StringComparison.Ordinal) ? $"{topic}\ttopic\n" : string.Empty);
+                        session.Streams.WriteText(
+                            topic.StartsWith(result.Typed, StringComparison.Ordinal) ? $"{topic}\ttopic\n" : string.Empty
+                        );
                     }
 
                     break;

@@ -34,16 +34,16 @@ internal sealed class ConsumeCommand
             command,
             new CommandText(
                 $"By default, the command starts at the oldest message and exits when it reaches the end offsets that it saw at startup. "
-                + $"With --follow, it starts at the end and waits for new messages. Messages are printed in order within each partition. "
-                + $"Without --group, no offsets are committed.\n\n"
-                + $"With --group, consumers in the same group share the messages until Ctrl-C, --max or --timeout. Printed messages are "
-                + $"acknowledged, and the rest are released. A new group starts at the oldest message, or at the end with --follow. The "
-                + $"topic name may contain the wildcard *.\n\n"
-                + $"A --format string contains text and these placeholders: {MessageFormat.Letters}.\n\n"
-                + $"With -o json, each message is one line of JSON, which `goqueue produce --input json` accepts. Keys and values that are "
-                + $"not UTF-8 appear as keyBase64 and valueBase64, and such header values as {{\"$base64\":\"...\"}}. A repeated header "
-                + $"appears as an array.\n\n"
-                + $"With --follow, --max and --timeout, the exit code is 4 if fewer than --max messages arrive and 1 if none arrive.",
+                    + $"With --follow, it starts at the end and waits for new messages. Messages are printed in order within each partition. "
+                    + $"Without --group, no offsets are committed.\n\n"
+                    + $"With --group, consumers in the same group share the messages until Ctrl-C, --max or --timeout. Printed messages are "
+                    + $"acknowledged, and the rest are released. A new group starts at the oldest message, or at the end with --follow. The "
+                    + $"topic name may contain the wildcard *.\n\n"
+                    + $"A --format string contains text and these placeholders: {MessageFormat.Letters}.\n\n"
+                    + $"With -o json, each message is one line of JSON, which `goqueue produce --input json` accepts. Keys and values that are "
+                    + $"not UTF-8 appear as keyBase64 and valueBase64, and such header values as {{\"$base64\":\"...\"}}. A repeated header "
+                    + $"appears as an array.\n\n"
+                    + $"With --follow, --max and --timeout, the exit code is 4 if fewer than --max messages arrive and 1 if none arrive.",
                 ("goqueue consume orders", "print all messages, one value per line"),
                 ("goqueue consume orders --follow --format '%p/%o %k %v\\n'", "print new messages with partition, offset and key"),
                 ("goqueue consume orders --from-time -1h -o json", "print the last hour as JSON lines"),
@@ -52,18 +52,29 @@ internal sealed class ConsumeCommand
                 ("goqueue consume orders --decode", "decode Avro, Protobuf and JSON Schema messages to JSON"),
                 ("goqueue consume orders --group billing", "consume as a member of a group; run this in two terminals"),
                 ("goqueue consume 'orders-*' --group billing", "consume all matching topics, including those created later"),
-                ("goqueue consume orders -o json | goqueue produce copy --input json",
-                    "copy messages with keys, headers and timestamps to another topic")),
-            session => session.WithClientAsync(client => consume.RunAsync(session, client)));
+                (
+                    "goqueue consume orders -o json | goqueue produce copy --input json",
+                    "copy messages with keys, headers and timestamps to another topic"
+                )
+            ),
+            session => session.WithClientAsync(client => consume.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
     {
-        MessagePrinter printer = new(session, options.ReadFormat(session), options.Filter(session), session.Get(options.Decode) ? new SchemaDecoder(session, client) : null);
+        MessagePrinter printer = new(
+            session,
+            options.ReadFormat(session),
+            options.Filter(session),
+            session.Get(options.Decode) ? new SchemaDecoder(session, client) : null
+        );
         if (session.Format != OutputFormat.Table && session.IsGiven(options.Format))
         {
             throw CommandFailure.Usage(
-                $"--format cannot be combined with -o {session.Format.ToString().ToLowerInvariant()}", "remove one of them");
+                $"--format cannot be combined with -o {session.Format.ToString().ToLowerInvariant()}",
+                "remove one of them"
+            );
         }
 
         if (session.Get(options.Group) is { } group)
@@ -71,8 +82,13 @@ internal sealed class ConsumeCommand
             return await new GroupReading(session, options, printer).RunAsync(client, options.ForGroup(session, session.Get(topic), group));
         }
 
-        if (session.IsGiven(options.Acknowledge) || session.IsGiven(options.Visibility) || session.IsGiven(options.Exclusive)
-            || session.IsGiven(options.Single) || session.IsGiven(options.KeyOrder))
+        if (
+            session.IsGiven(options.Acknowledge)
+            || session.IsGiven(options.Visibility)
+            || session.IsGiven(options.Exclusive)
+            || session.IsGiven(options.Single)
+            || session.IsGiven(options.KeyOrder)
+        )
         {
             throw CommandFailure.Usage("--ack, --visibility, --exclusive, --single and --key-order require --group", "add --group NAME");
         }

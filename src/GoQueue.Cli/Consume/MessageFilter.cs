@@ -24,7 +24,11 @@ internal sealed class MessageFilter(string? key, IReadOnlyList<string> headers)
 
         foreach ((string name, byte[]? value) in headers)
         {
-            if (!message.Headers.Any(header => header.Key == name && (value is null || (!header.ValueIsNull && header.Value.Span.SequenceEqual(value)))))
+            if (
+                !message.Headers.Any(header =>
+                    header.Key == name && (value is null || (!header.ValueIsNull && header.Value.Span.SequenceEqual(value)))
+                )
+            )
             {
                 return false;
             }

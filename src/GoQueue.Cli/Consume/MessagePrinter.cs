@@ -12,7 +12,8 @@ namespace GoQueue.Cli.Consume;
 internal sealed class MessagePrinter(Session session, MessageFormat format, MessageFilter filter, SchemaDecoder? decoder)
 {
     private readonly bool asDocuments = session.Format != OutputFormat.Table;
-    private readonly bool withHeaders = session.Format != OutputFormat.Table || format.HasHeaders || filter.HasHeaders || decoder is not null;
+    private readonly bool withHeaders =
+        session.Format != OutputFormat.Table || format.HasHeaders || filter.HasHeaders || decoder is not null;
 
     /// <summary>Messages printed so far.</summary>
     public long Count { get; private set; }
@@ -34,19 +35,21 @@ internal sealed class MessagePrinter(Session session, MessageFormat format, Mess
                 break;
             }
 
-            Print(new PrintedMessage
-            {
-                Topic = batch.Topic,
-                Partition = batch.Partition,
-                Offset = message.Offset,
-                Timestamp = message.TimestampMillis,
-                Key = message.Key,
-                KeyIsNull = message.KeyIsNull,
-                Value = message.Value,
-                ValueIsNull = message.ValueIsNull,
-                Headers = withHeaders && message.Headers.Count > 0 ? HeadersOf(message) : [],
-                Priority = message.Priority,
-            });
+            Print(
+                new PrintedMessage
+                {
+                    Topic = batch.Topic,
+                    Partition = batch.Partition,
+                    Offset = message.Offset,
+                    Timestamp = message.TimestampMillis,
+                    Key = message.Key,
+                    KeyIsNull = message.KeyIsNull,
+                    Value = message.Value,
+                    ValueIsNull = message.ValueIsNull,
+                    Headers = withHeaders && message.Headers.Count > 0 ? HeadersOf(message) : [],
+                    Priority = message.Priority,
+                }
+            );
         }
 
         return Count > before;

@@ -18,8 +18,10 @@ internal static class ContextCommands
             new Command("context", "Manage contexts: named connection settings."),
             new CommandText(
                 "Contexts are stored in $GOQUEUE_CLI_CONFIG if it is set, otherwise in $XDG_CONFIG_HOME/goqueue/config.yaml or "
-                + "~/.config/goqueue/config.yaml. Only you can read the file. The server address comes from the first of these that is "
-                + "set: --server, --context, GOQUEUE_SERVER, the current context."));
+                    + "~/.config/goqueue/config.yaml. Only you can read the file. The server address comes from the first of these that is "
+                    + "set: --server, --context, GOQUEUE_SERVER, the current context."
+            )
+        );
         AddList(tree, group);
         AddCurrent(tree, group);
         AddSet(tree, group);
@@ -47,11 +49,8 @@ internal static class ContextCommands
         }
     }
 
-    private static void AddList(CommandTree tree, Command group) => tree.Add(
-        group,
-        new Command("list", "List the contexts; * marks the current one."),
-        CommandText.None,
-        session =>
+    private static void AddList(CommandTree tree, Command group) =>
+        tree.Add(group, new Command("list", "List the contexts; * marks the current one."), CommandText.None, session =>
         {
             ContextBook book = FileOf(session).Read();
             JsonArray list = [];
@@ -59,7 +58,18 @@ internal static class ContextCommands
             foreach (CliContext context in book.Contexts.Values)
             {
                 bool current = string.Equals(context.Name, book.Current, StringComparison.Ordinal);
-                list.Add((JsonNode)new JsonObject { ["name"] = context.Name, ["current"] = current, ["server"] = context.Server, ["output"] = context.Output, ["tlsCa"] = context.Tls?.Authority, ["tlsCert"] = context.Tls?.Certificate });
+                list.Add(
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["name"] = context.Name,
+                            ["current"] = current,
+                            ["server"] = context.Server,
+                            ["output"] = context.Output,
+                            ["tlsCa"] = context.Tls?.Authority,
+                            ["tlsCert"] = context.Tls?.Certificate,
+                        }
+                );
                 table.Add(current ? "*" : string.Empty, context.Name, context.Server ?? "-", context.Output ?? "-");
             }
 
@@ -72,11 +82,8 @@ internal static class ContextCommands
             return Task.FromResult(ExitCode.Ok);
         });
 
-    private static void AddCurrent(CommandTree tree, Command group) => tree.Add(
-        group,
-        new Command("current", "Print the name of the current context."),
-        CommandText.None,
-        session =>
+    private static void AddCurrent(CommandTree tree, Command group) =>
+        tree.Add(group, new Command("current", "Print the name of the current context."), CommandText.None, session =>
         {
             ContextBook book = FileOf(session).Read();
             if (book.Current is not { } name)
@@ -97,7 +104,8 @@ internal static class ContextCommands
             "Default output format of the context.",
             ("table", OutputFormat.Table),
             ("json", OutputFormat.Json),
-            ("yaml", OutputFormat.Yaml));
+            ("yaml", OutputFormat.Yaml)
+        );
         Option<bool> use = OptionOf.Flag("--use", "Also make it the current context.");
         tree.Add(
             group,
@@ -106,10 +114,15 @@ internal static class ContextCommands
                 string.Empty,
                 ("goqueue context set local --server 127.0.0.1:9000", "create or update a context"),
                 ("goqueue context set prod --key-file ~/prod.key", "set the API key for later commands"),
-                ("goqueue context set prod --server broker1.example:9000,broker2.example:9000 --default-output json --use",
-                    "create a context for a cluster with a default output format, and switch to it"),
-                ("goqueue context set prod --server https://broker1.example:9000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key",
-                    "use TLS with a client certificate; the context stores the paths, not the file contents")),
+                (
+                    "goqueue context set prod --server broker1.example:9000,broker2.example:9000 --default-output json --use",
+                    "create a context for a cluster with a default output format, and switch to it"
+                ),
+                (
+                    "goqueue context set prod --server https://broker1.example:9000 --tls-ca ca.pem --tls-cert me.pem --tls-key me.key",
+                    "use TLS with a client certificate; the context stores the paths, not the file contents"
+                )
+            ),
             session =>
             {
                 ContextFile file = FileOf(session);
@@ -135,11 +148,20 @@ internal static class ContextCommands
                 {
                     throw CommandFailure.Usage(
                         "a new context requires a server address",
-                        $"add --server HOST:PORT: `goqueue context set {chosen} --server 127.0.0.1:9000`");
+                        $"add --server HOST:PORT: `goqueue context set {chosen} --server 127.0.0.1:9000`"
+                    );
                 }
 
                 string? format = session.Get(output)?.ToString().ToLowerInvariant();
-                book = book.With(old with { Server = server ?? old.Server, Output = format ?? old.Output, Tls = session.GivenTls is { } tls ? Merge(old.Tls, tls) : old.Tls, KeyFile = session.NamedKeyFile is { } keyFile ? Path.GetFullPath(keyFile) : old.KeyFile });
+                book = book.With(
+                    old with
+                    {
+                        Server = server ?? old.Server,
+                        Output = format ?? old.Output,
+                        Tls = session.GivenTls is { } tls ? Merge(old.Tls, tls) : old.Tls,
+                        KeyFile = session.NamedKeyFile is { } keyFile ? Path.GetFullPath(keyFile) : old.KeyFile,
+                    }
+                );
                 book = session.Get(use) || book.Contexts.Count == 1 ? book with { Current = chosen } : book;
                 file.Write(book);
                 string current = string.Equals(book.Current, chosen, StringComparison.Ordinal)
@@ -147,7 +169,8 @@ internal static class ContextCommands
                     : string.Empty;
                 session.Notices.Info($"context {chosen} {(fresh ? "created" : "updated")}{current}");
                 return Task.FromResult(ExitCode.Ok);
-            });
+            }
+        );
     }
 
     private static void AddUse(CommandTree tree, Command group)
@@ -165,39 +188,49 @@ internal static class ContextCommands
                 file.Write(book with { Current = chosen });
                 session.Notices.Info($"using context {chosen} ({book.Contexts[chosen].Server ?? ServerAddress.Default.ToString()})");
                 return Task.FromResult(ExitCode.Ok);
-            });
+            }
+        );
     }
 
     private static void AddDelete(CommandTree tree, Command group)
     {
         Argument<string> name = NameArgument(tree);
-        tree.Add(
-            group,
-            new Command("delete", "Delete a context.") { name },
-            CommandText.None,
-            session =>
-            {
-                ContextFile file = FileOf(session);
-                ContextBook book = file.Read();
-                string chosen = Existing(session.Get(name), book, file);
-                file.Write(book.Without(chosen));
-                bool wasCurrent = string.Equals(book.Current, chosen, StringComparison.Ordinal);
-                session.Notices.Info(
-                    $"context {chosen} deleted"
-                    + (wasCurrent ? "; no current context is set, so select one with `goqueue context use NAME`" : string.Empty));
-                return Task.FromResult(ExitCode.Ok);
-            });
+        tree.Add(group, new Command("delete", "Delete a context.") { name }, CommandText.None, session =>
+        {
+            ContextFile file = FileOf(session);
+            ContextBook book = file.Read();
+            string chosen = Existing(session.Get(name), book, file);
+            file.Write(book.Without(chosen));
+            bool wasCurrent = string.Equals(book.Current, chosen, StringComparison.Ordinal);
+            session.Notices.Info(
+                $"context {chosen} deleted"
+                    + (wasCurrent ? "; no current context is set, so select one with `goqueue context use NAME`" : string.Empty)
+            );
+            return Task.FromResult(ExitCode.Ok);
+        });
     }
 
     /// <summary>Merges TLS settings. The certificate, key and password are replaced together.</summary>
     private static TlsFiles Merge(TlsFiles? old, TlsFiles given) =>
-        given.Certificate is null && given.Key is null && given.Password is null && old is not null ? old with { Authority = given.Authority } : given with { Authority = given.Authority ?? old?.Authority };
+        given.Certificate is null && given.Key is null && given.Password is null && old is not null
+            ? old with
+            {
+                Authority = given.Authority,
+            }
+            : given with
+            {
+                Authority = given.Authority ?? old?.Authority,
+            };
 
     private static ContextFile FileOf(Session session) => ContextFile.Locate(session.Environment.Variable);
 
-    private static string Existing(string name, ContextBook book, ContextFile file) => book.Contexts.ContainsKey(name)
-        ? name
-        : throw CommandFailure.Refused(
-            $"context {name} not found in {file.Path}",
-            book.Contexts.Count == 0 ? $"create it with `goqueue context set {name} --server HOST:PORT`" : "choose one of " + string.Join(", ", book.Contexts.Keys));
+    private static string Existing(string name, ContextBook book, ContextFile file) =>
+        book.Contexts.ContainsKey(name)
+            ? name
+            : throw CommandFailure.Refused(
+                $"context {name} not found in {file.Path}",
+                book.Contexts.Count == 0
+                    ? $"create it with `goqueue context set {name} --server HOST:PORT`"
+                    : "choose one of " + string.Join(", ", book.Contexts.Keys)
+            );
 }

@@ -32,9 +32,13 @@ internal sealed class ContextFile(string path)
             return new ContextFile(named);
         }
 
-        string home = environment("XDG_CONFIG_HOME") is { Length: > 0 } xdg && System.IO.Path.IsPathRooted(xdg)
-            ? xdg
-            : System.IO.Path.Combine(environment("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
+        string home =
+            environment("XDG_CONFIG_HOME") is { Length: > 0 } xdg && System.IO.Path.IsPathRooted(xdg)
+                ? xdg
+                : System.IO.Path.Combine(
+                    environment("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile),
+                    ".config"
+                );
         return new ContextFile(System.IO.Path.Combine(home, "goqueue", "config.yaml"));
     }
 
@@ -99,7 +103,10 @@ internal sealed class ContextFile(string path)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw CommandFailure.Refused(
-                $"cannot write {Path}: {e.Message}", "make the directory writable, or set GOQUEUE_CLI_CONFIG to another file", e);
+                $"cannot write {Path}: {e.Message}",
+                "make the directory writable, or set GOQUEUE_CLI_CONFIG to another file",
+                e
+            );
         }
     }
 
@@ -154,12 +161,18 @@ internal sealed class ContextFile(string path)
             }
         }
 
-        return book with { Current = current };
+        return book with
+        {
+            Current = current,
+        };
     }
 
     private CliContext ReadContext(YamlNode node)
     {
-        string? name = null, server = null, output = null, keyFile = null;
+        string? name = null,
+            server = null,
+            output = null,
+            keyFile = null;
         TlsFiles tls = new();
         foreach ((string key, YamlNode value) in Entries(node))
         {
@@ -193,7 +206,8 @@ internal sealed class ContextFile(string path)
                     throw InvalidFile(
                         value,
                         $"unknown key {key}; valid keys are name, server, output, tls-ca, tls-cert, tls-key, tls-password-file and "
-                        + $"key-file");
+                            + $"key-file"
+                    );
             }
         }
 
@@ -210,14 +224,16 @@ internal sealed class ContextFile(string path)
         }
     }
 
-    private string Text(YamlNode node, string what) => (node as YamlScalarNode)?.Value ?? throw InvalidFile(node, $"{what} must be a string");
+    private string Text(YamlNode node, string what) =>
+        (node as YamlScalarNode)?.Value ?? throw InvalidFile(node, $"{what} must be a string");
 
     private CommandFailure InvalidFile(YamlNode node, string reason) => InvalidFile($"line {node.Start.Line}: {reason}");
 
     private CommandFailure InvalidFile(string reason) =>
         CommandFailure.Usage(
             $"cannot use the configuration file {Path}: {reason}",
-            "fix the file, or move it aside and create a new one with `goqueue context set`");
+            "fix the file, or move it aside and create a new one with `goqueue context set`"
+        );
 
     private static JsonObject ToDocument(ContextBook book)
     {

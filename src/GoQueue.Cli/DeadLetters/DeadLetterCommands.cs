@@ -21,34 +21,51 @@ internal static class DeadLetterCommands
             new Command("dlq", "Inspect, redrive and discard messages in dead-letter queues (DLQs)."),
             new CommandText(
                 "Dead letters from topic orders are stored in topic orders.dlq. Their headers record the failure reason, the number of "
-                + "attempts, the consumer group and the original partition and offset."));
+                    + "attempts, the consumer group and the original partition and offset."
+            )
+        );
         AddList(tree, group);
         AddPeek(tree, group);
         RedriveCommand.AddTo(tree, group);
         RedriveJobCommands.AddTo(tree, group);
     }
 
-    private static void AddList(CommandTree tree, Command group) => tree.Add(
-        group,
-        new Command("list", "List topics that have dead letters, with their counts."),
-        CommandText.None,
-        session => session.WithClientAsync(async client =>
-        {
-            ResultTable table = new ResultTable("TOPIC", "DEAD-LETTERS", "OLDEST").AlignRight("DEAD-LETTERS", "OLDEST");
-            JsonArray list = [];
-            foreach (TopicDescription topic in (await client.Admin.ListTopicsAsync(session.Cancel)).Where(topic => GoQueueDeadLetters.IsDeadLetterTopic(topic.Name)))
+    private static void AddList(CommandTree tree, Command group) =>
+        tree.Add(group, new Command("list", "List topics that have dead letters, with their counts."), CommandText.None, session =>
+            session.WithClientAsync(async client =>
             {
-                IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
-                await WarnOfOpenTransactionsAsync(session, client, topic.Name);
-                long count = positions.Sum(position => position.Lag);
-                TimeSpan oldest = positions.Max(position => position.LagAge);
-                table.Add(topic.Name, count.ToString(CultureInfo.InvariantCulture), oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-");
-                list.Add((JsonNode)new JsonObject { ["topic"] = topic.Name, ["deadLetters"] = count, ["oldestSeconds"] = oldest > TimeSpan.Zero ? oldest.TotalSeconds : null });
-            }
+                ResultTable table = new ResultTable("TOPIC", "DEAD-LETTERS", "OLDEST").AlignRight("DEAD-LETTERS", "OLDEST");
+                JsonArray list = [];
+                foreach (
+                    TopicDescription topic in (await client.Admin.ListTopicsAsync(session.Cancel)).Where(topic =>
+                        GoQueueDeadLetters.IsDeadLetterTopic(topic.Name)
+                    )
+                )
+                {
+                    IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
+                    await WarnOfOpenTransactionsAsync(session, client, topic.Name);
+                    long count = positions.Sum(position => position.Lag);
+                    TimeSpan oldest = positions.Max(position => position.LagAge);
+                    table.Add(
+                        topic.Name,
+                        count.ToString(CultureInfo.InvariantCulture),
+                        oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-"
+                    );
+                    list.Add(
+                        (JsonNode)
+                            new JsonObject
+                            {
+                                ["topic"] = topic.Name,
+                                ["deadLetters"] = count,
+                                ["oldestSeconds"] = oldest > TimeSpan.Zero ? oldest.TotalSeconds : null,
+                            }
+                    );
+                }
 
-            session.Results.Write(new CommandResult(list, table));
-            return ExitCode.Ok;
-        }));
+                session.Results.Write(new CommandResult(list, table));
+                return ExitCode.Ok;
+            })
+        );
 
     private static void AddPeek(CommandTree tree, Command group)
     {
@@ -59,47 +76,72 @@ internal static class DeadLetterCommands
             new Command("peek", "Show dead letters without consuming them.") { topic, max },
             new CommandText(
                 "The output starts at the first dead letter that has not been redriven. It can include later ones that were redriven "
-                + "individually.",
+                    + "individually.",
                 ("goqueue dlq peek orders", "show the first 20 dead letters and their failure reasons"),
-                ("goqueue dlq peek orders --max 100000 -o json | jq -r .deadLetter.reason | sort | uniq -c",
-                    "count the dead letters by reason")),
+                (
+                    "goqueue dlq peek orders --max 100000 -o json | jq -r .deadLetter.reason | sort | uniq -c",
+                    "count the dead letters by reason"
+                )
+            ),
             session => session.WithClientAsync(client => UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
-            {
-                long left = session.Get(max) ?? 20;
-                ResultTable table = new ResultTable("SOURCE", "OFFSET", "ATTEMPTS", "REDRIVES", "GROUP", "REASON", "KEY", "VALUE").AlignRight("OFFSET", "ATTEMPTS", "REDRIVES");
-                await foreach (DeadLetter deadLetter in client.DeadLetters.PeekAsync(session.Get(topic), session.Cancel))
-                {
-                    if (session.Format == OutputFormat.Table)
                     {
-                        table.Add(
-                            deadLetter.Source?.ToString() ?? "-", Text(deadLetter.SourceOffset), Text(deadLetter.Attempts), Text(deadLetter.Redrives), deadLetter.Group ?? "-", Short(deadLetter.Reason), Short(deadLetter.Message.KeyText),
-                            Short(deadLetter.Message.ValueText));
-                    }
-                    else
-                    {
-                        session.Results.WriteOneOfMany(DeadLetterJson.Of(deadLetter));
-                    }
+                        long left = session.Get(max) ?? 20;
+                        ResultTable table = new ResultTable(
+                            "SOURCE",
+                            "OFFSET",
+                            "ATTEMPTS",
+                            "REDRIVES",
+                            "GROUP",
+                            "REASON",
+                            "KEY",
+                            "VALUE"
+                        ).AlignRight("OFFSET", "ATTEMPTS", "REDRIVES");
+                        await foreach (DeadLetter deadLetter in client.DeadLetters.PeekAsync(session.Get(topic), session.Cancel))
+                        {
+                            if (session.Format == OutputFormat.Table)
+                            {
+                                table.Add(
+                                    deadLetter.Source?.ToString() ?? "-",
+                                    Text(deadLetter.SourceOffset),
+                                    Text(deadLetter.Attempts),
+                                    Text(deadLetter.Redrives),
+                                    deadLetter.Group ?? "-",
+                                    Short(deadLetter.Reason),
+                                    Short(deadLetter.Message.KeyText),
+                                    Short(deadLetter.Message.ValueText)
+                                );
+                            }
+                            else
+                            {
+                                session.Results.WriteOneOfMany(DeadLetterJson.Of(deadLetter));
+                            }
 
-                    if (--left == 0)
-                    {
-                        break;
-                    }
-                }
+                            if (--left == 0)
+                            {
+                                break;
+                            }
+                        }
 
-                if (session.Format == OutputFormat.Table)
-                {
-                    session.Results.Write(new CommandResult(new JsonArray(), table));
-                }
+                        if (session.Format == OutputFormat.Table)
+                        {
+                            session.Results.Write(new CommandResult(new JsonArray(), table));
+                        }
 
-                return ExitCode.Ok;
-            })));
+                        return ExitCode.Ok;
+                    }))
+        );
     }
 
     /// <summary>
     /// Runs a command and treats a missing dead-letter topic as empty, because that topic is created on first use. A missing source topic
     /// is still an error.
     /// </summary>
-    public static async Task<ExitCode> UnlessThereAreNoneAsync(Session session, GoQueueClient client, string topic, Func<Task<ExitCode>> work)
+    public static async Task<ExitCode> UnlessThereAreNoneAsync(
+        Session session,
+        GoQueueClient client,
+        string topic,
+        Func<Task<ExitCode>> work
+    )
     {
         try
         {
@@ -121,9 +163,14 @@ internal static class DeadLetterCommands
 
     private static Task WarnOfOpenTransactionsAsync(Session session, GoQueueClient client, string topic) =>
         OpenTransactions.WarnAsync(
-            session, OpenTransactions.FindWarningAsync(client, GoQueueDeadLetters.TopicOf(topic), null, session.Cancel));
+            session,
+            OpenTransactions.FindWarningAsync(client, GoQueueDeadLetters.TopicOf(topic), null, session.Cancel)
+        );
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Short(string? text) => text is null ? "-" : text.Length <= 60 ? text : text[..59] + "…";
+    private static string Short(string? text) =>
+        text is null ? "-"
+        : text.Length <= 60 ? text
+        : text[..59] + "…";
 }

@@ -31,7 +31,8 @@ internal static class RedriveCommand
             "Skip dead letters that have already been redriven this many times. Default: 3.",
             "COUNT",
             1,
-            int.MaxValue);
+            int.MaxValue
+        );
         Option<bool> dryRun = new("--dry-run") { Description = "Only create and show the plan. Run it with `goqueue dlq start`." };
         Option<bool> detach = new("--detach")
         {
@@ -41,40 +42,54 @@ internal static class RedriveCommand
             group,
             new Command("redrive", "Republish dead letters to their source topic.")
             {
-                topic, reason, key, to, rate, max, maxRedrives, dryRun, detach,
+                topic,
+                reason,
+                key,
+                to,
+                rate,
+                max,
+                maxRedrives,
+                dryRun,
+                detach,
             },
             new CommandText(
                 "Each dead letter is republished and marked as redriven atomically, so an interrupted redrive neither duplicates nor loses "
-                + "messages. Every consumer group of the source topic receives the redriven messages, not only the group that "
-                + "dead-lettered them. Use --to to redrive to a separate topic. Ctrl-C cancels the redrive.",
+                    + "messages. Every consumer group of the source topic receives the redriven messages, not only the group that "
+                    + "dead-lettered them. Use --to to redrive to a separate topic. Ctrl-C cancels the redrive.",
                 ("goqueue dlq redrive orders", "redrive all current dead letters to their source topic"),
                 ("goqueue dlq redrive orders --reason TimeoutException --rate 100", "redrive one kind of failure at a limited rate"),
                 ("goqueue dlq redrive orders --dry-run", "preview the redrive and get its ID"),
-                ("goqueue dlq redrive orders --key customer-7 --to orders-by-hand", "redrive one key to another topic")),
-            session => session.WithClientAsync(client => DeadLetterCommands.UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
-            {
-                RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)) };
-                Give(session.Get(reason), text => ask.ReasonPart = text);
-                Give(session.Get(key), text => ask.Key = text);
-                Give(session.Get(to), text => ask.TargetTopic = text);
-                Give(session.Get(rate), number => ask.Rate = number);
-                Give(session.Get(max), number => ask.Max = number);
-                Give(session.Get(maxRedrives), number => ask.MaxRedrives = (int)number);
-                Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
-                if (session.Get(dryRun) || session.Get(detach))
-                {
-                    Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
-                    session.Results.Write(RedriveResult.OfOne(shown));
-                    session.Notices.Info(
-                        session.Get(dryRun)
-                            ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
-                            : "the redrive continues in the background; see `goqueue dlq jobs`");
-                    return ExitCode.Ok;
-                }
+                ("goqueue dlq redrive orders --key customer-7 --to orders-by-hand", "redrive one key to another topic")
+            ),
+            session =>
+                session.WithClientAsync(client =>
+                    DeadLetterCommands.UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
+                    {
+                        RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)) };
+                        Give(session.Get(reason), text => ask.ReasonPart = text);
+                        Give(session.Get(key), text => ask.Key = text);
+                        Give(session.Get(to), text => ask.TargetTopic = text);
+                        Give(session.Get(rate), number => ask.Rate = number);
+                        Give(session.Get(max), number => ask.Max = number);
+                        Give(session.Get(maxRedrives), number => ask.MaxRedrives = (int)number);
+                        Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
+                        if (session.Get(dryRun) || session.Get(detach))
+                        {
+                            Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
+                            session.Results.Write(RedriveResult.OfOne(shown));
+                            session.Notices.Info(
+                                session.Get(dryRun)
+                                    ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
+                                    : "the redrive continues in the background; see `goqueue dlq jobs`"
+                            );
+                            return ExitCode.Ok;
+                        }
 
-                Write(session, await new RedriveWatch(session, client, ask).RunAsync(plan));
-                return ExitCode.Ok;
-            })));
+                        Write(session, await new RedriveWatch(session, client, ask).RunAsync(plan));
+                        return ExitCode.Ok;
+                    })
+                )
+        );
     }
 
     private static void AddDiscard(CommandTree tree, Command group)
@@ -91,31 +106,39 @@ internal static class RedriveCommand
             group,
             new Command("discard", "Permanently discard dead letters, so that they are never redriven.")
             {
-                topic, reason, key, max, dryRun,
+                topic,
+                reason,
+                key,
+                max,
+                dryRun,
             },
             new CommandText(
                 "Discarded messages remain readable in the dead-letter topic until its retention removes them.",
                 ("goqueue dlq discard orders --reason 'no such customer' --dry-run", "count the matching dead letters and get the plan ID"),
-                ("goqueue dlq discard orders", "discard all current dead letters")),
-            session => session.WithClientAsync(async client =>
-            {
-                RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)), Discard = true };
-                Give(session.Get(reason), text => ask.ReasonPart = text);
-                Give(session.Get(key), text => ask.Key = text);
-                Give(session.Get(max), number => ask.Max = number);
-                Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
-                if (session.Get(dryRun))
+                ("goqueue dlq discard orders", "discard all current dead letters")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    session.Results.Write(RedriveResult.OfOne(plan));
-                    session.Notices.Info($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
-                    return ExitCode.Ok;
-                }
+                    RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)), Discard = true };
+                    Give(session.Get(reason), text => ask.ReasonPart = text);
+                    Give(session.Get(key), text => ask.Key = text);
+                    Give(session.Get(max), number => ask.Max = number);
+                    Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
+                    if (session.Get(dryRun))
+                    {
+                        session.Results.Write(RedriveResult.OfOne(plan));
+                        session.Notices.Info($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
+                        return ExitCode.Ok;
+                    }
 
-                RedriveReport report = await new RedriveWatch(session, client, ask).RunAsync(plan);
-                session.Notices.Info(
-                    $"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)}");
-                return ExitCode.Ok;
-            }));
+                    RedriveReport report = await new RedriveWatch(session, client, ask).RunAsync(plan);
+                    session.Notices.Info(
+                        $"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)}"
+                    );
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void Give<T>(T? value, Action<T> set)
@@ -139,11 +162,22 @@ internal static class RedriveCommand
     {
         if (session.Format != OutputFormat.Table)
         {
-            session.Results.Write(new CommandResult(new JsonObject { ["redriven"] = report.Redriven, ["left"] = report.Left, ["tooOften"] = report.TooOften }));
+            session.Results.Write(
+                new CommandResult(
+                    new JsonObject
+                    {
+                        ["redriven"] = report.Redriven,
+                        ["left"] = report.Left,
+                        ["tooOften"] = report.TooOften,
+                    }
+                )
+            );
         }
 
-        session.Notices.Info($"{report.Redriven} redriven"
-            + (report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)
-            + (report.TooOften > 0 ? $", {report.TooOften} skipped (redrive limit reached; see --max-redrives)" : string.Empty));
+        session.Notices.Info(
+            $"{report.Redriven} redriven"
+                + (report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)
+                + (report.TooOften > 0 ? $", {report.TooOften} skipped (redrive limit reached; see --max-redrives)" : string.Empty)
+        );
     }
 }

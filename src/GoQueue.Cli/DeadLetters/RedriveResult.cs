@@ -30,11 +30,10 @@ internal static class RedriveResult
             .Add(one.Discard ? "discarded" : "redriven", $"{one.Sent} of {one.Letters}")
             .Add(
                 "target",
-                one.Discard
-                    ? "none"
-                    : one.Targets.Count == 0
-                        ? "-"
-                        : string.Join(", ", one.Targets.Select(static target => $"{target.Topic} ({target.Letters})")))
+                one.Discard ? "none"
+                    : one.Targets.Count == 0 ? "-"
+                    : string.Join(", ", one.Targets.Select(static target => $"{target.Topic} ({target.Letters})"))
+            )
             .Add("rate", one.HasRate ? $"{one.Rate.ToString(CultureInfo.InvariantCulture)} per second" : "unlimited")
             .Add("skipped", $"{one.Left} not selected, {one.TooOften} at the redrive limit");
         if (one.Unread > 0)

@@ -19,21 +19,28 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
     {
         try
         {
-            await ProgressDisplay.RunAsync(session, done, null, quiet: false, () => Interlocked.Read(ref sent), async () =>
-            {
-                await DoAsync(plan);
-                while (plan.Unread > 0 && (!ask.HasMax || sent < ask.Max)) // too many messages for one plan
+            await ProgressDisplay.RunAsync(
+                session,
+                done,
+                null,
+                quiet: false,
+                () => Interlocked.Read(ref sent),
+                async () =>
                 {
-                    RedrivesPlanRequest rest = ask.Clone();
-                    if (ask.HasMax)
-                    {
-                        rest.Max = ask.Max - sent;
-                    }
-
-                    plan = await client.Redrives.PlanAsync(rest, session.Cancel);
                     await DoAsync(plan);
+                    while (plan.Unread > 0 && (!ask.HasMax || sent < ask.Max)) // too many messages for one plan
+                    {
+                        RedrivesPlanRequest rest = ask.Clone();
+                        if (ask.HasMax)
+                        {
+                            rest.Max = ask.Max - sent;
+                        }
+
+                        plan = await client.Redrives.PlanAsync(rest, session.Cancel);
+                        await DoAsync(plan);
+                    }
                 }
-            });
+            );
         }
         catch (Exception cut) when (cut is GoQueueException or OperationCanceledException or CommandFailure && sent > 0)
         {
@@ -41,7 +48,8 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
                 session.Interruption.Happened ? ExitCode.Interrupted : ExitCode.PartlyDone,
                 $"stopped after {sent} messages were {done}: {cut.Message}",
                 "run the command again for the remaining messages",
-                cut);
+                cut
+            );
         }
 
         return new RedriveReport(sent, plan.Left, plan.TooOften);
@@ -71,7 +79,8 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         {
             throw CommandFailure.Refused(
                 end.HasError ? end.Error : $"another client stopped the redrive; its state is {end.State.ToString().ToLowerInvariant()}",
-                "fix the cause and retry");
+                "fix the cause and retry"
+            );
         }
     }
 

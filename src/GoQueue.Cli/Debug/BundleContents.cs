@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Groups;
 using GoQueue.Cli.Topics;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 
 namespace GoQueue.Cli.Debug;
 
@@ -39,7 +39,10 @@ internal sealed class BundleContents(GoQueueClient client, Bundle bundle, Cancel
     {
         bundle.Add("README.txt", Readme);
         Task<IReadOnlyList<NodeAnswer<ListSettingsResponse>>> settings = client.Nodes.ListAllSettingsAsync(null, cancellationToken);
-        Task<IReadOnlyList<NodeAnswer<ListConnectionsResponse>>> connections = client.Nodes.ListAllConnectionsAsync(10_000, cancellationToken);
+        Task<IReadOnlyList<NodeAnswer<ListConnectionsResponse>>> connections = client.Nodes.ListAllConnectionsAsync(
+            10_000,
+            cancellationToken
+        );
         IReadOnlyList<NodeAnswer<GetDiagnosticsResponse>> nodes = await client.Nodes.GetAllDiagnosticsAsync(logLines, cancellationToken);
         AddNodes("settings.json", await settings);
         AddNodes("connections.json", await connections);
@@ -47,13 +50,26 @@ internal sealed class BundleContents(GoQueueClient client, Bundle bundle, Cancel
 
         await AddAsync("cluster/cluster.json", async () => ClusterResult.Document(await client.Cluster.GetClusterAsync(cancellationToken)));
         await AddAsync("cluster/health.json", async () => ClusterResult.Document(await client.Cluster.GetHealthAsync(cancellationToken)));
-        await AddAsync("cluster/brokers.json", async () => ClusterResult.Document(await client.Cluster.ListBrokersAsync(cancellationToken)));
+        await AddAsync("cluster/brokers.json", async () =>
+            ClusterResult.Document(await client.Cluster.ListBrokersAsync(cancellationToken))
+        );
         await AddAsync("cluster/events.json", async () => ClusterResult.Document(await client.Cluster.ListEventsAsync(cancellationToken)));
-        await AddAsync("cluster/reassignment.json", async () => ClusterResult.Document(await client.Cluster.GetReassignmentAsync(cancellationToken)));
-        await AddAsync("cluster/partitions.json", async () => new JsonArray([.. (await ClusterCommands.AllAsync(client.Cluster, new ListPartitionsRequest(), int.MaxValue, cancellationToken)).Select(ClusterResult.Document)]));
-        await AddAsync("cluster/topics.json", async () => TopicResult.OfMany(await client.Admin.ListTopicsAsync(cancellationToken)).Document);
+        await AddAsync("cluster/reassignment.json", async () =>
+            ClusterResult.Document(await client.Cluster.GetReassignmentAsync(cancellationToken))
+        );
+        await AddAsync("cluster/partitions.json", async () =>
+            new JsonArray([
+                .. (await ClusterCommands.AllAsync(client.Cluster, new ListPartitionsRequest(), int.MaxValue, cancellationToken)).Select(
+                    ClusterResult.Document
+                ),
+            ])
+        );
+        await AddAsync("cluster/topics.json", async () =>
+            TopicResult.OfMany(await client.Admin.ListTopicsAsync(cancellationToken)).Document
+        );
         await AddAsync("cluster/groups.json", async () =>
-            GroupResult.OfMany(await GroupCommands.ListWithPositionsAsync(client, string.Empty, cancellationToken)).Document);
+            GroupResult.OfMany(await GroupCommands.ListWithPositionsAsync(client, string.Empty, cancellationToken)).Document
+        );
         if (problems.Length > 0)
         {
             bundle.Add("problems.txt", problems.ToString());

@@ -13,10 +13,24 @@ internal static class ClusterWelcome
     /// <param name="ready">What each node announced, in the order of the nodes.</param>
     /// <param name="isForPeople">True for human-readable text, false for one line of JSON.</param>
     /// <param name="security">Null without TLS and authentication.</param>
-    public static string Text(string program, IReadOnlyList<DevNode> nodes, IReadOnlyList<ReadyLine> ready, string data, bool ephemeral, bool isForPeople, DevSecurity? security) =>
-        isForPeople ? Greeting(program, nodes, ready, data, ephemeral, security) : Line(nodes, ready, security);
+    public static string Text(
+        string program,
+        IReadOnlyList<DevNode> nodes,
+        IReadOnlyList<ReadyLine> ready,
+        string data,
+        bool ephemeral,
+        bool isForPeople,
+        DevSecurity? security
+    ) => isForPeople ? Greeting(program, nodes, ready, data, ephemeral, security) : Line(nodes, ready, security);
 
-    private static string Greeting(string program, IReadOnlyList<DevNode> nodes, IReadOnlyList<ReadyLine> lines, string data, bool ephemeral, DevSecurity? security)
+    private static string Greeting(
+        string program,
+        IReadOnlyList<DevNode> nodes,
+        IReadOnlyList<ReadyLine> lines,
+        string data,
+        bool ephemeral,
+        DevSecurity? security
+    )
     {
         string http = security is null ? "http" : "https";
         StringBuilder text = new();
@@ -24,7 +38,10 @@ internal static class ClusterWelcome
         text.AppendLine();
         foreach ((DevNode node, ReadyLine ready) in nodes.Zip(lines))
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{(ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}")}  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})");
+            text.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{(ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}")}  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})"
+            );
         }
 
         ReadyLine first = lines[0];
@@ -37,7 +54,10 @@ internal static class ClusterWelcome
         string one = security?.ContextOption ?? $" --server {first.Grpc}";
         string other = security?.ContextOption ?? $" --server {second.Grpc}";
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} cluster info{one}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} topic create orders --replication-factor {Math.Min(nodes.Count, 3)}{one}");
+        text.AppendLine(
+            CultureInfo.InvariantCulture,
+            $"  {program} topic create orders --replication-factor {Math.Min(nodes.Count, 3)}{one}"
+        );
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} produce orders -m hello{other}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume orders --from-beginning{one}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} cluster partitions --topic orders{one}");

@@ -119,7 +119,14 @@ internal sealed record DevNodePlan(string Id, string Folder, int HttpPort, int G
     public int KafkaPort { get; init; }
 
     /// <summary>Returns this plan with the ports that the server actually bound.</summary>
-    public DevNodePlan On(ReadyLine ready) => this with { HttpPort = PortOf(ready.Http), GrpcPort = PortOf(ready.Grpc), MetricsPort = ready.Metrics is null ? MetricsPort : PortOf(ready.Metrics), KafkaPort = ready.Kafka is null ? KafkaPort : PortOf(ready.Kafka) };
+    public DevNodePlan On(ReadyLine ready) =>
+        this with
+        {
+            HttpPort = PortOf(ready.Http),
+            GrpcPort = PortOf(ready.Grpc),
+            MetricsPort = ready.Metrics is null ? MetricsPort : PortOf(ready.Metrics),
+            KafkaPort = ready.Kafka is null ? KafkaPort : PortOf(ready.Kafka),
+        };
 
     private static int PortOf(string endpoint) => IPEndPoint.Parse(endpoint).Port;
 }

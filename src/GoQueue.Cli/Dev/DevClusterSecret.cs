@@ -14,11 +14,14 @@ internal static class DevClusterSecret
     /// <param name="given">The arguments that every server receives.</param>
     public static string[] Prepare(string folder, IReadOnlyList<string> given, Func<string, string?> variable)
     {
-        bool authenticates = given.Any(static argument => argument.EndsWith("auth.enabled=true", StringComparison.OrdinalIgnoreCase))
+        bool authenticates =
+            given.Any(static argument => argument.EndsWith("auth.enabled=true", StringComparison.OrdinalIgnoreCase))
             || (bool.TryParse(variable("GOQUEUE_AUTH_ENABLED"), out bool isOn) && isOn);
-        bool hasCredential = (variable("GOQUEUE_PEER_AUTH_SECRET_FILE") ?? variable("GOQUEUE_PEER_TLS_CERTIFICATE")) is not null
+        bool hasCredential =
+            (variable("GOQUEUE_PEER_AUTH_SECRET_FILE") ?? variable("GOQUEUE_PEER_TLS_CERTIFICATE")) is not null
             || given.Any(static argument =>
-                argument.Contains("peer-auth.", StringComparison.Ordinal) || argument.Contains("peer-tls.", StringComparison.Ordinal));
+                argument.Contains("peer-auth.", StringComparison.Ordinal) || argument.Contains("peer-tls.", StringComparison.Ordinal)
+            );
         if (!authenticates || hasCredential)
         {
             return [];

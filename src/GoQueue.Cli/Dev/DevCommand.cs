@@ -28,30 +28,60 @@ internal sealed class DevCommand
     private static readonly TimeSpan DefaultRestartDelay = TimeSpan.FromSeconds(20);
 
     private readonly Option<string?> data = OptionOf.Text(
-        "--data", "Data directory, created if necessary. Default: ./goqueue-data.", "DIR");
+        "--data",
+        "Data directory, created if necessary. Default: ./goqueue-data.",
+        "DIR"
+    );
     private readonly Option<bool> ephemeral = OptionOf.Flag(
-        "--ephemeral", "Store the data in a temporary directory that is deleted on exit.");
+        "--ephemeral",
+        "Store the data in a temporary directory that is deleted on exit."
+    );
     private readonly Option<long?> nodes = OptionOf.Whole("--nodes", [], "Number of nodes to start. Default: 1.", "COUNT", 1, MaxNodes);
     private readonly Option<TimeSpan?> restartAfter = OptionOf.Duration(
-        "--restart-after", "With --nodes: delay before a node that has exited is restarted. Default: 20s.");
+        "--restart-after",
+        "With --nodes: delay before a node that has exited is restarted. Default: 20s."
+    );
     private readonly Option<long?> httpPort = OptionOf.Whole(
-        "--http-port", [], "HTTP port; 0 selects a free port. Default: 8080, or a free port if 8080 is in use.", "PORT", 0, 65535);
+        "--http-port",
+        [],
+        "HTTP port; 0 selects a free port. Default: 8080, or a free port if 8080 is in use.",
+        "PORT",
+        0,
+        65535
+    );
     private readonly Option<long?> grpcPort = OptionOf.Whole(
-        "--grpc-port", [], "gRPC port; 0 selects a free port. Default: 9000, or a free port if 9000 is in use.", "PORT", 0, 65535);
+        "--grpc-port",
+        [],
+        "gRPC port; 0 selects a free port. Default: 9000, or a free port if 9000 is in use.",
+        "PORT",
+        0,
+        65535
+    );
     private readonly Option<long?> kafkaPort = OptionOf.Whole(
         "--kafka-port",
         [],
         "Kafka port; 0 selects a free port. Default: 9092, or a free port if 9092 is in use or --http-port is 0.",
         "PORT",
         0,
-        65535);
+        65535
+    );
     private readonly Option<long?> metricsPort = OptionOf.Whole(
-        "--metrics-port", [], "Metrics port; 0 selects a free port. Default: 9090, or a free port if 9090 is in use.", "PORT", 0, 65535);
+        "--metrics-port",
+        [],
+        "Metrics port; 0 selects a free port. Default: 9090, or a free port if 9090 is in use.",
+        "PORT",
+        0,
+        65535
+    );
     private readonly Option<string?> bind = OptionOf.Text(
-        "--bind", "Address to listen on. Default: 127.0.0.1 (this machine only).", "ADDRESS");
+        "--bind",
+        "Address to listen on. Default: 127.0.0.1 (this machine only).",
+        "ADDRESS"
+    );
     private readonly Option<bool> secure = OptionOf.Flag(
         "--secure",
-        "Enable TLS and authentication. Creates certificates and an admin key next to the data directory, and a context that uses them.");
+        "Enable TLS and authentication. Creates certificates and an admin key next to the data directory, and a context that uses them."
+    );
     private readonly Option<bool> logs = OptionOf.Flag("--logs", "Print the server log on standard error. Add --verbose for debug level.");
     private readonly Argument<string[]> serverArguments = new("server-arguments")
     {
@@ -69,23 +99,38 @@ internal sealed class DevCommand
             null,
             new Command("dev", "Start a local broker or cluster for development.")
             {
-                dev.data, dev.ephemeral, dev.nodes, dev.restartAfter, dev.httpPort, dev.grpcPort, dev.kafkaPort, dev.metricsPort, dev.bind, dev.secure, dev.logs, dev.serverArguments,
+                dev.data,
+                dev.ephemeral,
+                dev.nodes,
+                dev.restartAfter,
+                dev.httpPort,
+                dev.grpcPort,
+                dev.kafkaPort,
+                dev.metricsPort,
+                dev.bind,
+                dev.secure,
+                dev.logs,
+                dev.serverArguments,
             },
             new CommandText(
                 "The command starts the goqueue-server next to goqueue (or the one named by GOQUEUE_SERVER_EXE), prints its addresses, and "
-                + "exits with the server's exit code. The first Ctrl-C shuts the server down gracefully, and the second stops it "
-                + "immediately. With -o json, the command prints one JSON line instead of the welcome text.\n\n"
-                + "With --nodes, the servers n1, n2, ... form a cluster. Each node uses its own subdirectory of the data directory, and "
-                + "port numbers count up from the specified ones. On shutdown, the nodes stop one at a time. If a node exits or is killed, "
-                + "the others keep running and the node is restarted after --restart-after.",
+                    + "exits with the server's exit code. The first Ctrl-C shuts the server down gracefully, and the second stops it "
+                    + "immediately. With -o json, the command prints one JSON line instead of the welcome text.\n\n"
+                    + "With --nodes, the servers n1, n2, ... form a cluster. Each node uses its own subdirectory of the data directory, and "
+                    + "port numbers count up from the specified ones. On shutdown, the nodes stop one at a time. If a node exits or is killed, "
+                    + "the others keep running and the node is restarted after --restart-after.",
                 ("goqueue dev", "start a broker on the default ports with data in ./goqueue-data"),
                 ("goqueue dev --nodes 3", "start a three-node cluster; kill a node to see failover and recovery"),
                 ("goqueue dev --secure --nodes 3", "start a cluster with TLS and authentication, and create a context for it"),
-                ("goqueue dev --ephemeral --http-port 0 --grpc-port 0 --metrics-port 0 -o json",
-                    "start a temporary broker on free ports for a test script"),
+                (
+                    "goqueue dev --ephemeral --http-port 0 --grpc-port 0 --metrics-port 0 -o json",
+                    "start a temporary broker on free ports for a test script"
+                ),
                 ("goqueue dev --logs --verbose", "show the server log at debug level"),
-                ("goqueue dev --logs -- --config broker.yaml", "show the server log and pass an argument to the server")),
-            dev.RunAsync);
+                ("goqueue dev --logs -- --config broker.yaml", "show the server log and pass an argument to the server")
+            ),
+            dev.RunAsync
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session)
@@ -95,12 +140,15 @@ internal sealed class DevCommand
         {
             throw CommandFailure.Usage(
                 $"'{session.Get(bind)}' is not an IP address",
-                "use --bind 127.0.0.1 for this machine only, or --bind 0.0.0.0 for all interfaces");
+                "use --bind 127.0.0.1 for this machine only, or --bind 0.0.0.0 for all interfaces"
+            );
         }
 
         ServerExecutable executable = ServerExecutable.Find(session.Environment.BaseDirectory, session.Environment.Variable);
         bool temporary = session.Get(ephemeral);
-        string folder = temporary ? Directory.CreateTempSubdirectory("goqueue-dev-").FullName : Path.GetFullPath(session.Get(data) ?? "goqueue-data");
+        string folder = temporary
+            ? Directory.CreateTempSubdirectory("goqueue-dev-").FullName
+            : Path.GetFullPath(session.Get(data) ?? "goqueue-data");
         try
         {
             PortChoice ports = new(address);
@@ -113,7 +161,12 @@ internal sealed class DevCommand
 
             DevNodePlan plan = Plan("node-1", folder, 0, ports, session) with { PeerPort = 0 };
             PrintPortNotices(session, ports);
-            using DevServer server = await StartAsync(session, executable, Arguments(plan, address, session), session.Get(logs) ? session.Notices.Info : null);
+            using DevServer server = await StartAsync(
+                session,
+                executable,
+                Arguments(plan, address, session),
+                session.Get(logs) ? session.Notices.Info : null
+            );
             return await FollowAsync(session, server, folder, temporary);
         }
         finally
@@ -130,7 +183,15 @@ internal sealed class DevCommand
         }
     }
 
-    private async Task<ExitCode> RunClusterAsync(Session session, ServerExecutable executable, IPAddress address, PortChoice ports, string folder, int count, bool temporary)
+    private async Task<ExitCode> RunClusterAsync(
+        Session session,
+        ServerExecutable executable,
+        IPAddress address,
+        PortChoice ports,
+        string folder,
+        int count,
+        bool temporary
+    )
     {
         // Peer ports must be known before the servers start, so they are chosen here.
         bool isAnyPort = session.Get(httpPort) == 0;
@@ -138,11 +199,19 @@ internal sealed class DevCommand
         for (int i = 0; i < count; i++)
         {
             string id = $"n{i + 1}";
-            plans.Add(Plan(id, Path.Combine(folder, id), i, ports, session) with { PeerPort = ports.ChooseKnown("peers", isAnyPort ? 0 : DefaultPeerPort + i) });
+            plans.Add(
+                Plan(id, Path.Combine(folder, id), i, ports, session) with
+                {
+                    PeerPort = ports.ChooseKnown("peers", isAnyPort ? 0 : DefaultPeerPort + i),
+                }
+            );
         }
 
         PrintPortNotices(session, ports);
-        IPAddress reached = address.Equals(IPAddress.Any) ? IPAddress.Loopback : address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : address;
+        IPAddress reached =
+            address.Equals(IPAddress.Any) ? IPAddress.Loopback
+            : address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+            : address;
         string peers = string.Join(',', plans.Select(plan => $"{plan.Id}={new IPEndPoint(reached, plan.PeerPort)}"));
         string[] secret = DevClusterSecret.Prepare(folder, [.. Arguments(plans[0], address, session)], session.Environment.Variable);
         using DevCluster cluster = await DevCluster.StartAsync(plans, Start);
@@ -156,22 +225,44 @@ internal sealed class DevCommand
         }
     }
 
-    private async Task<ExitCode> FollowAsync(Session session, DevCluster cluster, Func<DevNodePlan, Task<DevServer>> start, string folder, bool temporary)
+    private async Task<ExitCode> FollowAsync(
+        Session session,
+        DevCluster cluster,
+        Func<DevNodePlan, Task<DevServer>> start,
+        string folder,
+        bool temporary
+    )
     {
         Task asked = Task.Delay(Timeout.InfiniteTimeSpan, session.Environment.Time, session.Cancel);
-        Task first = await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked, Task.Delay(SlowStartNoticeDelay, session.Environment.Time));
+        Task first = await Task.WhenAny(
+            cluster.Ready,
+            cluster.EndOfStart,
+            asked,
+            Task.Delay(SlowStartNoticeDelay, session.Environment.Time)
+        );
         if (first != cluster.EndOfStart && !cluster.Ready.IsCompleted && !asked.IsCompleted)
         {
             session.Notices.Info(
                 "the cluster is still starting; after a crash, each server recovers its log first"
-                + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
+                    + (session.Get(logs) ? string.Empty : " (--logs shows more)")
+            );
             await Task.WhenAny(cluster.Ready, cluster.EndOfStart, asked);
         }
 
         if (cluster.Ready.IsCompletedSuccessfully)
         {
             KeepContext(session, await cluster.Ready);
-            session.Streams.WriteText(ClusterWelcome.Text(ProgramName.Find(session.Environment), cluster.Nodes, await cluster.Ready, folder, temporary, session.Format == OutputFormat.Table, security));
+            session.Streams.WriteText(
+                ClusterWelcome.Text(
+                    ProgramName.Find(session.Environment),
+                    cluster.Nodes,
+                    await cluster.Ready,
+                    folder,
+                    temporary,
+                    session.Format == OutputFormat.Table,
+                    security
+                )
+            );
             session.Streams.Output.Flush();
             Task[] keepers = [.. cluster.Nodes.Select(node => KeepAsync(session, cluster, node, start, asked))];
             await await Task.WhenAny(keepers); // a keeper ends only on shutdown or when a restart fails
@@ -221,7 +312,8 @@ internal sealed class DevCommand
             {
                 session.Notices.Info(
                     $"  check the cluster: {ProgramName.Find(session.Environment)} cluster "
-                    + $"health{security?.ContextOption ?? $" --server {(await living.Server.Ready).Grpc}"}");
+                        + $"health{security?.ContextOption ?? $" --server {(await living.Server.Ready).Grpc}"}"
+                );
             }
 
             if (await Task.WhenAny(Task.Delay(pause, session.Environment.Time), asked) == asked)
@@ -237,7 +329,12 @@ internal sealed class DevCommand
         }
     }
 
-    private static Task<DevServer> StartAsync(Session session, ServerExecutable executable, IEnumerable<string> arguments, Action<string>? log)
+    private static Task<DevServer> StartAsync(
+        Session session,
+        ServerExecutable executable,
+        IEnumerable<string> arguments,
+        Action<string>? log
+    )
     {
         ProcessStartInfo start = executable.Start(arguments);
         start.Environment.TryAdd("GOQUEUE_CONSOLE_MODE", "write"); // server arguments take precedence
@@ -258,7 +355,8 @@ internal sealed class DevCommand
             Choose(httpPort, "HTTP", DefaultHttpPort),
             Choose(grpcPort, "gRPC", Values.ServerAddress.DefaultPort),
             Choose(metricsPort, "metrics", DefaultMetricsPort),
-            PeerPort: 0)
+            PeerPort: 0
+        )
         {
             // With --http-port 0, also use a free Kafka port: the user may be starting several brokers concurrently.
             KafkaPort = session.Get(kafkaPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(kafkaPort, "Kafka", DefaultKafkaPort),
@@ -272,13 +370,24 @@ internal sealed class DevCommand
     }
 
     private IEnumerable<string> Arguments(DevNodePlan plan, IPAddress address, Session session) =>
-    [
-        "--data", plan.Folder, "--bind", address.ToString(),
-        "--http-port", Port(plan.HttpPort), "--grpc-port", Port(plan.GrpcPort), "--metrics-port", Port(plan.MetricsPort), "--peer-port", Port(plan.PeerPort),
-        "--kafka-port", Port(plan.KafkaPort),
-        .. security?.ServerArguments() ?? [],
-        .. session.Get(serverArguments),
-    ];
+        [
+            "--data",
+            plan.Folder,
+            "--bind",
+            address.ToString(),
+            "--http-port",
+            Port(plan.HttpPort),
+            "--grpc-port",
+            Port(plan.GrpcPort),
+            "--metrics-port",
+            Port(plan.MetricsPort),
+            "--peer-port",
+            Port(plan.PeerPort),
+            "--kafka-port",
+            Port(plan.KafkaPort),
+            .. security?.ServerArguments() ?? [],
+            .. session.Get(serverArguments),
+        ];
 
     private static void PrintPortNotices(Session session, PortChoice ports)
     {
@@ -299,7 +408,8 @@ internal sealed class DevCommand
         {
             session.Notices.Info(
                 "the server is still starting; after a crash, it recovers its log first"
-                + (session.Get(logs) ? string.Empty : " (--logs shows more)"));
+                    + (session.Get(logs) ? string.Empty : " (--logs shows more)")
+            );
             await Task.WhenAny(server.Ready, server.Ended);
         }
 
@@ -326,7 +436,11 @@ internal sealed class DevCommand
     private void Announce(Session session, ReadyLine ready, string folder, bool temporary, int processId)
     {
         KeepContext(session, ready);
-        session.Streams.WriteText(session.Format == OutputFormat.Table ? Welcome.Text(ProgramName.Find(session.Environment), ready, folder, temporary, processId, security) : (security?.WithFiles(ready.Text) ?? ready.Text) + "\n");
+        session.Streams.WriteText(
+            session.Format == OutputFormat.Table
+                ? Welcome.Text(ProgramName.Find(session.Environment), ready, folder, temporary, processId, security)
+                : (security?.WithFiles(ready.Text) ?? ready.Text) + "\n"
+        );
         session.Streams.Output.Flush();
     }
 
@@ -346,7 +460,8 @@ internal sealed class DevCommand
         {
             session.Notices.Info(
                 $"could not save a context: {unusable.Message}; pass --server, --tls-ca {security!.Authority} and --key-file "
-                + $"{security.KeyFile} explicitly");
+                    + $"{security.KeyFile} explicitly"
+            );
         }
     }
 
@@ -362,7 +477,8 @@ internal sealed class DevCommand
 
         session.Notices.Info($"goqueue: the server {(started ? "exited" : "did not start")} (exit code {code})");
         session.Notices.Info(
-            $"  next: read the log lines above{(session.Get(logs) ? string.Empty : ", or run again with --logs for the full log")}");
+            $"  next: read the log lines above{(session.Get(logs) ? string.Empty : ", or run again with --logs for the full log")}"
+        );
     }
 
     private static string Port(int port) => port.ToString(CultureInfo.InvariantCulture);

@@ -45,13 +45,16 @@ internal sealed class DevSecurity
     public static DevSecurity Prepare(string dataFolder, IPAddress address, TimeProvider time)
     {
         CertificateFolder files = new($"{dataFolder.TrimEnd(Path.DirectorySeparatorChar)}-certificates", mayOverwrite: true, time);
-        string[] hosts = CertificateCommands.HostsWith(address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) ? [] : [address.ToString()]);
+        string[] hosts = CertificateCommands.HostsWith(
+            address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) ? [] : [address.ToString()]
+        );
         files.Issue(isNode: false, "server", hosts, [CertificateUse.Server], Validity);
         files.Issue(isNode: true, "node", hosts, [CertificateUse.Server, CertificateUse.Client], Validity);
         return new DevSecurity(files);
     }
 
-    public IEnumerable<string> ServerArguments() => [.. CertificateCommands.ServerArguments(files), "--set", "auth.enabled=true", "--set", $"auth.admin-key-file={KeyFile}"];
+    public IEnumerable<string> ServerArguments() =>
+        [.. CertificateCommands.ServerArguments(files), "--set", "auth.enabled=true", "--set", $"auth.admin-key-file={KeyFile}"];
 
     /// <summary>Saves the development context, and makes it current unless another context already is.</summary>
     /// <param name="grpc">Where the servers listen.</param>
@@ -59,7 +62,11 @@ internal sealed class DevSecurity
     public void KeepContext(Func<string, string?> variable, IEnumerable<string> grpc)
     {
         ContextFile file = ContextFile.Locate(variable);
-        CliContext context = new(Context, string.Join(',', grpc.Select(static address => $"https://{address}")), null) { Tls = new TlsFiles { Authority = Authority }, KeyFile = KeyFile };
+        CliContext context = new(Context, string.Join(',', grpc.Select(static address => $"https://{address}")), null)
+        {
+            Tls = new TlsFiles { Authority = Authority },
+            KeyFile = KeyFile,
+        };
         ContextBook book = file.Read().With(context);
         book = book with { Current = book.Current ?? Context };
         file.Write(book);

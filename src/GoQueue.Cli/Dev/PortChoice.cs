@@ -36,7 +36,8 @@ internal sealed class PortChoice(IPAddress bind)
             throw CommandFailure.Refused(
                 $"port {port} for {listener} is in use on {bind}",
                 $"choose another with {option} PORT ({option} 0 selects a free port), or find the process that uses it with `ss -ltnp "
-                + $"'sport = :{port}'`");
+                    + $"'sport = :{port}'`"
+            );
         }
 
         notes.Add($"port {port} for {listener} is in use; using a free port (choose one with {option} PORT)");
@@ -52,11 +53,16 @@ internal sealed class PortChoice(IPAddress bind)
             return usual;
         }
 
-        int free = Enumerable.Range(0, Attempts).Select(static _ => Random.Shared.Next(FirstKnown, LastKnown)).FirstOrDefault(port => !known.Contains(port) && IsFree(port));
+        int free = Enumerable
+            .Range(0, Attempts)
+            .Select(static _ => Random.Shared.Next(FirstKnown, LastKnown))
+            .FirstOrDefault(port => !known.Contains(port) && IsFree(port));
         if (free == 0)
         {
             throw CommandFailure.Refused(
-                $"no port between {FirstKnown} and {LastKnown} is free for {listener} on {bind}", "list the ports in use with `ss -ltnp`");
+                $"no port between {FirstKnown} and {LastKnown} is free for {listener} on {bind}",
+                "list the ports in use with `ss -ltnp`"
+            );
         }
 
         known.Add(free);

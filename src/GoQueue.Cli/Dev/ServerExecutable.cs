@@ -18,7 +18,8 @@ internal sealed record ServerExecutable(string Path)
                 ? new ServerExecutable(System.IO.Path.GetFullPath(named))
                 : throw CommandFailure.Refused(
                     $"GOQUEUE_SERVER_EXE is set to {named}, which does not exist",
-                    "correct it, or unset it to use the goqueue-server next to goqueue");
+                    "correct it, or unset it to use the goqueue-server next to goqueue"
+                );
         }
 
         foreach (string candidate in new[] { "goqueue-server", "goqueue-server.dll" })
@@ -32,7 +33,8 @@ internal sealed record ServerExecutable(string Path)
 
         throw CommandFailure.Refused(
             $"goqueue-server was not found next to goqueue in {baseDirectory}",
-            "build both with `make build` and run bin/goqueue, or set GOQUEUE_SERVER_EXE to the server's path");
+            "build both with `make build` and run bin/goqueue, or set GOQUEUE_SERVER_EXE to the server's path"
+        );
     }
 
     /// <summary>
@@ -42,7 +44,13 @@ internal sealed record ServerExecutable(string Path)
     public ProcessStartInfo Start(IEnumerable<string> arguments)
     {
         string self = Environment.ProcessPath ?? throw new InvalidOperationException("this process has no path");
-        ProcessStartInfo start = new(self) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
+        ProcessStartInfo start = new(self)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
         if (System.IO.Path.GetFileNameWithoutExtension(self) is "dotnet")
         {
             start.ArgumentList.Add(typeof(ServerExecutable).Assembly.Location);
@@ -66,5 +74,6 @@ internal sealed record ServerExecutable(string Path)
     private static string DotnetHost() => System.IO.Path.Combine(RuntimeRoot(), "dotnet");
 
     // .../shared/Microsoft.NETCore.App/10.0.x/ -> ...
-    private static string RuntimeRoot() => System.IO.Path.GetFullPath(System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
+    private static string RuntimeRoot() =>
+        System.IO.Path.GetFullPath(System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
 }

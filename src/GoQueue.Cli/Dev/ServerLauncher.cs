@@ -24,7 +24,9 @@ internal static class ServerLauncher
     public static void AddTo(CommandTree tree)
     {
         Argument<string[]> command = new("command") { Arity = ArgumentArity.OneOrMore };
-        tree.Add(null, new Command(CommandName) { command }.Hide(), CommandText.None, session => Task.FromResult(Become(session.Get(command))));
+        tree.Add(null, new Command(CommandName) { command }.Hide(), CommandText.None, session =>
+            Task.FromResult(Become(session.Get(command)))
+        );
     }
 
     private static ExitCode Become(string[] command)
@@ -46,6 +48,7 @@ internal static class ServerLauncher
         _ = NativeMethods.Execute(command[0], [.. command, null]);
         throw CommandFailure.Refused(
             $"cannot start {command[0]}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}",
-            "rebuild it, or set GOQUEUE_SERVER_EXE to another server");
+            "rebuild it, or set GOQUEUE_SERVER_EXE to another server"
+        );
     }
 }

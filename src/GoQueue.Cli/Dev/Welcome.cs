@@ -16,9 +16,14 @@ internal static class Welcome
     public static string Text(string program, ReadyLine ready, string data, bool ephemeral, int processId, DevSecurity? security = null)
     {
         string http = security is null ? "http" : "https";
-        string curl = security is null ? "curl -s" : $"curl -s --cacert {ShellText.Quote(security.Authority)} -H \"Authorization: Bearer $(cat {ShellText.Quote(security.KeyFile)})\"";
+        string curl = security is null
+            ? "curl -s"
+            : $"curl -s --cacert {ShellText.Quote(security.Authority)} -H \"Authorization: Bearer $(cat {ShellText.Quote(security.KeyFile)})\"";
         // Only a non-default address needs --server.
-        string server = security is not null ? security.ContextOption : string.Equals(ready.Grpc, ServerAddress.Default.ToString(), StringComparison.Ordinal) ? string.Empty : $" --server {ready.Grpc}";
+        string server =
+            security is not null ? security.ContextOption
+            : string.Equals(ready.Grpc, ServerAddress.Default.ToString(), StringComparison.Ordinal) ? string.Empty
+            : $" --server {ready.Grpc}";
         StringBuilder text = new();
         text.AppendLine(CultureInfo.InvariantCulture, $"GoQueue is running (process {processId}). Stop it with Ctrl-C.");
         text.AppendLine();

@@ -12,7 +12,9 @@ internal static class DelayText
     /// <summary>Returns an empty string for a message that was not delayed.</summary>
     public static string Of(ConsumedMessage message)
     {
-        if (!long.TryParse(Header(message.Headers, DelayHeaders.DeliverAt), NumberStyles.None, CultureInfo.InvariantCulture, out long dueAt))
+        if (
+            !long.TryParse(Header(message.Headers, DelayHeaders.DeliverAt), NumberStyles.None, CultureInfo.InvariantCulture, out long dueAt)
+        )
         {
             return string.Empty;
         }

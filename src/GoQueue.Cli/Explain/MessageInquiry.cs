@@ -21,7 +21,10 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         isReadable = offset < range.HighWatermark;
         if (!isReadable)
         {
-            return new Finding("not yet readable", $"the high watermark is {range.HighWatermark}; later offsets are not written or not sufficiently replicated yet");
+            return new Finding(
+                "not yet readable",
+                $"the high watermark is {range.HighWatermark}; later offsets are not written or not sufficiently replicated yet"
+            );
         }
 
         if (offset < range.LogStart)
@@ -34,7 +37,10 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             if (await client.Delayed.GetAsync(topic, partition, offset, cancel) is { } waiting)
             {
-                return new Finding("waiting", $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets a new offset on delivery");
+                return new Finding(
+                    "waiting",
+                    $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets a new offset on delivery"
+                );
             }
 
             if (offset < range.LastStable && await ReadAsync(Isolation.Uncommitted) is not null)
@@ -42,12 +48,18 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
                 return new Finding("aborted", "its transaction was aborted; read-committed consumers skip it");
             }
 
-            return new Finding("no message", "this offset has no message: it holds an internal record, or compaction has removed the message");
+            return new Finding(
+                "no message",
+                "this offset has no message: it holds an internal record, or compaction has removed the message"
+            );
         }
 
         return ExpiresAt(message) is { } at && at <= DateTimeOffset.UtcNow
             ? new Finding("expired", $"its {RecordTtl.HeaderName} expired at {Text(at)}; consumers skip it")
-            : new Finding("readable", $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}");
+            : new Finding(
+                "readable",
+                $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}"
+            );
     }
 
     public async Task<IEnumerable<string>> GroupsAsync() => (await client.Groups.ListAsync(cancel)).Select(group => group.Name);
@@ -70,10 +82,13 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             return new Finding(
                 "dead-lettered",
-                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {deadLetter.Reason}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}");
+                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {deadLetter.Reason}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}"
+            );
         }
 
-        return position.Committed is { } committed ? await AskGroupAsync(group, position, committed) : new Finding("not read yet", "the group has no committed offset in this partition");
+        return position.Committed is { } committed
+            ? await AskGroupAsync(group, position, committed)
+            : new Finding("not read yet", "the group has no committed offset in this partition");
     }
 
     private async Task<Finding> AskGroupAsync(ConsumerGroupDescription group, ConsumerGroupPosition position, long committed)
@@ -81,14 +96,22 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         string paused = group.State == ConsumerGroupState.Paused ? "; the group is paused" : string.Empty;
         if (offset < committed)
         {
-            return message is not null && await client.Groups.DescribeMessageAsync(group.Name, partitionName, offset, cancel) is { SkippedAt: { } at } skipped
-                ? new Finding("skipped", $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}")
+            return
+                message is not null
+                && await client.Groups.DescribeMessageAsync(group.Name, partitionName, offset, cancel) is { SkippedAt: { } at } skipped
+                ? new Finding(
+                    "skipped",
+                    $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}"
+                )
                 : new Finding("settled", $"the committed offset is {committed}");
         }
 
         if (!isReadable || message is null)
         {
-            return new Finding("not delivered yet", $"{(isReadable ? "there is nothing to deliver at this offset" : "it is not readable yet")}{paused}");
+            return new Finding(
+                "not delivered yet",
+                $"{(isReadable ? "there is nothing to deliver at this offset" : "it is not readable yet")}{paused}"
+            );
         }
 
         if (position.Lag == 0)
@@ -102,25 +125,34 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         return one.State switch
         {
             ConsumerGroupMessageState.Done => new Finding("settled", $"it was acknowledged out of order; {facts}"),
-            ConsumerGroupMessageState.InWork => new Finding("in work", $"leased to {one.Consumer ?? "a consumer"}{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"),
-            ConsumerGroupMessageState.Retrying => new Finding("waiting", $"it failed {one.Attempt} {(one.Attempt == 1 ? "time" : "times")} and can be redelivered from {Text(one.RetryAt ?? default)}; {facts}"),
+            ConsumerGroupMessageState.InWork => new Finding(
+                "in work",
+                $"leased to {one.Consumer ?? "a consumer"}{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"
+            ),
+            ConsumerGroupMessageState.Retrying => new Finding(
+                "waiting",
+                $"it failed {one.Attempt} {(one.Attempt == 1 ? "time" : "times")} and can be redelivered from {Text(one.RetryAt ?? default)}; {facts}"
+            ),
             _ => new Finding("waiting", $"it was not delivered yet; {facts}"),
         };
     }
 
-    private static string Left(TimeSpan? lease) => lease is { } left ? $" for another {DurationText.Format(TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds)))}" : string.Empty;
+    private static string Left(TimeSpan? lease) =>
+        lease is { } left ? $" for another {DurationText.Format(TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds)))}" : string.Empty;
 
     private async Task<ConsumedMessage?> ReadAsync(Isolation isolation)
     {
-        await using GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions
-        {
-            Topic = topic,
-            Partitions = [partition],
-            StartOffsets = new Dictionary<int, long> { [partition] = offset },
-            StopAtEnd = true,
-            IncludeExpired = true,
-            Isolation = isolation,
-        });
+        await using GoQueueConsumer reader = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic,
+                Partitions = [partition],
+                StartOffsets = new Dictionary<int, long> { [partition] = offset },
+                StopAtEnd = true,
+                IncludeExpired = true,
+                Isolation = isolation,
+            }
+        );
         await foreach (ConsumedMessage first in reader.ReadAsync(cancel))
         {
             return first.Offset == offset ? first : null;
@@ -137,12 +169,14 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             return null;
         }
 
-        await using GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions
-        {
-            Topic = GoQueueDeadLetters.TopicOf(topic),
-            Start = message is null ? StartPosition.Earliest : StartPosition.AtTime(message.Timestamp),
-            StopAtEnd = true,
-        });
+        await using GoQueueConsumer reader = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = GoQueueDeadLetters.TopicOf(topic),
+                Start = message is null ? StartPosition.Earliest : StartPosition.AtTime(message.Timestamp),
+                StopAtEnd = true,
+            }
+        );
         try
         {
             await foreach (ConsumedMessage one in reader.ReadAsync(cancel))
@@ -163,12 +197,15 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
     }
 
     private static string Owner(ConsumedMessage message) =>
-        message.Headers.LastOrDefault(header => header.Key == FairnessKey.HeaderName) is { Key: not null } header ? $", fairness key {Encoding.UTF8.GetString(header.Value.Span)}" : string.Empty;
+        message.Headers.LastOrDefault(header => header.Key == FairnessKey.HeaderName) is { Key: not null } header
+            ? $", fairness key {Encoding.UTF8.GetString(header.Value.Span)}"
+            : string.Empty;
 
     private static DateTimeOffset? ExpiresAt(ConsumedMessage message) =>
         message.Headers.LastOrDefault(header => header.Key == RecordTtl.HeaderName) is { Key: not null } header
-            && long.TryParse(Encoding.UTF8.GetString(header.Value.Span), NumberStyles.None, CultureInfo.InvariantCulture, out long millis) && millis < TimeSpan.MaxValue.TotalMilliseconds
-            && DateTimeOffset.MaxValue - message.Timestamp > TimeSpan.FromMilliseconds(millis)
+        && long.TryParse(Encoding.UTF8.GetString(header.Value.Span), NumberStyles.None, CultureInfo.InvariantCulture, out long millis)
+        && millis < TimeSpan.MaxValue.TotalMilliseconds
+        && DateTimeOffset.MaxValue - message.Timestamp > TimeSpan.FromMilliseconds(millis)
             ? message.Timestamp + TimeSpan.FromMilliseconds(millis)
             : null;
 

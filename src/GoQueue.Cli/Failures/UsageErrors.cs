@@ -15,14 +15,21 @@ internal static class UsageErrors
 
         // For an unknown command, the parser also reports a missing command. Suppress that second error.
         bool unknownWord = parse.UnmatchedTokens.Count > 0 && parse.Errors.Count > 1;
-        foreach (string message in parse.Errors.Where(error => !unknownWord || !error.Message.StartsWith("Required command", StringComparison.Ordinal)).Select(error => error.Message.Trim().ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal))
+        foreach (
+            string message in parse
+                .Errors.Where(error => !unknownWord || !error.Message.StartsWith("Required command", StringComparison.Ordinal))
+                .Select(error => error.Message.Trim().ReplaceLineEndings(" "))
+                .Distinct(StringComparer.Ordinal)
+        )
         {
             streams.Error.WriteLine($"goqueue: {char.ToLowerInvariant(message[0])}{message[1..].TrimEnd('.')}");
         }
 
         if (parse.UnmatchedTokens.Count == 0 && command.Subcommands.Count > 0)
         {
-            streams.Error.WriteLine("  commands: " + string.Join(", ", command.Subcommands.Where(child => !child.Hidden).Select(child => child.Name)));
+            streams.Error.WriteLine(
+                "  commands: " + string.Join(", ", command.Subcommands.Where(child => !child.Hidden).Select(child => child.Name))
+            );
         }
 
         string[] known = [.. Words(command)];
@@ -39,12 +46,13 @@ internal static class UsageErrors
     }
 
     /// <summary>The known word with the fewest edits, when they are few enough.</summary>
-    internal static string? Nearest(string word, IEnumerable<string> known) => known
-        .Select(candidate => (candidate, edits: Edits(word, candidate)))
-        .Where(pair => pair.edits <= Math.Min(MaxEditDistance, word.Length / 2))
-        .OrderBy(pair => pair.edits)
-        .Select(pair => pair.candidate)
-        .FirstOrDefault();
+    internal static string? Nearest(string word, IEnumerable<string> known) =>
+        known
+            .Select(candidate => (candidate, edits: Edits(word, candidate)))
+            .Where(pair => pair.edits <= Math.Min(MaxEditDistance, word.Length / 2))
+            .OrderBy(pair => pair.edits)
+            .Select(pair => pair.candidate)
+            .FirstOrDefault();
 
     private static string Path(ParseResult parse)
     {
@@ -79,7 +87,10 @@ internal static class UsageErrors
             for (int j = 0; j < right.Length; j++)
             {
                 int above = row[j + 1];
-                row[j + 1] = char.ToLowerInvariant(left[i]) == char.ToLowerInvariant(right[j]) ? diagonal : 1 + Math.Min(diagonal, Math.Min(above, row[j]));
+                row[j + 1] =
+                    char.ToLowerInvariant(left[i]) == char.ToLowerInvariant(right[j])
+                        ? diagonal
+                        : 1 + Math.Min(diagonal, Math.Min(above, row[j]));
                 diagonal = above;
             }
         }

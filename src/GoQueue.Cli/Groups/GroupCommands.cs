@@ -24,7 +24,9 @@ internal static class GroupCommands
             new Command("group", "Manage consumer groups: lag, offsets and pausing."),
             new CommandText(
                 "A group is created when its first consumer joins (`goqueue consume TOPIC --group NAME`). It keeps its committed offsets "
-                + "after all consumers leave."));
+                    + "after all consumers leave."
+            )
+        );
         AddList(tree, group);
         AddDescribe(tree, group);
         AddReset(tree, group);
@@ -34,7 +36,8 @@ internal static class GroupCommands
             "pause",
             "Pause delivery to a group. Messages that are in flight can still be acknowledged.",
             "paused",
-            isResume: false);
+            isResume: false
+        );
         AddPause(tree, group, "resume", "Resume delivery to a paused group.", "resumed", isResume: true);
         AddDelete(tree, group);
         GroupPrioritiesCommand.AddTo(tree, group);
@@ -51,19 +54,25 @@ internal static class GroupCommands
             new Command("list", "List consumer groups with their lag.") { search },
             new CommandText(
                 "LAG counts the unacknowledged messages in all partitions of the group's topics. "
-                + "A + after the number means that some partitions are unavailable, so the lag may be higher. "
-                + "A - means that the lag could not be determined within 30 seconds."),
-            session => session.WithClientAsync(async client =>
-            {
-                string text = session.Get(search) ?? string.Empty;
-                session.Results.Write(GroupResult.OfMany(await ListWithPositionsAsync(client, text, session.Cancel)));
-                return ExitCode.Ok;
-            }));
+                    + "A + after the number means that some partitions are unavailable, so the lag may be higher. "
+                    + "A - means that the lag could not be determined within 30 seconds."
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    string text = session.Get(search) ?? string.Empty;
+                    session.Results.Write(GroupResult.OfMany(await ListWithPositionsAsync(client, text, session.Cancel)));
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     /// <summary>The positions are null for a group that was deleted meanwhile or could not be described in time.</summary>
     public static async Task<IEnumerable<(ConsumerGroup, IReadOnlyList<ConsumerGroupPosition>?)>> ListWithPositionsAsync(
-        GoQueueClient client, string search, CancellationToken cancel)
+        GoQueueClient client,
+        string search,
+        CancellationToken cancel
+    )
     {
         IReadOnlyList<ConsumerGroup> groups = await client.Groups.ListAsync(search, cancel);
         IReadOnlyList<ConsumerGroupPosition>?[] positions = new IReadOnlyList<ConsumerGroupPosition>?[groups.Count];
@@ -92,12 +101,15 @@ internal static class GroupCommands
             new CommandText(
                 "LAG is the number of unacknowledged messages, including those in flight (IN-FLIGHT). AGE is the age of the oldest one.",
                 ("goqueue group describe billing", "show partition assignments and consumer lag"),
-                ("goqueue group describe billing -o json | jq '[.partitions[].lag] | add'", "print the total lag")),
-            session => session.WithClientAsync(async client =>
-            {
-                session.Results.Write(GroupResult.OfOne(await client.Groups.DescribeAsync(session.Get(name), session.Cancel)));
-                return ExitCode.Ok;
-            }));
+                ("goqueue group describe billing -o json | jq '[.partitions[].lag] | add'", "print the total lag")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    session.Results.Write(GroupResult.OfOne(await client.Groups.DescribeAsync(session.Get(name), session.Cancel)));
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddReset(CommandTree tree, Command group)
@@ -106,48 +118,76 @@ internal static class GroupCommands
         Argument<string> topic = tree.ExistingTopic();
         Option<string?> to = OptionOf.Text("--to", "New committed offset: earliest, latest, or a number.", "OFFSET");
         Option<string?> time = OptionOf.Text(
-            "--to-time", "Reset to the first message at or after this time: RFC 3339, Unix milliseconds, or relative (-1h).", "TIME");
+            "--to-time",
+            "Reset to the first message at or after this time: RFC 3339, Unix milliseconds, or relative (-1h).",
+            "TIME"
+        );
         Option<long?> partition = OptionOf.Whole("--partition", ["-p"], "Reset only this partition.", "NUMBER", 0, int.MaxValue);
         Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the planned changes without applying them.");
         Option<string?> file = OptionOf.Text(
             "--file",
             "Apply a plan written by --dry-run -o json; - for standard input. Fails if the committed offsets have changed since.",
-            "PATH");
+            "PATH"
+        );
         tree.Add(
             group,
             new Command("reset-offsets", "Reset the committed offsets of a group in a topic.")
             {
-                name, topic, to, time, partition, dryRun, file,
+                name,
+                topic,
+                to,
+                time,
+                partition,
+                dryRun,
+                file,
             },
             new CommandText(
                 "Resetting backwards redelivers acknowledged messages. Resetting forwards skips unprocessed messages. Preview the change "
-                + "with --dry-run. A group with active members can be reset only with --file; its members then resume from the new "
-                + "offsets.",
+                    + "with --dry-run. A group with active members can be reset only with --file; its members then resume from the new "
+                    + "offsets.",
                 ("goqueue group reset-offsets billing orders --to earliest --dry-run", "preview a full replay"),
                 ("goqueue group reset-offsets billing orders --to-time -2h", "replay the last two hours"),
-                ("goqueue group reset-offsets billing orders --file plan.json", "apply a saved plan, even if the group is active")),
-            session => session.WithClientAsync(async client =>
-            {
-                session.Exclusive(to, time);
-                if (session.Get(file) is { } path)
+                ("goqueue group reset-offsets billing orders --file plan.json", "apply a saved plan, even if the group is active")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    foreach (Option other in new Option[] { to, time, partition, dryRun })
+                    session.Exclusive(to, time);
+                    if (session.Get(file) is { } path)
                     {
-                        session.Exclusive(file, other);
+                        foreach (Option other in new Option[] { to, time, partition, dryRun })
+                        {
+                            session.Exclusive(file, other);
+                        }
+
+                        session.Results.Write(
+                            GroupResult.OfMoves(
+                                await client.Groups.ResetOffsetsAsync(
+                                    session.Get(name),
+                                    session.Get(topic),
+                                    await GroupFileCommands.ReadPlanAsync(session, path),
+                                    session.Cancel
+                                )
+                            )
+                        );
+                        session.Notices.Info($"offsets of group {session.Get(name)} reset");
+                        return ExitCode.Ok;
                     }
 
-                    session.Results.Write(GroupResult.OfMoves(await client.Groups.ResetOffsetsAsync(session.Get(name), session.Get(topic), await GroupFileCommands.ReadPlanAsync(session, path), session.Cancel)));
-                    session.Notices.Info($"offsets of group {session.Get(name)} reset");
+                    bool isDry = session.Get(dryRun);
+                    IReadOnlyList<PositionMove> moves = await client.Groups.ResetOffsetsAsync(
+                        session.Get(name),
+                        session.Get(topic),
+                        Target(session, session.Get(to), session.Get(time)),
+                        (int?)session.Get(partition),
+                        isDry,
+                        session.Cancel
+                    );
+                    session.Results.Write(GroupResult.OfMoves(moves));
+                    session.Notices.Info(isDry ? "dry run: nothing was changed" : $"offsets of group {session.Get(name)} reset");
                     return ExitCode.Ok;
-                }
-
-                bool isDry = session.Get(dryRun);
-                IReadOnlyList<PositionMove> moves = await client.Groups.ResetOffsetsAsync(
-                    session.Get(name), session.Get(topic), Target(session, session.Get(to), session.Get(time)), (int?)session.Get(partition), isDry, session.Cancel);
-                session.Results.Write(GroupResult.OfMoves(moves));
-                session.Notices.Info(isDry ? "dry run: nothing was changed" : $"offsets of group {session.Get(name)} reset");
-                return ExitCode.Ok;
-            }));
+                })
+        );
     }
 
     private static void AddDelete(CommandTree tree, Command group)
@@ -159,34 +199,47 @@ internal static class GroupCommands
             group,
             command,
             new CommandText(string.Empty, ("goqueue group delete billing --dry-run", "show the offsets that would be deleted")),
-            session => session.WithClientAsync(client => plans.RunAsync(
-                session,
-                new GroupsDeleteRequest { Group = session.Get(name) },
-                client.Groups.DeleteAsync,
-                _ => session.Notices.Info($"group {session.Get(name)} deleted"))));
+            session =>
+                session.WithClientAsync(client =>
+                    plans.RunAsync(session, new GroupsDeleteRequest { Group = session.Get(name) }, client.Groups.DeleteAsync, _ =>
+                        session.Notices.Info($"group {session.Get(name)} deleted")
+                    )
+                )
+        );
     }
 
-    private static StartPosition Target(Session session, string? to, string? time) => (to?.ToLowerInvariant(), time) switch
-    {
-        (null, { } instant) => StartPosition.AtTime(OffsetsCommand.ReadTime(session, instant)),
-        ("earliest" or "beginning", _) => StartPosition.Earliest,
-        ("latest" or "end", _) => StartPosition.Latest,
-        ({ } text, _) when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) => StartPosition.AtOffset(offset),
-        (null, null) =>
-            throw CommandFailure.Usage("no target offset specified", "add --to earliest, --to latest, --to OFFSET or --to-time TIME"),
-        _ => throw CommandFailure.Usage(
-            $"'{to}' (--to) is not a valid offset", "use earliest, latest or a number; to reset to a time, use --to-time"),
-    };
+    private static StartPosition Target(Session session, string? to, string? time) =>
+        (to?.ToLowerInvariant(), time) switch
+        {
+            (null, { } instant) => StartPosition.AtTime(OffsetsCommand.ReadTime(session, instant)),
+            ("earliest" or "beginning", _) => StartPosition.Earliest,
+            ("latest" or "end", _) => StartPosition.Latest,
+            ({ } text, _) when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) =>
+                StartPosition.AtOffset(offset),
+            (null, null) => throw CommandFailure.Usage(
+                "no target offset specified",
+                "add --to earliest, --to latest, --to OFFSET or --to-time TIME"
+            ),
+            _ => throw CommandFailure.Usage(
+                $"'{to}' (--to) is not a valid offset",
+                "use earliest, latest or a number; to reset to a time, use --to-time"
+            ),
+        };
 
     private static void AddPause(CommandTree tree, Command group, string command, string description, string done, bool isResume)
     {
         Argument<string> name = Name();
         Command leaf = new(command, description) { name };
         PlanOptions plans = PlanOptions.Of(leaf);
-        tree.Add(group, leaf, CommandText.None, session => session.WithClientAsync(client => plans.RunAsync(
-            session,
-            new GroupsPauseRequest { Group = session.Get(name), Resume = isResume },
-            client.Groups.PauseAsync,
-            _ => session.Notices.Info($"group {session.Get(name)} {done}"))));
+        tree.Add(group, leaf, CommandText.None, session =>
+            session.WithClientAsync(client =>
+                plans.RunAsync(
+                    session,
+                    new GroupsPauseRequest { Group = session.Get(name), Resume = isResume },
+                    client.Groups.PauseAsync,
+                    _ => session.Notices.Info($"group {session.Get(name)} {done}")
+                )
+            )
+        );
     }
 }

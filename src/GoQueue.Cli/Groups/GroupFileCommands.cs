@@ -28,29 +28,50 @@ internal static class GroupFileCommands
             new Command("export", "Export the committed offsets of a group as JSON.") { name },
             new CommandText(
                 "Every message before a committed offset has been acknowledged. Later messages that were acknowledged out of order are "
-                + "redelivered after an import.",
+                    + "redelivered after an import.",
                 ("goqueue group export billing > billing.json", "save the offsets to a file"),
-                ("goqueue group export billing | goqueue --context other group import billing",
-                    "copy the offsets to another cluster that has a copy of the topics")),
-            session => session.WithClientAsync(async client =>
-            {
-                ConsumerGroupDescription known = await client.Groups.DescribeAsync(session.Get(name), session.Cancel);
-                if (known.Positions.FirstOrDefault(position => position.Error is not null) is { } missing)
+                (
+                    "goqueue group export billing | goqueue --context other group import billing",
+                    "copy the offsets to another cluster that has a copy of the topics"
+                )
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    throw CommandFailure.Refused(
-                        $"the committed offset of partition {missing.Partition} is unavailable: {missing.Error}",
-                        "retry when the partition has a leader");
-                }
+                    ConsumerGroupDescription known = await client.Groups.DescribeAsync(session.Get(name), session.Cancel);
+                    if (known.Positions.FirstOrDefault(position => position.Error is not null) is { } missing)
+                    {
+                        throw CommandFailure.Refused(
+                            $"the committed offset of partition {missing.Partition} is unavailable: {missing.Error}",
+                            "retry when the partition has a leader"
+                        );
+                    }
 
-                JsonArray positions = [.. known.Positions.Where(position => position.Committed is not null).Select(position => (JsonNode)new JsonObject
-                {
-                    ["topic"] = position.Partition.Topic,
-                    ["partition"] = position.Partition.Partition,
-                    ["offset"] = position.Committed,
-                })];
-                session.Streams.WriteText(new JsonObject { ["group"] = known.Name, ["type"] = known.Type == ConsumerGroupType.Shared ? "shared" : "exclusive", ["offsets"] = positions }.ToJsonString(ResultWriter.Indented) + "\n");
-                return ExitCode.Ok;
-            }));
+                    JsonArray positions =
+                    [
+                        .. known
+                            .Positions.Where(position => position.Committed is not null)
+                            .Select(position =>
+                                (JsonNode)
+                                    new JsonObject
+                                    {
+                                        ["topic"] = position.Partition.Topic,
+                                        ["partition"] = position.Partition.Partition,
+                                        ["offset"] = position.Committed,
+                                    }
+                            ),
+                    ];
+                    session.Streams.WriteText(
+                        new JsonObject
+                        {
+                            ["group"] = known.Name,
+                            ["type"] = known.Type == ConsumerGroupType.Shared ? "shared" : "exclusive",
+                            ["offsets"] = positions,
+                        }.ToJsonString(ResultWriter.Indented) + "\n"
+                    );
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddImport(CommandTree tree, Command group)
@@ -62,16 +83,20 @@ internal static class GroupFileCommands
             new Command("import", "Import committed offsets into a group without members, creating the group if necessary.") { name, file },
             new CommandText(
                 "An import only moves offsets forwards. To move them backwards, use reset-offsets.",
-                ("goqueue group import billing --file billing.json", "import offsets from a file")),
-            session => session.WithClientAsync(async client =>
-            {
-                (ConsumerGroupType type, Dictionary<PartitionName, long> positions) = await ReadAsync(session, session.Get(file));
-                await client.Groups.CommitAsync(session.Get(name), positions, type, session.Cancel);
-                session.Notices.Info(
-                    $"group {session.Get(name)}: imported offsets for {positions.Count} "
-                    + $"{(positions.Count == 1 ? "partition" : "partitions")}");
-                return ExitCode.Ok;
-            }));
+                ("goqueue group import billing --file billing.json", "import offsets from a file")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    (ConsumerGroupType type, Dictionary<PartitionName, long> positions) = await ReadAsync(session, session.Get(file));
+                    await client.Groups.CommitAsync(session.Get(name), positions, type, session.Cancel);
+                    session.Notices.Info(
+                        $"group {session.Get(name)}: imported offsets for {positions.Count} "
+                            + $"{(positions.Count == 1 ? "partition" : "partitions")}"
+                    );
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     /// <summary>Reads a plan printed by <c>reset-offsets --dry-run -o json</c>.</summary>
@@ -81,13 +106,23 @@ internal static class GroupFileCommands
         ReadOnlyMemory<byte> text = await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel);
         try
         {
-            return [.. MessageJson.Read<GroupsResetOffsetsResponse>(text.ToArray()).Partitions.Select(static change => new PositionMove(change.Partition, change.HasFromOffset ? change.FromOffset : null, change.ToOffset))];
+            return
+            [
+                .. MessageJson
+                    .Read<GroupsResetOffsetsResponse>(text.ToArray())
+                    .Partitions.Select(static change => new PositionMove(
+                        change.Partition,
+                        change.HasFromOffset ? change.FromOffset : null,
+                        change.ToOffset
+                    )),
+            ];
         }
         catch (JsonException e)
         {
             throw CommandFailure.Usage(
                 $"{path} is not a valid plan: {e.Message}",
-                "create one with `goqueue group reset-offsets GROUP TOPIC --to earliest --dry-run -o json > plan.json`");
+                "create one with `goqueue group reset-offsets GROUP TOPIC --to earliest --dry-run -o json > plan.json`"
+            );
         }
     }
 
@@ -100,15 +135,18 @@ internal static class GroupFileCommands
             using JsonDocument document = JsonDocument.Parse(text);
             foreach (JsonElement one in document.RootElement.GetProperty("offsets").EnumerateArray())
             {
-                positions[new PartitionName(one.GetProperty("topic").GetString()!, one.GetProperty("partition").GetInt32())] = one.GetProperty("offset").GetInt64();
+                positions[new PartitionName(one.GetProperty("topic").GetString()!, one.GetProperty("partition").GetInt32())] =
+                    one.GetProperty("offset").GetInt64();
             }
 
-            bool isShared = document.RootElement.TryGetProperty("type", out JsonElement type) && type.GetString()?.ToLowerInvariant() switch
-            {
-                "shared" => true,
-                "exclusive" or null => false,
-                _ => throw new FormatException($"type '{type}' is neither shared nor exclusive"),
-            };
+            bool isShared =
+                document.RootElement.TryGetProperty("type", out JsonElement type)
+                && type.GetString()?.ToLowerInvariant() switch
+                {
+                    "shared" => true,
+                    "exclusive" or null => false,
+                    _ => throw new FormatException($"type '{type}' is neither shared nor exclusive"),
+                };
             return (isShared ? ConsumerGroupType.Shared : ConsumerGroupType.Exclusive, positions);
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -117,7 +155,8 @@ internal static class GroupFileCommands
                 ExitCode.Usage,
                 $"{path ?? "standard input"} is not valid output of `goqueue group export`: {wrong.Message}",
                 "export the group again",
-                wrong);
+                wrong
+            );
         }
     }
 }

@@ -17,15 +17,18 @@ internal static class GroupResult
         foreach ((ConsumerGroup group, IReadOnlyList<ConsumerGroupPosition>? positions) in groups)
         {
             table.Add(group.Name, Word(group.Type), Word(group.State), Text(group.Members), positions is null ? "-" : LagText(positions));
-            list.Add((JsonNode)new JsonObject
-            {
-                ["group"] = group.Name,
-                ["type"] = Word(group.Type),
-                ["state"] = Word(group.State),
-                ["memberCount"] = group.Members,
-                ["lag"] = positions?.Sum(static position => position.Lag),
-                ["unavailablePartitions"] = positions?.Count(static position => position.Error is not null),
-            });
+            list.Add(
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["group"] = group.Name,
+                        ["type"] = Word(group.Type),
+                        ["state"] = Word(group.State),
+                        ["memberCount"] = group.Members,
+                        ["lag"] = positions?.Sum(static position => position.Lag),
+                        ["unavailablePartitions"] = positions?.Count(static position => position.Error is not null),
+                    }
+            );
         }
 
         return new CommandResult(list, table);
@@ -40,7 +43,10 @@ internal static class GroupResult
             .Add("assignor", Word(group.Assignor))
             .Add("order", group.KeepsKeyOrder ? "key" : "none")
             .Add("coordinator", group.Coordinator ?? "none")
-            .Add("last rebalance", group.LastRebalanceAt is { } at ? $"{InstantText.Format(at.ToUnixTimeMilliseconds())}: {group.LastRebalance}" : "never")
+            .Add(
+                "last rebalance",
+                group.LastRebalanceAt is { } at ? $"{InstantText.Format(at.ToUnixTimeMilliseconds())}: {group.LastRebalance}" : "never"
+            )
             .Add("lag", LagText(group.Positions));
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
@@ -60,7 +66,9 @@ internal static class GroupResult
             .NumberColumn("COMMITTED", static position => position.Committed)
             .RightColumn("END", static position => position.Error is null ? Text(position.End) : "-")
             .RightColumn("LAG", static position => position.Error is null ? Text(position.Lag) : "-")
-            .RightColumn("AGE", static position => position.Lag > 0 ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(position.LagAge.TotalSeconds))) : "-")
+            .RightColumn("AGE", static position =>
+                position.Lag > 0 ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(position.LagAge.TotalSeconds))) : "-"
+            )
             .RightColumn("IN-FLIGHT", static position => position.Error is null ? Text(position.InFlight) : "-")
             .Column("MEMBER", static position => position.Error ?? position.Member ?? "-")
             .ToTable();
@@ -72,48 +80,61 @@ internal static class GroupResult
             .NumberColumn("PARTITION", static move => move.Partition)
             .NumberColumn("FROM", static move => move.From)
             .NumberColumn("TO", static move => move.To)
-            .ToResult(static move => new JsonObject { ["partition"] = move.Partition, ["from"] = move.From, ["to"] = move.To }, "partitions");
+            .ToResult(
+                static move => new JsonObject
+                {
+                    ["partition"] = move.Partition,
+                    ["from"] = move.From,
+                    ["to"] = move.To,
+                },
+                "partitions"
+            );
 
-    private static JsonObject ToJson(ConsumerGroupDescription group) => new()
-    {
-        ["group"] = group.Name,
-        ["type"] = Word(group.Type),
-        ["state"] = Word(group.State),
-        ["epoch"] = group.Epoch,
-        ["assignor"] = Word(group.Assignor),
-        ["order"] = group.KeepsKeyOrder ? "key" : "none",
-        ["coordinator"] = group.Coordinator,
-        ["lastRebalance"] = group.LastRebalance,
-        ["lastRebalanceMs"] = group.LastRebalanceAt?.ToUnixTimeMilliseconds(),
-        ["members"] = Array(group.Members, static member => new JsonObject
+    private static JsonObject ToJson(ConsumerGroupDescription group) =>
+        new()
         {
-            ["member"] = member.Id,
-            ["instanceId"] = member.InstanceId,
-            ["clientHost"] = member.Host,
-            ["client"] = member.Client,
-            ["epoch"] = member.Epoch,
-            ["topics"] = Array(member.Topics, static topic => JsonValue.Create(topic)),
-            ["assignment"] = Array(member.Assignment, static partition => new JsonObject { ["topic"] = partition.Topic, ["partition"] = partition.Partition }),
-        }),
-        ["partitions"] = Array(group.Positions, static position => new JsonObject
-        {
-            ["topic"] = position.Partition.Topic,
-            ["partition"] = position.Partition.Partition,
-            ["member"] = position.Member,
-            ["committed"] = position.Committed,
-            ["end"] = position.End,
-            ["lag"] = position.Lag,
-            ["lagSeconds"] = position.LagAge.TotalSeconds,
-            ["inFlight"] = position.InFlight,
-            ["error"] = position.Error,
-            ["deadLetterError"] = position.DeadLetterError,
-        }),
-    };
+            ["group"] = group.Name,
+            ["type"] = Word(group.Type),
+            ["state"] = Word(group.State),
+            ["epoch"] = group.Epoch,
+            ["assignor"] = Word(group.Assignor),
+            ["order"] = group.KeepsKeyOrder ? "key" : "none",
+            ["coordinator"] = group.Coordinator,
+            ["lastRebalance"] = group.LastRebalance,
+            ["lastRebalanceMs"] = group.LastRebalanceAt?.ToUnixTimeMilliseconds(),
+            ["members"] = Array(group.Members, static member => new JsonObject
+            {
+                ["member"] = member.Id,
+                ["instanceId"] = member.InstanceId,
+                ["clientHost"] = member.Host,
+                ["client"] = member.Client,
+                ["epoch"] = member.Epoch,
+                ["topics"] = Array(member.Topics, static topic => JsonValue.Create(topic)),
+                ["assignment"] = Array(member.Assignment, static partition => new JsonObject
+                {
+                    ["topic"] = partition.Topic,
+                    ["partition"] = partition.Partition,
+                }),
+            }),
+            ["partitions"] = Array(group.Positions, static position => new JsonObject
+            {
+                ["topic"] = position.Partition.Topic,
+                ["partition"] = position.Partition.Partition,
+                ["member"] = position.Member,
+                ["committed"] = position.Committed,
+                ["end"] = position.End,
+                ["lag"] = position.Lag,
+                ["lagSeconds"] = position.LagAge.TotalSeconds,
+                ["inFlight"] = position.InFlight,
+                ["error"] = position.Error,
+                ["deadLetterError"] = position.DeadLetterError,
+            }),
+        };
 
     /// <summary>A plus sign marks a lower bound: the leader of some partition did not respond.</summary>
     private static string LagText(IReadOnlyList<ConsumerGroupPosition> positions) =>
         Text(positions.Sum(static position => position.Lag))
-            + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
+        + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
 
     private static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) => [.. items.Select(toJson)];
 

@@ -15,11 +15,12 @@ internal sealed record CliEnvironment
     /// <summary>The folder goqueue itself is in; goqueue-server is looked for here.</summary>
     public required string BaseDirectory { get; init; }
 
-    public static CliEnvironment OfProcess() => new()
-    {
-        Streams = CommandStreams.OfProcess(),
-        Variable = Environment.GetEnvironmentVariable,
-        Time = TimeProvider.System,
-        BaseDirectory = AppContext.BaseDirectory,
-    };
+    public static CliEnvironment OfProcess() =>
+        new()
+        {
+            Streams = CommandStreams.OfProcess(),
+            Variable = Environment.GetEnvironmentVariable,
+            Time = TimeProvider.System,
+            BaseDirectory = AppContext.BaseDirectory,
+        };
 }

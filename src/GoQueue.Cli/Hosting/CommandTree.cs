@@ -42,14 +42,17 @@ internal sealed class CommandTree
         this.environment = environment;
         this.interruption = interruption;
         Root = new RootCommand(
-            "Command-line client for GoQueue: manage clusters and topics, produce and consume messages, and run benchmarks.");
+            "Command-line client for GoQueue: manage clusters and topics, produce and consume messages, and run benchmarks."
+        );
         Root.Directives.Clear();
         Root.Options.Clear();
         HelpOption help = new("--help", "-h") { Description = "Show help for this command.", Recursive = true };
         help.Action = new HelpWithExamples(help.Action!, this);
         Root.Options.Add(help);
         Globals.AddTo(Root);
-        Root.Options.Add(new Option<bool>("--version") { Description = "Print the version (see goqueue version).", Action = new PrintVersion() });
+        Root.Options.Add(
+            new Option<bool>("--version") { Description = "Print the version (see goqueue version).", Action = new PrintVersion() }
+        );
 
         DevCommand.AddTo(this);
         TopicCommands.AddTo(this);

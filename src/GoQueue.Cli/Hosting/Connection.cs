@@ -23,7 +23,9 @@ internal static class Connection
         catch (ArgumentException wrong)
         {
             throw CommandFailure.Usage(
-                wrong.Message, "check the files given by --tls-ca, --tls-cert and --tls-key, and the address given by --server");
+                wrong.Message,
+                "check the files given by --tls-ca, --tls-cert and --tls-key, and the address given by --server"
+            );
         }
     }
 
@@ -31,13 +33,14 @@ internal static class Connection
     public static GoQueueClient OpenBriefly(Session session) =>
         GoQueueClient.Connect(Options(session, TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(800)));
 
-    private static GoQueueClientOptions Options(Session session, TimeSpan connect, TimeSpan request) => new()
-    {
-        Address = session.Server.ToString(),
-        TlsFiles = session.Tls,
-        Credential = session.Credential,
-        ClientId = "goqueue-cli/" + VersionCommand.Number,
-        ConnectTimeout = connect,
-        RequestTimeout = request,
-    };
+    private static GoQueueClientOptions Options(Session session, TimeSpan connect, TimeSpan request) =>
+        new()
+        {
+            Address = session.Server.ToString(),
+            TlsFiles = session.Tls,
+            Credential = session.Credential,
+            ClientId = "goqueue-cli/" + VersionCommand.Number,
+            ConnectTimeout = connect,
+            RequestTimeout = request,
+        };
 }

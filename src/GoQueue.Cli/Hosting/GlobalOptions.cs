@@ -10,43 +10,49 @@ namespace GoQueue.Cli.Hosting;
 /// <summary>The options every command has.</summary>
 internal sealed class GlobalOptions
 {
-    public Option<string?> Context { get; } = new("--context")
-    {
-        Description = "Use this context instead of the current one (see goqueue context).",
-        HelpName = "NAME",
-        Recursive = true,
-    };
+    public Option<string?> Context { get; } =
+        new("--context")
+        {
+            Description = "Use this context instead of the current one (see goqueue context).",
+            HelpName = "NAME",
+            Recursive = true,
+        };
 
-    public Option<string?> Server { get; } = new("--server")
-    {
-        Description = "gRPC address of a node, or a comma-separated list of nodes of one cluster. One reachable node is enough. Default: "
-            + "GOQUEUE_SERVER, the context, or 127.0.0.1:9000.",
-        HelpName = "HOST:PORT,...",
-        Recursive = true,
-    };
+    public Option<string?> Server { get; } =
+        new("--server")
+        {
+            Description =
+                "gRPC address of a node, or a comma-separated list of nodes of one cluster. One reachable node is enough. Default: "
+                + "GOQUEUE_SERVER, the context, or 127.0.0.1:9000.",
+            HelpName = "HOST:PORT,...",
+            Recursive = true,
+        };
 
-    public Option<string?> KeyFile { get; } = new("--key-file")
-    {
-        Description = "File that contains an API key or token. Default: the key in GOQUEUE_API_KEY, or the file named by GOQUEUE_KEY_FILE "
-            + "or the context.",
-        HelpName = "FILE",
-        Recursive = true,
-    };
+    public Option<string?> KeyFile { get; } =
+        new("--key-file")
+        {
+            Description =
+                "File that contains an API key or token. Default: the key in GOQUEUE_API_KEY, or the file named by GOQUEUE_KEY_FILE "
+                + "or the context.",
+            HelpName = "FILE",
+            Recursive = true,
+        };
 
-    public Option<OutputFormat?> Output { get; } = OptionOf.Choice<OutputFormat>(
-        "--output", ["-o"], "Output format.", ("table", OutputFormat.Table), ("json", OutputFormat.Json), ("yaml", OutputFormat.Yaml));
+    public Option<OutputFormat?> Output { get; } =
+        OptionOf.Choice<OutputFormat>(
+            "--output",
+            ["-o"],
+            "Output format.",
+            ("table", OutputFormat.Table),
+            ("json", OutputFormat.Json),
+            ("yaml", OutputFormat.Yaml)
+        );
 
-    public Option<bool> NoColor { get; } = new("--no-color")
-    {
-        Description = "Disable colours, as NO_COLOR does. Colours are used only on a terminal.",
-        Recursive = true,
-    };
+    public Option<bool> NoColor { get; } =
+        new("--no-color") { Description = "Disable colours, as NO_COLOR does. Colours are used only on a terminal.", Recursive = true };
 
-    public Option<bool> Verbose { get; } = new("--verbose")
-    {
-        Description = "Print more detail on standard error, including the cause of a failure.",
-        Recursive = true,
-    };
+    public Option<bool> Verbose { get; } =
+        new("--verbose") { Description = "Print more detail on standard error, including the cause of a failure.", Recursive = true };
 
     public TlsChoice Tls { get; } = new();
 
@@ -90,12 +96,21 @@ internal sealed class GlobalOptions
 
         // Send a context's key only to that context's cluster.
         CliContext? own = parse.GetValue(Server) is null && source != "GOQUEUE_SERVER" ? context : null;
-        OutputFormat format = parse.GetValue(Output) ?? (context?.Output is { } output ? ParseFormat(output, context.Name) : OutputFormat.Table);
+        OutputFormat format = parse.GetValue(Output)
+            ?? (context?.Output is { } output ? ParseFormat(output, context.Name) : OutputFormat.Table);
         // A context's TLS files apply only to its own cluster.
         TlsFiles? kept = text is null || source.StartsWith("context", StringComparison.Ordinal) ? context?.Tls : null;
         TlsFiles? tls = Tls.Resolve(parse, environment.Variable, kept, isContextCloser: named is not null);
         addresses = tls is null ? addresses : addresses.Encrypted(); // TLS files imply TLS unless the address says http://
-        return new ResolvedDefaults(addresses, source, format, addresses.AreEncrypted ? tls : null, new Lazy<GoQueueCredential?>(() => FindCredential(parse.GetValue(KeyFile) ?? (named is null ? null : own?.KeyFile), own, environment)));
+        return new ResolvedDefaults(
+            addresses,
+            source,
+            format,
+            addresses.AreEncrypted ? tls : null,
+            new Lazy<GoQueueCredential?>(() =>
+                FindCredential(parse.GetValue(KeyFile) ?? (named is null ? null : own?.KeyFile), own, environment)
+            )
+        );
     }
 
     /// <summary>
@@ -112,7 +127,9 @@ internal sealed class GlobalOptions
             catch (ArgumentException)
             {
                 throw CommandFailure.Usage(
-                    "GOQUEUE_API_KEY does not contain a valid API key or token", "copy the key again and check that it contains no spaces");
+                    "GOQUEUE_API_KEY does not contain a valid API key or token",
+                    "copy the key again and check that it contains no spaces"
+                );
             }
         }
 
@@ -132,7 +149,8 @@ internal sealed class GlobalOptions
         {
             throw CommandFailure.Usage(
                 $"cannot read a key from {file}: {e.Message}",
-                "specify a file that contains one API key, as written by `goqueue key create --write FILE`");
+                "specify a file that contains one API key, as written by `goqueue key create --write FILE`"
+            );
         }
     }
 
@@ -157,18 +175,21 @@ internal sealed class GlobalOptions
         string known = book.Contexts.Count == 0 ? "no contexts are defined" : "available: " + string.Join(", ", book.Contexts.Keys);
         throw CommandFailure.Usage(
             $"context {name} not found in {file.Path} ({known})",
-            $"create it with `goqueue context set {name} --server HOST:PORT`, or choose another");
+            $"create it with `goqueue context set {name} --server HOST:PORT`, or choose another"
+        );
     }
 
-    private static OutputFormat ParseFormat(string text, string context) => text.ToLowerInvariant() switch
-    {
-        "table" => OutputFormat.Table,
-        "json" => OutputFormat.Json,
-        "yaml" => OutputFormat.Yaml,
-        _ => throw CommandFailure.Usage(
-            $"context {context} has an invalid output format '{text}'",
-            $"use table, json or yaml: `goqueue context set {context} --default-output json`"),
-    };
+    private static OutputFormat ParseFormat(string text, string context) =>
+        text.ToLowerInvariant() switch
+        {
+            "table" => OutputFormat.Table,
+            "json" => OutputFormat.Json,
+            "yaml" => OutputFormat.Yaml,
+            _ => throw CommandFailure.Usage(
+                $"context {context} has an invalid output format '{text}'",
+                $"use table, json or yaml: `goqueue context set {context} --default-output json`"
+            ),
+        };
 }
 
 /// <summary>The resolved global options.</summary>
@@ -177,4 +198,10 @@ internal sealed class GlobalOptions
 /// <param name="Format">How results are printed.</param>
 /// <param name="Tls">Certificates; null for none.</param>
 /// <param name="Credential">The caller's credential, or null. Its file is read only by commands that contact a server.</param>
-internal sealed record ResolvedDefaults(ServerAddresses Server, string Source, OutputFormat Format, TlsFiles? Tls, Lazy<GoQueueCredential?> Credential);
+internal sealed record ResolvedDefaults(
+    ServerAddresses Server,
+    string Source,
+    OutputFormat Format,
+    TlsFiles? Tls,
+    Lazy<GoQueueCredential?> Credential
+);

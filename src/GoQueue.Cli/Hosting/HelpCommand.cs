@@ -10,12 +10,16 @@ internal static class HelpCommand
     {
         Argument<string[]> words = new("command")
         {
-            Description = "Command to describe.", Arity = ArgumentArity.ZeroOrMore, DefaultValueFactory = _ => [],
+            Description = "Command to describe.",
+            Arity = ArgumentArity.ZeroOrMore,
+            DefaultValueFactory = _ => [],
         };
         tree.Add(
             null,
             new Command("help", "Show help for a command.") { words },
             new CommandText(string.Empty, ("goqueue help topic create", "equivalent to goqueue topic create --help")),
-            async session => (ExitCode)await CommandLine.RunAsync([.. session.Get(words), "--help"], session.Environment, session.Interruption));
+            async session =>
+                (ExitCode)await CommandLine.RunAsync([.. session.Get(words), "--help"], session.Environment, session.Interruption)
+        );
     }
 }

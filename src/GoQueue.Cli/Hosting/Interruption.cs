@@ -27,10 +27,10 @@ internal sealed class Interruption : IDisposable
         foreach (PosixSignal signal in new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP })
         {
             interruption.registrations.Add(PosixSignalRegistration.Create(signal, context =>
-            {
-                context.Cancel = true;
-                interruption.Raise();
-            }));
+                {
+                    context.Cancel = true;
+                    interruption.Raise();
+                }));
         }
 
         return interruption;

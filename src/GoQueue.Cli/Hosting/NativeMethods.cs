@@ -33,8 +33,7 @@ internal static partial class NativeMethods
         do
         {
             answered = Poll(&request, 1, -1);
-        }
-        while (answered < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (answered < 0 && Marshal.GetLastPInvokeError() == Interrupted);
 
         return answered > 0 && (request.Happened & (PollError | PollHangUp)) != 0;
     }

@@ -15,53 +15,65 @@ internal static class OptionOf
     /// <summary>
     /// A duration; absent is null. With <paramref name="forever"/> also -1, which becomes <see cref="Timeout.InfiniteTimeSpan"/>.
     /// </summary>
-    public static Option<TimeSpan?> Duration(string name, string description, bool forever = false) => Parsed<TimeSpan>(
-        name,
-        [],
-        description,
-        "DURATION",
-        (string text, out TimeSpan value) =>
-        {
-            if (forever && text is "-1")
+    public static Option<TimeSpan?> Duration(string name, string description, bool forever = false) =>
+        Parsed<TimeSpan>(
+            name,
+            [],
+            description,
+            "DURATION",
+            (string text, out TimeSpan value) =>
             {
-                value = Timeout.InfiniteTimeSpan;
-                return true;
-            }
+                if (forever && text is "-1")
+                {
+                    value = Timeout.InfiniteTimeSpan;
+                    return true;
+                }
 
-            return DurationText.TryParse(text, out value);
-        },
-        DurationText.Expected + (forever ? ", or -1 for unlimited" : string.Empty));
+                return DurationText.TryParse(text, out value);
+            },
+            DurationText.Expected + (forever ? ", or -1 for unlimited" : string.Empty)
+        );
 
     /// <summary>A byte count; absent is null. With <paramref name="unlimited"/> also -1.</summary>
-    public static Option<long?> Size(string name, string description, bool unlimited = false) => Parsed<long>(
-        name,
-        [],
-        description,
-        "SIZE",
-        (string text, out long value) =>
-        {
-            value = -1;
-            return (unlimited && text is "-1") || ByteSizeText.TryParse(text, out value);
-        },
-        ByteSizeText.Expected + (unlimited ? ", or -1 for no limit" : string.Empty));
+    public static Option<long?> Size(string name, string description, bool unlimited = false) =>
+        Parsed<long>(
+            name,
+            [],
+            description,
+            "SIZE",
+            (string text, out long value) =>
+            {
+                value = -1;
+                return (unlimited && text is "-1") || ByteSizeText.TryParse(text, out value);
+            },
+            ByteSizeText.Expected + (unlimited ? ", or -1 for no limit" : string.Empty)
+        );
 
     /// <summary>A whole number inside bounds; absent is null.</summary>
-    public static Option<long?> Whole(string name, string[] aliases, string description, string placeholder, long lowest, long highest) => Parsed<long>(
-        name,
-        aliases,
-        description,
-        placeholder,
-        (string text, out long value) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value) && value >= lowest && value <= highest,
-        highest == long.MaxValue ? $"a whole number of at least {lowest}" : $"a whole number from {lowest} to {highest}");
+    public static Option<long?> Whole(string name, string[] aliases, string description, string placeholder, long lowest, long highest) =>
+        Parsed<long>(
+            name,
+            aliases,
+            description,
+            placeholder,
+            (string text, out long value) =>
+                long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value)
+                && value >= lowest
+                && value <= highest,
+            highest == long.MaxValue ? $"a whole number of at least {lowest}" : $"a whole number from {lowest} to {highest}"
+        );
 
     /// <summary>A rate per second; absent is null.</summary>
-    public static Option<double?> Rate(string name, string description) => Parsed<double>(
-        name,
-        [],
-        description,
-        "PER-SECOND",
-        (string text, out double value) => double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out value) && value is > 0 and <= 1e9,
-        "a positive number of messages per second");
+    public static Option<double?> Rate(string name, string description) =>
+        Parsed<double>(
+            name,
+            [],
+            description,
+            "PER-SECOND",
+            (string text, out double value) =>
+                double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out value) && value is > 0 and <= 1e9,
+            "a positive number of messages per second"
+        );
 
     /// <summary>One of a few words; absent is null.</summary>
     public static Option<T?> Choice<T>(string name, string[] aliases, string description, params (string Word, T Value)[] choices)
@@ -87,45 +99,57 @@ internal static class OptionOf
                 value = default;
                 return false;
             },
-            "one of " + string.Join(", ", choices.Select(choice => choice.Word)));
+            "one of " + string.Join(", ", choices.Select(choice => choice.Word))
+        );
         option.CompletionSources.Clear();
         option.CompletionSources.Add([.. choices.Select(choice => choice.Word)]);
         return option;
     }
 
     /// <summary>A text encoding, strict; absent is null.</summary>
-    public static Option<Encoding?> Encoding(string name, string description) => new(name)
-    {
-        Description = description,
-        HelpName = "NAME",
-        CustomParser = result =>
+    public static Option<Encoding?> Encoding(string name, string description) =>
+        new(name)
         {
-            if (!EncodingText.TryParse(result.Tokens[^1].Value, out Encoding? encoding))
+            Description = description,
+            HelpName = "NAME",
+            CustomParser = result =>
             {
-                result.AddError($"'{result.Tokens[^1].Value}' is not a valid value for {name}: expected {EncodingText.Expected}");
-            }
+                if (!EncodingText.TryParse(result.Tokens[^1].Value, out Encoding? encoding))
+                {
+                    result.AddError($"'{result.Tokens[^1].Value}' is not a valid value for {name}: expected {EncodingText.Expected}");
+                }
 
-            return encoding;
-        },
-    };
+                return encoding;
+            },
+        };
 
     /// <summary>A plain text; absent is null.</summary>
-    public static Option<string?> Text(string name, string description, string placeholder) => new(name) { Description = description, HelpName = placeholder };
+    public static Option<string?> Text(string name, string description, string placeholder) =>
+        new(name) { Description = description, HelpName = placeholder };
 
     /// <summary>A text that may be given several times, each time with one value.</summary>
-    public static Option<string[]> Texts(string name, string[] aliases, string description, string placeholder) => new(name, aliases)
-    {
-        Description = description + " Repeatable.",
-        HelpName = placeholder,
-        Arity = new ArgumentArity(1, 100_000),
-        AllowMultipleArgumentsPerToken = false,
-        DefaultValueFactory = _ => [],
-    };
+    public static Option<string[]> Texts(string name, string[] aliases, string description, string placeholder) =>
+        new(name, aliases)
+        {
+            Description = description + " Repeatable.",
+            HelpName = placeholder,
+            Arity = new ArgumentArity(1, 100_000),
+            AllowMultipleArgumentsPerToken = false,
+            DefaultValueFactory = _ => [],
+        };
 
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
-    private static Option<T?> Parsed<T>(string name, string[] aliases, string description, string placeholder, TryParse<T> parse, string expected)
-        where T : struct => new(name, aliases)
+    private static Option<T?> Parsed<T>(
+        string name,
+        string[] aliases,
+        string description,
+        string placeholder,
+        TryParse<T> parse,
+        string expected
+    )
+        where T : struct =>
+        new(name, aliases)
         {
             Description = description,
             HelpName = placeholder,

@@ -45,7 +45,10 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
     public ResultWriter Results => field ??= new ResultWriter(Streams, Format, UseColor && Streams.OutputIsTerminal);
 
     /// <summary>Whether colours are wanted at all; a terminal is needed besides.</summary>
-    public bool UseColor => !parse.GetValue(globals.NoColor) && string.IsNullOrEmpty(environment.Variable("NO_COLOR")) && environment.Variable("TERM") is not "dumb";
+    public bool UseColor =>
+        !parse.GetValue(globals.NoColor)
+        && string.IsNullOrEmpty(environment.Variable("NO_COLOR"))
+        && environment.Variable("TERM") is not "dumb";
 
     public string? NamedContext => parse.GetValue(globals.Context);
 
@@ -107,8 +110,14 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
                 ErrorCode.UnknownGroup => [.. (await client.Groups.ListAsync(Cancel)).Select(group => group.Name)],
                 _ => [],
             };
-            IEnumerable<string> typed = parse.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens).Select(token => token.Value);
-            return typed.Where(name => !known.Contains(name, StringComparer.Ordinal)).Select(name => UsageErrors.Nearest(name, known)).FirstOrDefault(near => near is not null);
+            IEnumerable<string> typed = parse
+                .CommandResult.Children.OfType<ArgumentResult>()
+                .SelectMany(argument => argument.Tokens)
+                .Select(token => token.Value);
+            return typed
+                .Where(name => !known.Contains(name, StringComparer.Ordinal))
+                .Select(name => UsageErrors.Nearest(name, known))
+                .FirstOrDefault(near => near is not null);
         }
         catch (Exception e) when (e is GoQueueException or OperationCanceledException)
         {

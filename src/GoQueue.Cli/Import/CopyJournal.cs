@@ -39,7 +39,12 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
     {
         try
         {
-            await client.Admin.CreateTopicAsync(Topic, 1, new TopicConfiguration { Retention = Timeout.InfiniteTimeSpan, RetentionBytes = -1 }, cancel);
+            await client.Admin.CreateTopicAsync(
+                Topic,
+                1,
+                new TopicConfiguration { Retention = Timeout.InfiniteTimeSpan, RetentionBytes = -1 },
+                cancel
+            );
         }
         catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)
         {
@@ -72,7 +77,8 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
         {
             throw CommandFailure.Refused(
                 $"another import has written to {Topic} since this one started",
-                "run one import at a time; each resumes where the previous one stopped");
+                "run one import at a time; each resumes where the previous one stopped"
+            );
         }
     }
 
@@ -100,7 +106,13 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
             json.WriteEndObject();
         }
 
-        return ProducerMessage.OfBytes(System.Text.Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{source}/{topic}/{partition}")), body.ToArray()) with { Partition = 0 };
+        return ProducerMessage.OfBytes(
+            System.Text.Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{source}/{topic}/{partition}")),
+            body.ToArray()
+        ) with
+        {
+            Partition = 0,
+        };
     }
 
     /// <summary>Applies the entries of a committed transaction to the in-memory state.</summary>
@@ -121,18 +133,25 @@ internal sealed class CopyJournal(GoQueueClient client, string source)
             JsonElement root = entry.RootElement;
             if (root.GetProperty("source").GetString() == source)
             {
-                this[root.GetProperty("topic").GetString()!, root.GetProperty("partition").GetInt32()].Add(
-                    root.GetProperty("runs").EnumerateArray().Select(static run => new CopyRun(run[0].GetInt64(), run[1].GetInt64(), run[2].GetInt64())),
-                    root.GetProperty("next").GetInt64());
+                this[root.GetProperty("topic").GetString()!, root.GetProperty("partition").GetInt32()]
+                    .Add(
+                        root.GetProperty("runs")
+                            .EnumerateArray()
+                            .Select(static run => new CopyRun(run[0].GetInt64(), run[1].GetInt64(), run[2].GetInt64())),
+                        root.GetProperty("next").GetInt64()
+                    );
             }
         }
-        catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or IndexOutOfRangeException)
+        catch (Exception wrong)
+            when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or IndexOutOfRangeException
+            )
         {
             throw CommandFailure.Refused(
                 $"the message at offset {message.Offset} of topic {Topic} was not written by an import: {wrong.Message}",
                 $"reserve that topic for imports; if you delete it (`goqueue topic delete {Topic}`), the next import starts from the "
-                + $"beginning",
-                wrong);
+                    + $"beginning",
+                wrong
+            );
         }
     }
 }

@@ -10,7 +10,14 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 namespace GoQueue.Cli.Import;
 
 /// <summary>Runs an import: first the topics, then the groups' offsets.</summary>
-internal sealed class Import(Session session, GoQueueClient client, KafkaSource source, string sourceName, IReadOnlyList<(string Name, int Partitions)> topics, IReadOnlyList<string> groups)
+internal sealed class Import(
+    Session session,
+    GoQueueClient client,
+    KafkaSource source,
+    string sourceName,
+    IReadOnlyList<(string Name, int Partitions)> topics,
+    IReadOnlyList<string> groups
+)
 {
     private readonly KafkaMirror mirror = new(client, source, sourceName, session.Notices.Info);
     private readonly SortedDictionary<string, string> groupResults = new(StringComparer.Ordinal);
@@ -43,16 +50,29 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
 
     private async Task ShowPlanAsync()
     {
-        Dictionary<string, int> here = (await client.Admin.ListTopicsAsync(session.Cancel)).ToDictionary(static topic => topic.Name, static topic => topic.Partitions.Count, StringComparer.Ordinal);
+        Dictionary<string, int> here = (await client.Admin.ListTopicsAsync(session.Cancel)).ToDictionary(
+            static topic => topic.Name,
+            static topic => topic.Partitions.Count,
+            StringComparer.Ordinal
+        );
         ResultTable table = new ResultTable("TOPIC", "PARTITIONS", "DESTINATION").AlignRight("PARTITIONS");
         JsonArray list = [];
         foreach ((string name, int partitions) in topics)
         {
-            string state = !here.TryGetValue(name, out int count)
-                ? "will be created"
-                : count >= partitions ? "exists" : $"has only {Text(count)} partitions";
+            string state =
+                !here.TryGetValue(name, out int count) ? "will be created"
+                : count >= partitions ? "exists"
+                : $"has only {Text(count)} partitions";
             table.Add(name, Text(partitions), state);
-            list.Add((JsonNode)new JsonObject { ["topic"] = name, ["partitions"] = partitions, ["here"] = here.ContainsKey(name) ? count : null });
+            list.Add(
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["topic"] = name,
+                        ["partitions"] = partitions,
+                        ["here"] = here.ContainsKey(name) ? count : null,
+                    }
+            );
         }
 
         session.Results.Write(new CommandResult(list, table));
@@ -72,7 +92,8 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
             {
                 throw CommandFailure.Refused(
                     $"topic {name} has {known.Partitions.Count} partitions here and {partitions} in Kafka",
-                    $"run `goqueue topic add-partitions {name} --total {partitions}`, or exclude the topic with --topics");
+                    $"run `goqueue topic add-partitions {name} --total {partitions}`, or exclude the topic with --topics"
+                );
             }
         }
     }
@@ -94,7 +115,13 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
 
             try
             {
-                await client.Groups.CommitAsync(group, committed.ToDictionary(static at => new PartitionName(at.Topic, at.Partition.Value), at => mirror.Journal[at.Topic, at.Partition.Value].TargetOffsetOf(at.Offset.Value)));
+                await client.Groups.CommitAsync(
+                    group,
+                    committed.ToDictionary(
+                        static at => new PartitionName(at.Topic, at.Partition.Value),
+                        at => mirror.Journal[at.Topic, at.Partition.Value].TargetOffsetOf(at.Offset.Value)
+                    )
+                );
                 groupResults[group] = $"resumes in {Text(committed.Count)} partitions";
             }
             catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
@@ -116,10 +143,30 @@ internal sealed class Import(Session session, GoQueueClient client, KafkaSource 
         {
             long count = Enumerable.Range(0, partitions).Sum(partition => mirror.Journal[name, partition].Count);
             table.Add(name, Text(partitions), Text(count));
-            list.Add((JsonNode)new JsonObject { ["topic"] = name, ["partitions"] = partitions, ["messages"] = count });
+            list.Add(
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["topic"] = name,
+                        ["partitions"] = partitions,
+                        ["messages"] = count,
+                    }
+            );
         }
 
-        session.Results.Write(new CommandResult(new JsonObject { ["copied"] = mirror.Copied, ["topics"] = list, ["groups"] = new JsonObject(groupResults.Select(static place => KeyValuePair.Create(place.Key, (JsonNode?)place.Value))) }, table));
+        session.Results.Write(
+            new CommandResult(
+                new JsonObject
+                {
+                    ["copied"] = mirror.Copied,
+                    ["topics"] = list,
+                    ["groups"] = new JsonObject(
+                        groupResults.Select(static place => KeyValuePair.Create(place.Key, (JsonNode?)place.Value))
+                    ),
+                },
+                table
+            )
+        );
         foreach ((string group, string place) in groupResults)
         {
             session.Notices.Info($"group {group} {place}");

@@ -36,7 +36,7 @@ internal sealed class ImportOffsetMap
     public long TargetOffsetOf(long source)
     {
         int low = 0;
-        for (int high = runs.Count; low < high;)
+        for (int high = runs.Count; low < high; )
         {
             int middle = (low + high) / 2;
             (low, high) = runs[middle].Source + runs[middle].Count > source ? (low, middle) : (middle + 1, high);

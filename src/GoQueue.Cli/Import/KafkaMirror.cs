@@ -36,9 +36,13 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
     public async Task RunAsync(IReadOnlyList<(string Name, int Partitions)> topics, bool follows, Func<Task> idle, CancellationToken stop)
     {
         await Journal.CreateAsync(stop);
-        unfinished.UnionWith(topics.SelectMany(static topic => Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition))));
+        unfinished.UnionWith(
+            topics.SelectMany(static topic =>
+                Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition))
+            )
+        );
         TopicPartition[] all = [.. unfinished];
-        for (int failures = 0; ;)
+        for (int failures = 0; ; )
         {
             long before = Copied;
             try
@@ -46,7 +50,10 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
                 await CopyAsync(all, follows, idle, stop);
                 return;
             }
-            catch (Exception failure) when (failure is GoQueueException { IsRetriable: true } or KafkaException { Error.IsFatal: false } && !stop.IsCancellationRequested)
+            catch (Exception failure)
+                when (failure is GoQueueException { IsRetriable: true } or KafkaException { Error.IsFatal: false }
+                    && !stop.IsCancellationRequested
+                )
             {
                 failures = Copied > before ? 1 : failures + 1;
                 if (failures > MaxFailures)
@@ -64,7 +71,12 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
     {
         await (await client.Transactions.BeginAsync(Id, TransactionTimeout, stop)).DisposeAsync(); // fences the previous writer
         await Journal.LoadAsync(stop);
-        using IConsumer<byte[], byte[]> consumer = source.Open(partitions.Select(one => new TopicPartitionOffset(one, Journal[one.Topic, one.Partition.Value].Next is > 0 and var next ? next : Offset.Beginning)));
+        using IConsumer<byte[], byte[]> consumer = source.Open(
+            partitions.Select(one => new TopicPartitionOffset(
+                one,
+                Journal[one.Topic, one.Partition.Value].Next is > 0 and var next ? next : Offset.Beginning
+            ))
+        );
         while (!stop.IsCancellationRequested && (follows || unfinished.Count > 0))
         {
             List<Source> messages = await Task.Run(() => Take(consumer, stop), CancellationToken.None);
@@ -115,29 +127,50 @@ internal sealed class KafkaMirror(GoQueueClient client, KafkaSource source, stri
         await using GoQueueTransaction transaction = await client.Transactions.BeginAsync(Id, TransactionTimeout);
         await Journal.CheckAloneAsync(CancellationToken.None);
         Source[][] topics = [.. messages.GroupBy(static one => one.Topic).Select(static topic => topic.ToArray())];
-        IReadOnlyList<DeliveryReport>[] stored = await Task.WhenAll(topics.Select(topic => transaction.PublishAsync(topic[0].Topic, [.. topic.Select(Copy)])));
+        IReadOnlyList<DeliveryReport>[] stored = await Task.WhenAll(
+            topics.Select(topic => transaction.PublishAsync(topic[0].Topic, [.. topic.Select(Copy)]))
+        );
         List<(string Topic, int Partition, IReadOnlyList<CopyRun> Runs, long Next)> copied = [];
         for (int i = 0; i < topics.Length; i++)
         {
             IReadOnlyList<DeliveryReport> reports = stored[i];
-            foreach (IGrouping<int, (Source Message, long Offset)> partition in topics[i].Select((message, at) => (Message: message, reports[at].Offset)).GroupBy(static one => one.Message.Partition.Value))
+            foreach (
+                IGrouping<int, (Source Message, long Offset)> partition in topics[i]
+                    .Select((message, at) => (Message: message, reports[at].Offset))
+                    .GroupBy(static one => one.Message.Partition.Value)
+            )
             {
-                copied.Add((topics[i][0].Topic, partition.Key, ImportOffsetMap.RunsOf(partition.Select(static one => (one.Message.Offset.Value, one.Offset))), partition.Last().Message.Offset.Value + 1));
+                copied.Add(
+                    (
+                        topics[i][0].Topic,
+                        partition.Key,
+                        ImportOffsetMap.RunsOf(partition.Select(static one => (one.Message.Offset.Value, one.Offset))),
+                        partition.Last().Message.Offset.Value + 1
+                    )
+                );
             }
         }
 
-        await transaction.PublishAsync(CopyJournal.Topic, [.. copied.Select(one => CopyJournal.Entry(sourceName, one.Topic, one.Partition, one.Runs, one.Next))]);
+        await transaction.PublishAsync(
+            CopyJournal.Topic,
+            [.. copied.Select(one => CopyJournal.Entry(sourceName, one.Topic, one.Partition, one.Runs, one.Next))]
+        );
         await transaction.CommitAsync();
         Journal.Committed(copied);
         Copied += messages.Count;
     }
 
-    private static ProducerMessage Copy(Source message) => ProducerMessage.OfBytes(message.Message.Key, message.Message.Value) with
-    {
-        Partition = message.Partition.Value,
-        Timestamp = message.Message.Timestamp is { Type: not TimestampType.NotAvailable, UnixTimestampMs: >= 0 and var millis } ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : null,
-        Headers = message.Message.Headers is { Count: > 0 } headers
-            ? CopiedHeaders.Of(headers.Select(static one => new RecordHeader(one.Key, one.GetValueBytes(), one.GetValueBytes() is null)))
-            : default,
-    };
+    private static ProducerMessage Copy(Source message) =>
+        ProducerMessage.OfBytes(message.Message.Key, message.Message.Value) with
+        {
+            Partition = message.Partition.Value,
+            Timestamp = message.Message.Timestamp is { Type: not TimestampType.NotAvailable, UnixTimestampMs: >= 0 and var millis }
+                ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
+                : null,
+            Headers = message.Message.Headers is { Count: > 0 } headers
+                ? CopiedHeaders.Of(
+                    headers.Select(static one => new RecordHeader(one.Key, one.GetValueBytes(), one.GetValueBytes() is null))
+                )
+                : default,
+        };
 }

@@ -31,7 +31,8 @@ internal sealed class KafkaSource : IDisposable
         {
             throw CommandFailure.Usage(
                 $"invalid Kafka client settings: {wrong.Message}",
-                "use librdkafka settings, for example security.protocol, sasl.mechanisms, sasl.username and ssl.ca.location");
+                "use librdkafka settings, for example security.protocol, sasl.mechanisms, sasl.username and ssl.ca.location"
+            );
         }
     }
 
@@ -53,7 +54,8 @@ internal sealed class KafkaSource : IDisposable
             {
                 throw CommandFailure.Usage(
                     string.Create(CultureInfo.InvariantCulture, $"line {i + 1} of {path} is not a valid setting"),
-                    "write key=value on each line, for example security.protocol=SASL_SSL");
+                    "write key=value on each line, for example security.protocol=SASL_SSL"
+                );
             }
 
             settings[line[..equals].TrimEnd()] = line[(equals + 1)..].TrimStart();
@@ -63,14 +65,16 @@ internal sealed class KafkaSource : IDisposable
     }
 
     /// <summary>Returns whether the name matches any pattern; * is a wildcard.</summary>
-    public static bool MatchesAny(string name, IReadOnlyList<string> patterns) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public static bool MatchesAny(string name, IReadOnlyList<string> patterns) =>
+        patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Returns the cluster ID, or the bootstrap address if the cluster reports none.</summary>
     public async Task<string> IdentifyAsync()
     {
         try
         {
-            return (await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = AdminTimeout })).ClusterId ?? config.BootstrapServers;
+            return (await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = AdminTimeout })).ClusterId
+                ?? config.BootstrapServers;
         }
         catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion)
         {
@@ -80,9 +84,18 @@ internal sealed class KafkaSource : IDisposable
 
     /// <summary>Returns the matching topics and their partition counts, excluding internal topics.</summary>
     public IReadOnlyList<(string Name, int Partitions)> Topics(IReadOnlyList<string> patterns) =>
-        [.. admin.GetMetadata(AdminTimeout).Topics
-            .Where(topic => topic.Error.Code == ErrorCode.NoError && !topic.Topic.StartsWith("__", StringComparison.Ordinal) && topic.Topic != CopyJournal.Topic && MatchesAny(topic.Topic, patterns))
-            .Select(static topic => (topic.Topic, topic.Partitions.Count)).OrderBy(static topic => topic.Topic, StringComparer.Ordinal)];
+        [
+            .. admin
+                .GetMetadata(AdminTimeout)
+                .Topics.Where(topic =>
+                    topic.Error.Code == ErrorCode.NoError
+                    && !topic.Topic.StartsWith("__", StringComparison.Ordinal)
+                    && topic.Topic != CopyJournal.Topic
+                    && MatchesAny(topic.Topic, patterns)
+                )
+                .Select(static topic => (topic.Topic, topic.Partitions.Count))
+                .OrderBy(static topic => topic.Topic, StringComparer.Ordinal),
+        ];
 
     /// <summary>Returns the source topic's settings that have a GoQueue equivalent, if the cluster reports them.</summary>
     public async Task<TopicConfiguration> SettingsOfAsync(string topic)
@@ -90,13 +103,27 @@ internal sealed class KafkaSource : IDisposable
         TopicConfiguration same = new() { Partitioner = TopicPartitioner.Murmur2 }; // keeps the key-to-partition mapping of Java clients
         try
         {
-            DescribeConfigsResult found = (await admin.DescribeConfigsAsync([new ConfigResource { Type = ResourceType.Topic, Name = topic }], new DescribeConfigsOptions { RequestTimeout = AdminTimeout }))[0];
+            DescribeConfigsResult found = (
+                await admin.DescribeConfigsAsync(
+                    [new ConfigResource { Type = ResourceType.Topic, Name = topic }],
+                    new DescribeConfigsOptions { RequestTimeout = AdminTimeout }
+                )
+            )[0];
             string? Of(string key) => found.Entries.TryGetValue(key, out ConfigEntryResult? entry) && !entry.IsDefault ? entry.Value : null;
-            long? Number(string key) => long.TryParse(Of(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value : null;
+            long? Number(string key) =>
+                long.TryParse(Of(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value : null;
             return same with
             {
-                Cleanup = Of("cleanup.policy") is { } policy ? policy.Contains("compact", StringComparison.Ordinal) ? TopicCleanup.Compact : TopicCleanup.Delete : null,
-                Retention = Number("retention.ms") is { } millis ? millis < 0 || millis > TimeSpan.MaxValue.TotalMilliseconds ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(millis) : null,
+                Cleanup = Of("cleanup.policy") is { } policy
+                    ? policy.Contains("compact", StringComparison.Ordinal)
+                        ? TopicCleanup.Compact
+                        : TopicCleanup.Delete
+                    : null,
+                Retention = Number("retention.ms") is { } millis
+                    ? millis < 0 || millis > TimeSpan.MaxValue.TotalMilliseconds
+                        ? Timeout.InfiniteTimeSpan
+                        : TimeSpan.FromMilliseconds(millis)
+                    : null,
                 RetentionBytes = Number("retention.bytes"),
                 MaxMessageBytes = (int?)Number("max.message.bytes"),
             };
@@ -119,23 +146,47 @@ internal sealed class KafkaSource : IDisposable
             AutoOffsetReset = AutoOffsetReset.Earliest, // skips messages that the source has since deleted
             IsolationLevel = IsolationLevel.ReadCommitted,
         };
-        IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(reading).SetLogHandler((_, line) => log(line.Message)).Build();
+        IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(reading)
+            .SetLogHandler((_, line) => log(line.Message))
+            .Build();
         consumer.Assign(positions);
         return consumer;
     }
 
     /// <summary>Returns the groups' committed offsets in the given topics.</summary>
     /// <param name="patterns">Names, or patterns when the cluster lists its groups.</param>
-    public async Task<IReadOnlyDictionary<string, IReadOnlyList<TopicPartitionOffset>>> GroupsAsync(IReadOnlyList<string> patterns, IReadOnlyList<(string Name, int Partitions)> topics)
+    public async Task<IReadOnlyDictionary<string, IReadOnlyList<TopicPartitionOffset>>> GroupsAsync(
+        IReadOnlyList<string> patterns,
+        IReadOnlyList<(string Name, int Partitions)> topics
+    )
     {
-        List<TopicPartition> asked = [.. topics.SelectMany(static topic => Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition)))];
+        List<TopicPartition> asked =
+        [
+            .. topics.SelectMany(static topic =>
+                Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition))
+            ),
+        ];
         Dictionary<string, IReadOnlyList<TopicPartitionOffset>> places = new(StringComparer.Ordinal);
-        IEnumerable<string> names = patterns.All(static pattern => !pattern.Contains('*')) ? patterns
-            : (await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { RequestTimeout = AdminTimeout })).Valid.Select(static group => group.GroupId).Where(group => MatchesAny(group, patterns));
+        IEnumerable<string> names = patterns.All(static pattern => !pattern.Contains('*'))
+            ? patterns
+            : (await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { RequestTimeout = AdminTimeout }))
+                .Valid.Select(static group => group.GroupId)
+                .Where(group => MatchesAny(group, patterns));
         foreach (string group in names.Order(StringComparer.Ordinal))
         {
-            TopicPartitionOffsetError[] committed = [.. (await admin.ListConsumerGroupOffsetsAsync([new ConsumerGroupTopicPartitions(group, asked)], new ListConsumerGroupOffsetsOptions { RequestTimeout = AdminTimeout }))[0].Partitions];
-            places[group] = [.. committed.Where(one => !one.Error.IsError && one.Offset.Value >= 0).Select(static one => one.TopicPartitionOffset)];
+            TopicPartitionOffsetError[] committed =
+            [
+                .. (
+                    await admin.ListConsumerGroupOffsetsAsync(
+                        [new ConsumerGroupTopicPartitions(group, asked)],
+                        new ListConsumerGroupOffsetsOptions { RequestTimeout = AdminTimeout }
+                    )
+                )[0].Partitions,
+            ];
+            places[group] =
+            [
+                .. committed.Where(one => !one.Error.IsError && one.Offset.Value >= 0).Select(static one => one.TopicPartitionOffset),
+            ];
         }
 
         return places;

@@ -15,8 +15,8 @@ internal sealed class MessageFormat
     /// <summary>What a format may contain, for help and for errors.</summary>
     public const string Letters =
         "%t topic, %p partition, %o offset, %k key, %v value, %T timestamp in ms, %D timestamp in RFC 3339, %h headers as name=value,..., "
-            + "%P priority, %K and %V key and value length in bytes (-1 for null), %% a percent sign; and the escapes \\n \\t \\r \\0 \\\\ "
-            + "\\xHH";
+        + "%P priority, %K and %V key and value length in bytes (-1 for null), %% a percent sign; and the escapes \\n \\t \\r \\0 \\\\ "
+        + "\\xHH";
 
     /// <summary>The value and a line end.</summary>
     public static readonly MessageFormat Default = new([new Part('v', []), new Part(Literal, [(byte)'\n'])]);
@@ -53,7 +53,8 @@ internal sealed class MessageFormat
                     found.Add(new Part(text[++i], []));
                     break;
                 case '%':
-                    error = $"{(i + 1 < text.Length ? $"'%{text[i + 1]}'" : "a single '%'")} at position {i} is not a valid placeholder; "
+                    error =
+                        $"{(i + 1 < text.Length ? $"'%{text[i + 1]}'" : "a single '%'")} at position {i} is not a valid placeholder; "
                         + $"use {Letters}";
                     return false;
                 case '\\':
@@ -135,7 +136,15 @@ internal sealed class MessageFormat
     private static bool TakeEscape(string text, ref int i, ArrayBufferWriter<byte> literal)
     {
         char next = i + 1 < text.Length ? text[i + 1] : Literal;
-        byte? plain = next switch { 'n' => (byte)'\n', 't' => (byte)'\t', 'r' => (byte)'\r', '0' => 0, '\\' => (byte)'\\', _ => null };
+        byte? plain = next switch
+        {
+            'n' => (byte)'\n',
+            't' => (byte)'\t',
+            'r' => (byte)'\r',
+            '0' => 0,
+            '\\' => (byte)'\\',
+            _ => null,
+        };
         if (plain is { } known)
         {
             literal.Write([known]);
@@ -143,7 +152,11 @@ internal sealed class MessageFormat
             return true;
         }
 
-        if (next is 'x' && i + 3 < text.Length && byte.TryParse(text.AsSpan(i + 2, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte value))
+        if (
+            next is 'x'
+            && i + 3 < text.Length
+            && byte.TryParse(text.AsSpan(i + 2, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte value)
+        )
         {
             literal.Write([value]);
             i += 3;

@@ -55,7 +55,10 @@ internal static class MessageJson
     }
 
     private static JsonNode? HeaderValue(RecordHeader header) =>
-        header.ValueIsNull ? null : TextOf(header.Value.Span) is { } text ? (JsonNode)text : new JsonObject { [Base64] = Convert.ToBase64String(header.Value.Span) };
+        header.ValueIsNull ? null
+        : TextOf(header.Value.Span) is { } text ? (JsonNode)text
+        : new JsonObject { [Base64] = Convert.ToBase64String(header.Value.Span) };
 
-    private static string? TextOf(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
+    private static string? TextOf(ReadOnlySpan<byte> bytes) =>
+        System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
 }

@@ -27,16 +27,23 @@ internal sealed class CommandStreams : IDisposable
     public required bool ErrorIsTerminal { get; init; }
 
     /// <summary>The streams of this process.</summary>
-    public static CommandStreams OfProcess() => new()
-    {
-        Input = Console.OpenStandardInput(),
-        Output = new BufferedStream(OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(StandardOutput), OutputBufferBytes),
-        OutputDescriptor = OperatingSystem.IsWindows() ? null : StandardOutput,
-        Error = new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true },
-        InputIsTerminal = !Console.IsInputRedirected,
-        OutputIsTerminal = !Console.IsOutputRedirected,
-        ErrorIsTerminal = !Console.IsErrorRedirected,
-    };
+    public static CommandStreams OfProcess() =>
+        new()
+        {
+            Input = Console.OpenStandardInput(),
+            Output = new BufferedStream(
+                OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(StandardOutput),
+                OutputBufferBytes
+            ),
+            OutputDescriptor = OperatingSystem.IsWindows() ? null : StandardOutput,
+            Error = new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false))
+            {
+                AutoFlush = true,
+            },
+            InputIsTerminal = !Console.IsInputRedirected,
+            OutputIsTerminal = !Console.IsOutputRedirected,
+            ErrorIsTerminal = !Console.IsErrorRedirected,
+        };
 
     /// <summary>Writes text to <see cref="Output"/> as UTF-8.</summary>
     public void WriteText(string text) => Output.Write(Encoding.UTF8.GetBytes(text));

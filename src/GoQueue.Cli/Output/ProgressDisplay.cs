@@ -29,27 +29,33 @@ internal static class ProgressDisplay
             return;
         }
 
-        IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
-        {
-            ColorSystem = session.UseColor ? ColorSystemSupport.Detect : ColorSystemSupport.NoColors,
-            Interactive = InteractionSupport.Yes,
-            Out = new AnsiConsoleOutput(session.Streams.Error),
-        });
-        await console.Progress().AutoClear(true).Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new ElapsedTimeColumn()).StartAsync(async context =>
-        {
-            ProgressTask bar = context.AddTask(what, autoStart: true, maxValue: total ?? 1);
-            bar.IsIndeterminate = total is null;
-            long start = Stopwatch.GetTimestamp();
-            long before = done();
-            while (!working.IsCompleted)
+        IAnsiConsole console = AnsiConsole.Create(
+            new AnsiConsoleSettings
             {
-                long now = done();
-                double rate = (now - before) / Math.Max(0.001, Stopwatch.GetElapsedTime(start).TotalSeconds);
-                bar.Description = string.Create(CultureInfo.InvariantCulture, $"{now:N0} {what}, {rate:N0}/s");
-                bar.Value = total is null ? 0 : now;
-                await Task.WhenAny(working, Task.Delay(Refresh));
+                ColorSystem = session.UseColor ? ColorSystemSupport.Detect : ColorSystemSupport.NoColors,
+                Interactive = InteractionSupport.Yes,
+                Out = new AnsiConsoleOutput(session.Streams.Error),
             }
-        });
+        );
+        await console
+            .Progress()
+            .AutoClear(true)
+            .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new ElapsedTimeColumn())
+            .StartAsync(async context =>
+            {
+                ProgressTask bar = context.AddTask(what, autoStart: true, maxValue: total ?? 1);
+                bar.IsIndeterminate = total is null;
+                long start = Stopwatch.GetTimestamp();
+                long before = done();
+                while (!working.IsCompleted)
+                {
+                    long now = done();
+                    double rate = (now - before) / Math.Max(0.001, Stopwatch.GetElapsedTime(start).TotalSeconds);
+                    bar.Description = string.Create(CultureInfo.InvariantCulture, $"{now:N0} {what}, {rate:N0}/s");
+                    bar.Value = total is null ? 0 : now;
+                    await Task.WhenAny(working, Task.Delay(Refresh));
+                }
+            });
         await working;
     }
 }

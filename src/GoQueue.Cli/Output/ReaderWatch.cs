@@ -10,9 +10,7 @@ internal sealed class ReaderWatch
 {
     private volatile bool isGone;
 
-    private ReaderWatch()
-    {
-    }
+    private ReaderWatch() { }
 
     /// <param name="streams">Watched when standard output is a pipe of this process.</param>
     /// <param name="reading">Cancelled when its reader has gone.</param>

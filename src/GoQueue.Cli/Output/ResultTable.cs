@@ -40,18 +40,24 @@ internal sealed class ResultTable(params string[] columns)
     public string Render(bool color)
     {
         using StringWriter text = new();
-        IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
-        {
-            Ansi = color ? AnsiSupport.Yes : AnsiSupport.No,
-            ColorSystem = color ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
-            Interactive = InteractionSupport.No,
-            Out = new AnsiConsoleOutput(text),
-        });
+        IAnsiConsole console = AnsiConsole.Create(
+            new AnsiConsoleSettings
+            {
+                Ansi = color ? AnsiSupport.Yes : AnsiSupport.No,
+                ColorSystem = color ? ColorSystemSupport.Standard : ColorSystemSupport.NoColors,
+                Interactive = InteractionSupport.No,
+                Out = new AnsiConsoleOutput(text),
+            }
+        );
         console.Profile.Width = UnboundedWidth;
         Table table = new Table { ShowHeaders = HasHeading }.NoBorder();
         for (int i = 0; i < columns.Length; i++)
         {
-            TableColumn column = new(new Text(columns[i], new Style(decoration: Decoration.Bold))) { NoWrap = true, Padding = new Padding(0, 0, 3, 0) };
+            TableColumn column = new(new Text(columns[i], new Style(decoration: Decoration.Bold)))
+            {
+                NoWrap = true,
+                Padding = new Padding(0, 0, 3, 0),
+            };
             table.AddColumn(rightAligned.Contains(i) ? column.RightAligned() : column);
         }
 

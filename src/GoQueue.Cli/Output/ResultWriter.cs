@@ -8,7 +8,11 @@ namespace GoQueue.Cli.Output;
 internal sealed class ResultWriter(CommandStreams streams, OutputFormat format, bool color)
 {
     // Text that is not ASCII stays readable; nothing here ends up inside HTML.
-    internal static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    internal static readonly JsonSerializerOptions Indented = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     internal static readonly JsonSerializerOptions OneLine = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -16,12 +20,14 @@ internal sealed class ResultWriter(CommandStreams streams, OutputFormat format, 
 
     public void Write(CommandResult result)
     {
-        streams.WriteText(format switch
-        {
-            OutputFormat.Json => result.Document.ToJsonString(Indented) + "\n",
-            OutputFormat.Yaml => YamlText.Of(result.Document),
-            _ => string.Join("\n", result.Tables.Select(table => table.Render(color))),
-        });
+        streams.WriteText(
+            format switch
+            {
+                OutputFormat.Json => result.Document.ToJsonString(Indented) + "\n",
+                OutputFormat.Yaml => YamlText.Of(result.Document),
+                _ => string.Join("\n", result.Tables.Select(table => table.Render(color))),
+            }
+        );
         streams.Output.Flush();
     }
 

@@ -12,7 +12,10 @@ internal sealed class PlanOptions
 {
     private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the planned changes and the plan ID without applying them.");
     private readonly Option<string?> plan = OptionOf.Text(
-        "--plan", "Apply the plan with this ID. Fails if the changes would now differ from the plan.", "ID");
+        "--plan",
+        "Apply the plan with this ID. Fails if the changes would now differ from the plan.",
+        "ID"
+    );
 
     /// <summary>Adds both to a command.</summary>
     public static PlanOptions Of(Command command)
@@ -27,7 +30,11 @@ internal sealed class PlanOptions
     /// Sends the request. Prints the plan after a dry run, and otherwise passes the response to <paramref name="applied"/>.
     /// </summary>
     public async Task<ExitCode> RunAsync<TRequest, TResponse>(
-        Session session, TRequest request, Func<TRequest, CancellationToken, Task<TResponse>> send, Func<TResponse, Task> applied)
+        Session session,
+        TRequest request,
+        Func<TRequest, CancellationToken, Task<TResponse>> send,
+        Func<TResponse, Task> applied
+    )
         where TRequest : IPlannedRequest
         where TResponse : IPlannedResponse
     {
@@ -42,7 +49,11 @@ internal sealed class PlanOptions
 
     /// <summary>The overload for a synchronous <paramref name="applied"/> callback.</summary>
     public Task<ExitCode> RunAsync<TRequest, TResponse>(
-        Session session, TRequest request, Func<TRequest, CancellationToken, Task<TResponse>> send, Action<TResponse> applied)
+        Session session,
+        TRequest request,
+        Func<TRequest, CancellationToken, Task<TResponse>> send,
+        Action<TResponse> applied
+    )
         where TRequest : IPlannedRequest
         where TResponse : IPlannedResponse => RunAsync(session, request, send, response =>
         {
@@ -75,15 +86,18 @@ internal sealed class PlanOptions
             return false;
         }
 
-        session.Results.Write(new ResultList<PlannedChange>(found.Changes)
-            .Column("CHANGE", static change => change.What)
-            .Column("CURRENT", static change => change.HasFrom ? change.From : "-")
-            .Column("PLANNED", static change => change.HasTo ? change.To : "-")
-            .ToResult(ClusterResult.Document(found)));
+        session.Results.Write(
+            new ResultList<PlannedChange>(found.Changes)
+                .Column("CHANGE", static change => change.What)
+                .Column("CURRENT", static change => change.HasFrom ? change.From : "-")
+                .Column("PLANNED", static change => change.HasTo ? change.To : "-")
+                .ToResult(ClusterResult.Document(found))
+        );
         session.Notices.Info(
             found.Changes.Count == 0
                 ? "nothing would change"
-                : $"nothing was changed; run the command with --plan {found.Id} to apply exactly this plan");
+                : $"nothing was changed; run the command with --plan {found.Id} to apply exactly this plan"
+        );
         return true;
     }
 }

@@ -10,7 +10,14 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Produce;
 
 /// <summary><c>goqueue produce --delay</c> and <c>--deliver-at</c>: publishes delayed messages.</summary>
-internal sealed class DelayedSending(Session session, GoQueueClient client, string topic, DateTimeOffset? at, TimeSpan after, string? scheduleKey)
+internal sealed class DelayedSending(
+    Session session,
+    GoQueueClient client,
+    string topic,
+    DateTimeOffset? at,
+    TimeSpan after,
+    string? scheduleKey
+)
 {
     /// <summary>The maximum number of messages per request.</summary>
     private const int MaxMessages = 500;
@@ -20,7 +27,12 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
     /// <param name="priority">Overrides the priority of every message, unless null.</param>
     /// <param name="withId">Assigns a message ID based on the message's number.</param>
     /// <param name="messages">The messages, in order.</param>
-    public async Task<ExitCode> RunAsync(ProducerMessage template, PriorityLane? priority, Func<ProducerMessage, long, ProducerMessage> withId, IAsyncEnumerable<OutgoingMessage> messages)
+    public async Task<ExitCode> RunAsync(
+        ProducerMessage template,
+        PriorityLane? priority,
+        Func<ProducerMessage, long, ProducerMessage> withId,
+        IAsyncEnumerable<OutgoingMessage> messages
+    )
     {
         List<ProducerMessage> next = [];
         List<DelayedReport> reports = [];
@@ -48,23 +60,46 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
                 ExitCode.PartlyDone,
                 $"failed after {reports.Count} messages were accepted: {translated.Message}",
                 translated.Next,
-                refused);
+                refused
+            );
         }
 
-        string time = at is { } instant ? $"at {InstantText.Format(instant.ToUnixTimeMilliseconds())}" : $"after {DurationText.Format(after)}";
-        session.Notices.Info(string.Create(CultureInfo.InvariantCulture, $"{reports.Count} {(reports.Count == 1 ? "message" : "messages")} will be delivered {time}"));
+        string time = at is { } instant
+            ? $"at {InstantText.Format(instant.ToUnixTimeMilliseconds())}"
+            : $"after {DurationText.Format(after)}";
+        session.Notices.Info(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{reports.Count} {(reports.Count == 1 ? "message" : "messages")} will be delivered {time}"
+            )
+        );
         int repeated = reports.Count(static report => report.IsDuplicate);
         if (repeated > 0)
         {
             session.Notices.Info(
                 $"{(reports.Count == 1 ? "it was" : repeated == 1 ? "1 of them was" : $"{repeated} of them were")} already scheduled and "
-                + $"{(repeated == 1 ? "keeps its original" : "keep their original")} delivery time");
+                    + $"{(repeated == 1 ? "keeps its original" : "keep their original")} delivery time"
+            );
         }
 
         if (session.Format != OutputFormat.Table)
         {
-            JsonArray places = [.. reports.Select(static report => (JsonNode)new JsonObject { ["partition"] = report.Partition, ["offset"] = report.Offset })];
-            session.Results.Write(new CommandResult(new JsonObject { ["topic"] = topic, ["delivered"] = time, ["messages"] = places }));
+            JsonArray places =
+            [
+                .. reports.Select(static report =>
+                    (JsonNode)new JsonObject { ["partition"] = report.Partition, ["offset"] = report.Offset }
+                ),
+            ];
+            session.Results.Write(
+                new CommandResult(
+                    new JsonObject
+                    {
+                        ["topic"] = topic,
+                        ["delivered"] = time,
+                        ["messages"] = places,
+                    }
+                )
+            );
         }
 
         return ExitCode.Ok;
@@ -75,23 +110,27 @@ internal sealed class DelayedSending(Session session, GoQueueClient client, stri
             {
                 throw CommandFailure.Usage(
                     "--schedule-key requires exactly one message",
-                    "send the other messages without --schedule-key, or with their own keys");
+                    "send the other messages without --schedule-key, or with their own keys"
+                );
             }
 
             if (next.Count > 0)
             {
-                reports.AddRange((scheduleKey, at) switch
-                {
-                    ({ } key, { } deliverAt) => [await client.Delayed.ReplaceAsync(topic, key, next[0], deliverAt, session.Cancel)],
-                    ({ } key, null) => [await client.Delayed.ReplaceAsync(topic, key, next[0], after, session.Cancel)],
-                    (null, { } deliverAt) => await client.Delayed.PublishAsync(topic, next, deliverAt, session.Cancel),
-                    _ => await client.Delayed.PublishAsync(topic, next, after, session.Cancel),
-                });
+                reports.AddRange(
+                    (scheduleKey, at) switch
+                    {
+                        ({ } key, { } deliverAt) => [await client.Delayed.ReplaceAsync(topic, key, next[0], deliverAt, session.Cancel)],
+                        ({ } key, null) => [await client.Delayed.ReplaceAsync(topic, key, next[0], after, session.Cancel)],
+                        (null, { } deliverAt) => await client.Delayed.PublishAsync(topic, next, deliverAt, session.Cancel),
+                        _ => await client.Delayed.PublishAsync(topic, next, after, session.Cancel),
+                    }
+                );
                 next.Clear();
                 bytes = 0;
             }
         }
     }
 
-    private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? bytes) => bytes is { } there ? there.ToArray().AsMemory() : default(ReadOnlyMemory<byte>?);
+    private static ReadOnlyMemory<byte>? Copy(ReadOnlyMemory<byte>? bytes) =>
+        bytes is { } there ? there.ToArray().AsMemory() : default(ReadOnlyMemory<byte>?);
 }

@@ -26,7 +26,10 @@ internal sealed class JsonLines(InputFiles files, TimeProvider time) : MessageSo
             OutgoingMessage message = JsonMessage.Read(document.RootElement, line, time.GetUtcNow());
             if (message.Timestamp?.ToUnixTimeMilliseconds() is { } millis && TimeParser.CheckMillis(millis) is { } problem)
             {
-                throw CommandFailure.Refused($"{line} is not a valid message: timestamp {millis} {problem}", "correct or omit the timestamp");
+                throw CommandFailure.Refused(
+                    $"{line} is not a valid message: timestamp {millis} {problem}",
+                    "correct or omit the timestamp"
+                );
             }
 
             yield return message;
@@ -44,7 +47,8 @@ internal sealed class JsonLines(InputFiles files, TimeProvider time) : MessageSo
             throw CommandFailure.Refused(
                 $"{line} is not valid JSON: {wrong.Message.Split(" LineNumber:")[0].TrimEnd('.')}",
                 "put each message on its own line, as `jq -c .` does (`jq -c '.[]'` for an array); to send plain lines, omit --input json",
-                wrong);
+                wrong
+            );
         }
     }
 }

@@ -29,8 +29,9 @@ internal static class JsonMessage
             throw CommandFailure.Refused(
                 $"{origin} is not a valid message: {wrong.Message}",
                 "use the form {\"key\":\"customer-1\",\"value\":\"hello\",\"headers\":{\"trace\":\"abc\"}}; to send each line as a value, "
-                + "omit --input json",
-                wrong);
+                    + "omit --input json",
+                wrong
+            );
         }
     }
 
@@ -65,7 +66,8 @@ internal static class JsonMessage
                 _ when IgnoredFields.Contains(field.Name, StringComparer.OrdinalIgnoreCase) => message,
                 _ => throw new FormatException(
                     $"unknown field '{field.Name}'; valid fields are key, keyBase64, value, valueBase64, headers, timestamp, messageId and "
-                    + $"priority"),
+                        + $"priority"
+                ),
             };
         }
 
@@ -75,12 +77,13 @@ internal static class JsonMessage
     }
 
     /// <summary>The bytes of a string, none for null, anything else as JSON without blanks.</summary>
-    private static ReadOnlyMemory<byte>? Text(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.Null => default(ReadOnlyMemory<byte>?), // a null array would become an empty text
-        JsonValueKind.String => Encoding.UTF8.GetBytes(value.GetString()!),
-        _ => JsonSerializer.SerializeToUtf8Bytes(value, ResultWriter.OneLine),
-    };
+    private static ReadOnlyMemory<byte>? Text(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Null => default(ReadOnlyMemory<byte>?), // a null array would become an empty text
+            JsonValueKind.String => Encoding.UTF8.GetBytes(value.GetString()!),
+            _ => JsonSerializer.SerializeToUtf8Bytes(value, ResultWriter.OneLine),
+        };
 
     private static IEnumerable<RecordHeader> ReadHeaders(JsonElement headers)
     {
@@ -91,14 +94,23 @@ internal static class JsonMessage
 
         foreach (JsonProperty header in headers.EnumerateObject())
         {
-            foreach (JsonElement value in header.Value.ValueKind == JsonValueKind.Array ? header.Value.EnumerateArray() : Enumerable.Repeat(header.Value, 1))
+            foreach (
+                JsonElement value in header.Value.ValueKind == JsonValueKind.Array
+                    ? header.Value.EnumerateArray()
+                    : Enumerable.Repeat(header.Value, 1)
+            )
             {
                 yield return value.ValueKind switch
                 {
                     JsonValueKind.Null => new RecordHeader(header.Name, default, ValueIsNull: true),
                     JsonValueKind.String => RecordHeader.OfText(header.Name, value.GetString()!),
-                    JsonValueKind.Object when value.TryGetProperty(MessageJson.Base64, out JsonElement bytes) => new RecordHeader(header.Name, bytes.GetBytesFromBase64()),
-                    _ => throw new FormatException($"header '{header.Name}' is {Describe(value)}, expected a string, null, {{\"{MessageJson.Base64}\": \"...\"}}, or an array of those"),
+                    JsonValueKind.Object when value.TryGetProperty(MessageJson.Base64, out JsonElement bytes) => new RecordHeader(
+                        header.Name,
+                        bytes.GetBytesFromBase64()
+                    ),
+                    _ => throw new FormatException(
+                        $"header '{header.Name}' is {Describe(value)}, expected a string, null, {{\"{MessageJson.Base64}\": \"...\"}}, or an array of those"
+                    ),
                 };
             }
         }
@@ -112,10 +124,11 @@ internal static class JsonMessage
         }
 
         string text = value.ToString();
-        string? problem = value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long millis)
-            ? null
-            : InstantText.Parse(text, now, out millis);
-        return problem is null ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : throw new FormatException($"timestamp '{text}' {problem}");
+        string? problem =
+            value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long millis) ? null : InstantText.Parse(text, now, out millis);
+        return problem is null
+            ? DateTimeOffset.FromUnixTimeMilliseconds(millis)
+            : throw new FormatException($"timestamp '{text}' {problem}");
     }
 
     private static PriorityLane ReadPriority(JsonElement value)
@@ -131,10 +144,11 @@ internal static class JsonMessage
         throw new FormatException($"priority '{value}' is not one of {string.Join(", ", PriorityText.All.Select(known => known.Word))}");
     }
 
-    private static string Describe(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.Array => "an array",
-        JsonValueKind.Object => "an object",
-        _ => value.GetRawText(),
-    };
+    private static string Describe(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Array => "an array",
+            JsonValueKind.Object => "an object",
+            _ => value.GetRawText(),
+        };
 }

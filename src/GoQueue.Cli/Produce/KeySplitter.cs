@@ -41,7 +41,8 @@ internal sealed class KeySplitter
             ? new OutgoingMessage(text[..at], ValueOf(text[(at + separator.Length)..]))
             : throw CommandFailure.Refused(
                 $"{origin} has no key: it does not contain the separator '{Encoding.UTF8.GetString(separator)}'",
-                "correct the input, or omit --key-separator to send whole lines without a key");
+                "correct the input, or omit --key-separator to send whole lines without a key"
+            );
     }
 
     private ReadOnlyMemory<byte>? ValueOf(ReadOnlyMemory<byte> text) => tombstone ? (ReadOnlyMemory<byte>?)null : text;

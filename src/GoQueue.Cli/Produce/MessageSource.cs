@@ -17,7 +17,8 @@ internal abstract class MessageSource
     public abstract IAsyncEnumerable<OutgoingMessage> ReadAsync(CancellationToken cancel);
 
     /// <summary>The given texts, each <paramref name="count"/> times.</summary>
-    public static MessageSource Of(IReadOnlyList<string> texts, long count, KeySplitter keys) => new Texts([.. texts.Select(Encoding.UTF8.GetBytes)], count, keys);
+    public static MessageSource Of(IReadOnlyList<string> texts, long count, KeySplitter keys) =>
+        new Texts([.. texts.Select(Encoding.UTF8.GetBytes)], count, keys);
 
     /// <summary><c>message 1</c>, <c>message 2</c>, ...</summary>
     public static MessageSource Generated(long count, KeySplitter keys) => new Numbers(count, keys);

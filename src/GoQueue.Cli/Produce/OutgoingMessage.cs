@@ -22,13 +22,14 @@ internal readonly record struct OutgoingMessage(ReadOnlyMemory<byte>? Key, ReadO
 
     /// <param name="template">The properties shared by all messages.</param>
     /// <param name="priority">Overrides the message's priority, unless null.</param>
-    public ProducerMessage Onto(ProducerMessage template, PriorityLane? priority) => template with
-    {
-        Key = Key,
-        Value = Value,
-        Headers = Headers is { Count: > 0 } own ? (RecordHeader[])[.. own, .. template.Headers.Span] : template.Headers,
-        Timestamp = Timestamp,
-        MessageId = MessageId ?? template.MessageId,
-        Priority = priority ?? Priority ?? PriorityLane.Normal,
-    };
+    public ProducerMessage Onto(ProducerMessage template, PriorityLane? priority) =>
+        template with
+        {
+            Key = Key,
+            Value = Value,
+            Headers = Headers is { Count: > 0 } own ? (RecordHeader[])[.. own, .. template.Headers.Span] : template.Headers,
+            Timestamp = Timestamp,
+            MessageId = MessageId ?? template.MessageId,
+            Priority = priority ?? Priority ?? PriorityLane.Normal,
+        };
 }

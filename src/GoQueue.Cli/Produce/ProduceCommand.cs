@@ -37,27 +37,31 @@ internal sealed class ProduceCommand
             command,
             new CommandText(
                 "Each line of standard input is one message, and an empty line is an empty message. Lines are stored as UTF-8 without "
-                + "carriage returns or byte order marks. Invalid text is rejected with its line number; use --raw to send the bytes "
-                + "unchanged. Files that are read line by line are validated completely before anything is sent.\n\n"
-                + "--input json accepts the output of `goqueue consume -o json` and the REST API: key or keyBase64, value or valueBase64, "
-                + "headers, timestamp, messageId and priority. A value that is not a string is stored as JSON. The fields topic, partition "
-                + "and offset are ignored.\n\n"
-                + "--input csv accepts a table with a header row, separated by commas, semicolons or tabs. Each further row becomes a JSON "
-                + "object whose values are strings.\n\n"
-                + "The command reports the number of acknowledged messages (on standard output with -o json). It stops at the first "
-                + "permanent error, with exit code 1 if no message was acknowledged and 4 otherwise.",
+                    + "carriage returns or byte order marks. Invalid text is rejected with its line number; use --raw to send the bytes "
+                    + "unchanged. Files that are read line by line are validated completely before anything is sent.\n\n"
+                    + "--input json accepts the output of `goqueue consume -o json` and the REST API: key or keyBase64, value or valueBase64, "
+                    + "headers, timestamp, messageId and priority. A value that is not a string is stored as JSON. The fields topic, partition "
+                    + "and offset are ignored.\n\n"
+                    + "--input csv accepts a table with a header row, separated by commas, semicolons or tabs. Each further row becomes a JSON "
+                    + "object whose values are strings.\n\n"
+                    + "The command reports the number of acknowledged messages (on standard output with -o json). It stops at the first "
+                    + "permanent error, with exit code 1 if no message was acknowledged and 4 otherwise.",
                 ("seq 1 1000 | goqueue produce orders", "publish 1,000 messages"),
                 ("goqueue produce orders -m hello -m world --key customer-1 --header trace=abc", "publish two messages with the same key"),
                 ("goqueue produce prices --file prices.tsv --lines --key-separator '\\t'", "take the keys from the first column"),
                 ("goqueue consume orders -o json | goqueue produce copy --input json", "copy messages with keys, headers and timestamps"),
                 ("goqueue produce products --input csv --file products.csv --key-column sku", "publish the rows of a spreadsheet"),
-                ("goqueue produce orders --file orders.txt --lines --message-id import-17",
-                    "publish idempotently, so that a retry within the deduplication window stores no duplicates"),
+                (
+                    "goqueue produce orders --file orders.txt --lines --message-id import-17",
+                    "publish idempotently, so that a retry within the deduplication window stores no duplicates"
+                ),
                 ("goqueue produce images --file cat.jpg --key cat", "publish a file as one message"),
                 ("goqueue produce prices --key old-product --tombstone", "delete a key from a compacted topic"),
                 ("goqueue produce orders -m 'remind them' --delay 24h", "deliver a message in 24 hours (see goqueue delayed)"),
-                ("goqueue produce orders --count 100000 --rate 5000", "generate load (use goqueue bench for measurements)")),
-            session => session.WithClientAsync(client => produce.RunAsync(session, client)));
+                ("goqueue produce orders --count 100000 --rate 5000", "generate load (use goqueue bench for measurements)")
+            ),
+            session => session.WithClientAsync(client => produce.RunAsync(session, client))
+        );
     }
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
@@ -70,15 +74,19 @@ internal sealed class ProduceCommand
         if (source.IsRepeatable)
         {
             // Validate all input first. Otherwise a rerun after an error in a late line would duplicate the earlier lines.
-            await foreach (OutgoingMessage _ in source.ReadAsync(session.Cancel))
-            {
-            }
+            await foreach (OutgoingMessage _ in source.ReadAsync(session.Cancel)) { }
         }
 
         if (options.IsDelayed(session, out DateTimeOffset? at, out TimeSpan after))
         {
-            Func<ProducerMessage, long, ProducerMessage> withId = (message, number) => WithId(message, session.Get(options.MessageId), number, source.Total == 1);
-            return await new DelayedSending(session, client, session.Get(topic), at, after, session.Get(options.ScheduleKey)).RunAsync(template, session.Get(options.Priority), withId, source.ReadAsync(session.Cancel));
+            Func<ProducerMessage, long, ProducerMessage> withId = (message, number) =>
+                WithId(message, session.Get(options.MessageId), number, source.Total == 1);
+            return await new DelayedSending(session, client, session.Get(topic), at, after, session.Get(options.ScheduleKey)).RunAsync(
+                template,
+                session.Get(options.Priority),
+                withId,
+                source.ReadAsync(session.Cancel)
+            );
         }
 
         DeliveryTally tally = new();
@@ -95,7 +103,13 @@ internal sealed class ProduceCommand
             try
             {
                 await ProgressDisplay.RunAsync(
-                    session, "acknowledged", typed ? 0 : source.Total, typed, () => tally.Acknowledged, () => SendAsync(session, producer, template, source.ReadAsync(session.Cancel), source.Total == 1, tally));
+                    session,
+                    "acknowledged",
+                    typed ? 0 : source.Total,
+                    typed,
+                    () => tally.Acknowledged,
+                    () => SendAsync(session, producer, template, source.ReadAsync(session.Cancel), source.Total == 1, tally)
+                );
             }
             catch (Exception e) when (e is GoQueueException or CommandFailure or OperationCanceledException)
             {
@@ -109,7 +123,14 @@ internal sealed class ProduceCommand
         return Report(session, tally, Stopwatch.GetElapsedTime(start), failure ?? tally.FirstError);
     }
 
-    private async Task SendAsync(Session session, GoQueueProducer producer, ProducerMessage template, IAsyncEnumerable<OutgoingMessage> messages, bool isSingle, DeliveryTally tally)
+    private async Task SendAsync(
+        Session session,
+        GoQueueProducer producer,
+        ProducerMessage template,
+        IAsyncEnumerable<OutgoingMessage> messages,
+        bool isSingle,
+        DeliveryTally tally
+    )
     {
         string name = session.Get(topic);
         OpenLoopPacer? pacer = session.Get(options.Rate) is { } rate ? new OpenLoopPacer(Stopwatch.GetTimestamp(), rate) : null;
@@ -142,24 +163,46 @@ internal sealed class ProduceCommand
 
     /// <param name="ids">The ID prefix, or the whole ID for a single message; null for none. An existing message ID is kept.</param>
     private static ProducerMessage WithId(in ProducerMessage message, string? ids, long number, bool isSingle) =>
-        ids is null || message.MessageId is not null ? message : message with { MessageId = isSingle ? ids : string.Create(CultureInfo.InvariantCulture, $"{ids}/{number}") };
+        ids is null || message.MessageId is not null
+            ? message
+            : message with
+            {
+                MessageId = isSingle ? ids : string.Create(CultureInfo.InvariantCulture, $"{ids}/{number}"),
+            };
 
     private ExitCode Report(Session session, DeliveryTally tally, TimeSpan elapsed, Exception? failure)
     {
         string acks = session.Get(options.Acks) == ProducerAcks.None ? "sent without acknowledgement" : "acknowledged";
-        string where = FormatPartitions(tally.Partitions.Where(static partition => partition.New.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.New}"));
-        where = session.Get(options.Acks) == ProducerAcks.None ? FormatPartitions(tally.Partitions.Select(static partition => $"{partition.Count} to partition {partition.Partition}")) : where;
+        string where = FormatPartitions(
+            tally
+                .Partitions.Where(static partition => partition.New.IsKnown)
+                .Select(static partition => $"partition {partition.Partition}: {partition.New}")
+        );
+        where =
+            session.Get(options.Acks) == ProducerAcks.None
+                ? FormatPartitions(tally.Partitions.Select(static partition => $"{partition.Count} to partition {partition.Partition}"))
+                : where;
         if (tally.Acknowledged > 0 || failure is null or OperationCanceledException)
         {
-            session.Notices.Info(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{tally.Acknowledged} {(tally.Acknowledged == 1 ? "message" : "messages")} {acks} in {elapsed.TotalSeconds:0.00} s{(tally.Acknowledged == 0 && failure is null ? ": there was nothing to send" : where)}"));
+            session.Notices.Info(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{tally.Acknowledged} {(tally.Acknowledged == 1 ? "message" : "messages")} {acks} in {elapsed.TotalSeconds:0.00} s{(tally.Acknowledged == 0 && failure is null ? ": there was nothing to send" : where)}"
+                )
+            );
         }
 
         if (tally.Duplicates > 0)
         {
-            string repeated = FormatPartitions(tally.Partitions.Where(static partition => partition.Repeated.IsKnown).Select(static partition => $"partition {partition.Partition}: {partition.Repeated}"));
-            string which = tally.Acknowledged == 1 ? "it was" : tally.Duplicates == 1 ? "1 of them was" : $"{tally.Duplicates} of them were";
+            string repeated = FormatPartitions(
+                tally
+                    .Partitions.Where(static partition => partition.Repeated.IsKnown)
+                    .Select(static partition => $"partition {partition.Partition}: {partition.Repeated}")
+            );
+            string which =
+                tally.Acknowledged == 1 ? "it was"
+                : tally.Duplicates == 1 ? "1 of them was"
+                : $"{tally.Duplicates} of them were";
             session.Notices.Info($"{which} already stored{repeated}");
         }
 
@@ -170,7 +213,9 @@ internal sealed class ProduceCommand
 
         if (tally.Failed > 0)
         {
-            session.Notices.Info($"{tally.Failed} failed: " + string.Join(", ", tally.Errors.Select(error => $"{ErrorCodes.Name(error.Code)} {error.Count}")));
+            session.Notices.Info(
+                $"{tally.Failed} failed: " + string.Join(", ", tally.Errors.Select(error => $"{ErrorCodes.Name(error.Code)} {error.Count}"))
+            );
         }
 
         if (failure is null)
@@ -186,20 +231,24 @@ internal sealed class ProduceCommand
     }
 
     /// <summary>Formats the items in parentheses, or returns an empty string if there are too many.</summary>
-    private static string FormatPartitions(IEnumerable<string> places) => places.ToArray() is { Length: > 0 and <= 8 } few ? $" ({string.Join(", ", few)})" : string.Empty;
+    private static string FormatPartitions(IEnumerable<string> places) =>
+        places.ToArray() is { Length: > 0 and <= 8 } few ? $" ({string.Join(", ", few)})" : string.Empty;
 
     private JsonObject Summary(Session session, DeliveryTally tally, TimeSpan elapsed)
     {
         JsonArray partitions = [];
         foreach (PartitionTally partition in tally.Partitions)
         {
-            partitions.Add((JsonNode)new JsonObject
-            {
-                ["partition"] = partition.Partition,
-                ["acknowledged"] = partition.Count,
-                ["firstOffset"] = partition.New.IsKnown ? partition.New.First : null,
-                ["lastOffset"] = partition.New.IsKnown ? partition.New.Last : null,
-            });
+            partitions.Add(
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["partition"] = partition.Partition,
+                        ["acknowledged"] = partition.Count,
+                        ["firstOffset"] = partition.New.IsKnown ? partition.New.First : null,
+                        ["lastOffset"] = partition.New.IsKnown ? partition.New.Last : null,
+                    }
+            );
         }
 
         JsonObject errors = [];

@@ -39,8 +39,10 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
             for (; await rows.ReadAsync().WaitAsync(cancel); place = InputFiles.FormatLocation(path, rows.RawRow + 1))
             {
                 string[] cells = rows.Record!;
-                if (cells.All(string.IsNullOrWhiteSpace)
-                    || (names is null && cells[0].StartsWith(TableSeparator.Declaration, StringComparison.OrdinalIgnoreCase)))
+                if (
+                    cells.All(string.IsNullOrWhiteSpace)
+                    || (names is null && cells[0].StartsWith(TableSeparator.Declaration, StringComparison.OrdinalIgnoreCase))
+                )
                 {
                     continue;
                 }
@@ -67,42 +69,52 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
         }
     }
 
-    private static CsvConfiguration Format(char separator, Func<string> place) => new(CultureInfo.InvariantCulture)
-    {
-        Delimiter = separator.ToString(),
-        TrimOptions = TrimOptions.Trim,
-        WhiteSpaceChars = separator == '\t' ? [' '] : [' ', '\t'],
-        IgnoreBlankLines = false, // keeps line numbers exact
-
-        // A quote inside an unquoted cell is an ordinary character, as in: 5" pipe.
-        BadDataFound = bad =>
+    private static CsvConfiguration Format(char separator, Func<string> place) =>
+        new(CultureInfo.InvariantCulture)
         {
-            if (bad.Field.TrimStart().StartsWith('"'))
+            Delimiter = separator.ToString(),
+            TrimOptions = TrimOptions.Trim,
+            WhiteSpaceChars = separator == '\t' ? [' '] : [' ', '\t'],
+            IgnoreBlankLines = false, // keeps line numbers exact
+
+            // A quote inside an unquoted cell is an ordinary character, as in: 5" pipe.
+            BadDataFound = bad =>
             {
-                throw CommandFailure.Refused(
-                    $"{place()} has a cell that starts with a quote but does not end with one",
-                    "quote the whole cell and double the quotes inside it, and check that cells are separated by "
-                    + TableSeparator.NameOf(separator));
-            }
-        },
-    };
+                if (bad.Field.TrimStart().StartsWith('"'))
+                {
+                    throw CommandFailure.Refused(
+                        $"{place()} has a cell that starts with a quote but does not end with one",
+                        "quote the whole cell and double the quotes inside it, and check that cells are separated by "
+                            + TableSeparator.NameOf(separator)
+                    );
+                }
+            },
+        };
 
     /// <summary>Rejects a row with one cell if another separator would split it into a full row.</summary>
     private static void CheckUnsplitRow(string row, char separator, int columns, string place)
     {
-        char other = TableSeparator.Candidates.FirstOrDefault(
-            candidate => candidate != separator && row.AsSpan().Count(candidate) >= Math.Max(1, columns - 1));
+        char other = TableSeparator.Candidates.FirstOrDefault(candidate =>
+            candidate != separator && row.AsSpan().Count(candidate) >= Math.Max(1, columns - 1)
+        );
         if (other != default && !row.StartsWith('"'))
         {
             throw CommandFailure.Refused(
                 $"{place} appears to be separated by {TableSeparator.NameOf(other)}, not by {TableSeparator.NameOf(separator)}",
-                "remove any title rows above the header row, or specify the separator with --separator");
+                "remove any title rows above the header row, or specify the separator with --separator"
+            );
         }
     }
 
     private void CheckNames(string[] names, string place)
     {
-        if (names.Where(name => name.Length > 0).GroupBy(name => name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        if (
+            names
+                .Where(name => name.Length > 0)
+                .GroupBy(name => name, StringComparer.OrdinalIgnoreCase)
+                .FirstOrDefault(same => same.Count() > 1) is
+            { } twice
+        )
         {
             throw CommandFailure.Refused($"{place} has two columns named '{twice.Key}'", "the header row must contain unique column names");
         }
@@ -113,8 +125,9 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
             {
                 throw CommandFailure.Refused(
                     $"{place} has no column '{column}' ({option}); the columns are "
-                    + $"{string.Join(", ", names.Where(name => name.Length > 0))}",
-                    "use one of these columns, or remove any rows above the header row");
+                        + $"{string.Join(", ", names.Where(name => name.Length > 0))}",
+                    "use one of these columns, or remove any rows above the header row"
+                );
             }
         }
     }
@@ -138,15 +151,23 @@ internal sealed class TableRows(InputFiles files, string? keyColumn, string? idC
                 throw CommandFailure.Refused(
                     $"{place} has '{cell}' in column {i + 1}, which has no name",
                     "the header row must name every column: remove title rows above it, add the missing name, or quote cells that contain "
-                    + "the separator");
+                        + "the separator"
+                );
             }
         }
 
         return key is { Length: 0 } || id is { Length: 0 }
             ? throw CommandFailure.Refused(
                 $"{place} has no {(key is { Length: 0 } ? "key" : "id")}: column '{(key is { Length: 0 } ? keyColumn : idColumn)}' is "
-                + $"empty",
-                "fill in the cell, or remove the row if it is a total or a note")
-            : new OutgoingMessage(key is null ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value.ToJsonString(ResultWriter.OneLine))) { MessageId = id };
+                    + $"empty",
+                "fill in the cell, or remove the row if it is a total or a note"
+            )
+            : new OutgoingMessage(
+                key is null ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(key),
+                Encoding.UTF8.GetBytes(value.ToJsonString(ResultWriter.OneLine))
+            )
+            {
+                MessageId = id,
+            };
     }
 }

@@ -26,8 +26,11 @@ internal static class TableSeparator
     public static async Task<char> DetectAsync(LookaheadReader text, string fileName, CancellationToken cancel)
     {
         string header = (await PeekRowAsync(text, cancel) ?? string.Empty).TrimStart(' ');
-        if (header.StartsWith(Declaration, StringComparison.OrdinalIgnoreCase)
-            && header[Declaration.Length..] is [char declared, ..] && IsValid(declared))
+        if (
+            header.StartsWith(Declaration, StringComparison.OrdinalIgnoreCase)
+            && header[Declaration.Length..] is [char declared, ..]
+            && IsValid(declared)
+        )
         {
             return declared;
         }
@@ -47,8 +50,11 @@ internal static class TableSeparator
         }
 
         // In "sku;price, net", the comma is punctuation.
-        if (inRows.Contains(';') && !header.Contains("; ", StringComparison.Ordinal)
-            && header.AsSpan().Count(',') == header.AsSpan().Count(", "))
+        if (
+            inRows.Contains(';')
+            && !header.Contains("; ", StringComparison.Ordinal)
+            && header.AsSpan().Count(',') == header.AsSpan().Count(", ")
+        )
         {
             inRows.Remove(',');
         }
@@ -57,7 +63,8 @@ internal static class TableSeparator
             ? inRows.First()
             : throw CommandFailure.Refused(
                 $"the separator of {fileName} is ambiguous: the header row contains {string.Join(" and ", found.Select(NameOf))}",
-                "specify it with --separator");
+                "specify it with --separator"
+            );
     }
 
     /// <summary>Returns the next non-empty row without the contents of quoted cells, or null at the end of the input.</summary>

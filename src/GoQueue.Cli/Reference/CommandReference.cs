@@ -9,7 +9,8 @@ namespace GoQueue.Cli.Reference;
 internal static class CommandReference
 {
     /// <summary>The markers that enclose the generated part of the document.</summary>
-    public const string Begin = "<!-- reference: begin. Written by `goqueue __reference --update docs/cli.md`; do not edit below this line. -->";
+    public const string Begin =
+        "<!-- reference: begin. Written by `goqueue __reference --update docs/cli.md`; do not edit below this line. -->";
 
     public const string End = "<!-- reference: end -->";
 
@@ -55,7 +56,11 @@ internal static class CommandReference
             foreach (Argument argument in command.Arguments.Where(argument => !argument.Hidden))
             {
                 string many = argument.Arity.MaximumNumberOfValues > 1 ? "..." : string.Empty;
-                text.Append(argument.Arity.MinimumNumberOfValues == 0 ? $" [{argument.Name.ToUpperInvariant()}{many}]" : $" {argument.Name.ToUpperInvariant()}{many}");
+                text.Append(
+                    argument.Arity.MinimumNumberOfValues == 0
+                        ? $" [{argument.Name.ToUpperInvariant()}{many}]"
+                        : $" {argument.Name.ToUpperInvariant()}{many}"
+                );
             }
 
             text.AppendLine(command.Options.Count > 0 ? " [options]" : string.Empty).AppendLine("```");
@@ -111,9 +116,15 @@ internal static class CommandReference
         text.AppendLine().AppendLine("| Option | Description |").AppendLine("| --- | --- |");
         foreach (Option option in shown)
         {
-            string names = string.Join(", ", option.Aliases.Prepend(option.Name).Distinct(StringComparer.Ordinal).OrderBy(name => name.Length));
+            string names = string.Join(
+                ", ",
+                option.Aliases.Prepend(option.Name).Distinct(StringComparer.Ordinal).OrderBy(name => name.Length)
+            );
             string value = option.HelpName is { } placeholder ? " " + placeholder : string.Empty;
-            text.AppendLine(CultureInfo.InvariantCulture, $"| `{(names + value).Replace("|", "\\|", StringComparison.Ordinal)}` | {Cell(option.Description)} |");
+            text.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"| `{(names + value).Replace("|", "\\|", StringComparison.Ordinal)}` | {Cell(option.Description)} |"
+            );
         }
     }
 

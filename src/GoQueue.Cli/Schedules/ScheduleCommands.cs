@@ -23,7 +23,9 @@ internal static class ScheduleCommands
             new Command("schedule", "Manage recurring schedules (cron or fixed interval)."),
             new CommandText(
                 "A schedule belongs to a topic. Each scheduled occurrence publishes exactly one message to that topic, even if a broker "
-                + "fails."));
+                    + "fails."
+            )
+        );
         AddCreate(tree, group);
         AddList(tree, group);
         AddNext(tree, group);
@@ -37,7 +39,9 @@ internal static class ScheduleCommands
         RuleOptions rule = new();
         Option<string?> message = new("--message", "-m")
         {
-            Description = "Message value to publish at each occurrence.", HelpName = "TEXT", Required = true,
+            Description = "Message value to publish at each occurrence.",
+            HelpName = "TEXT",
+            Required = true,
         };
         Option<string?> key = OptionOf.Text("--key", "Message key.", "KEY");
         Option<string[]> headers = OptionOf.Texts("--header", ["-H"], "Message header.", "NAME=VALUE");
@@ -48,7 +52,8 @@ internal static class ScheduleCommands
             "Publish to this partition instead of selecting one by key or schedule name.",
             "NUMBER",
             0,
-            int.MaxValue);
+            int.MaxValue
+        );
         Command command = new("create", "Create a recurring schedule.") { topic, name, message, key, headers, priority, partition };
         rule.AddTo(command);
         tree.Add(
@@ -56,23 +61,34 @@ internal static class ScheduleCommands
             command,
             new CommandText(
                 "The command is idempotent for identical arguments. If daylight saving time skips a scheduled time, the message is "
-                + "published when the clocks go forward. If a scheduled time occurs twice, the message is published once.",
-                ("goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'",
-                    "publish every weekday at 09:00 Berlin time"),
-                ("goqueue schedule create reports pulse --every 10m -m ping", "publish every ten minutes")),
-            session => session.WithClientAsync(async client =>
-            {
-                ProducerMessage content = ProducerMessage.OfText(session.Get(key), session.Get(message)) with
+                    + "published when the clocks go forward. If a scheduled time occurs twice, the message is published once.",
+                (
+                    "goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'",
+                    "publish every weekday at 09:00 Berlin time"
+                ),
+                ("goqueue schedule create reports pulse --every 10m -m ping", "publish every ten minutes")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
-                    Priority = session.Get(priority) ?? PriorityLane.Normal,
-                    Partition = (int?)session.Get(partition),
-                };
-                ScheduleDescription made = await client.Schedules.CreateAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel);
-                Write(session, [made], Document(made));
-                session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
-                return ExitCode.Ok;
-            }));
+                    ProducerMessage content = ProducerMessage.OfText(session.Get(key), session.Get(message)) with
+                    {
+                        Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
+                        Priority = session.Get(priority) ?? PriorityLane.Normal,
+                        Partition = (int?)session.Get(partition),
+                    };
+                    ScheduleDescription made = await client.Schedules.CreateAsync(
+                        session.Get(topic),
+                        session.Get(name),
+                        rule.Read(session),
+                        content,
+                        session.Cancel
+                    );
+                    Write(session, [made], Document(made));
+                    session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddList(CommandTree tree, Command group)
@@ -84,32 +100,42 @@ internal static class ScheduleCommands
             new CommandText(
                 string.Empty,
                 ("goqueue schedule list", "list the schedules of all topics"),
-                ("goqueue schedule list reports", "list the schedules of one topic")),
-            session => session.WithClientAsync(async client =>
-            {
-                List<ScheduleDescription> found = [];
-                foreach (string name in session.Find(topic) is { } only ? [only] : (await client.Admin.ListTopicsAsync(session.Cancel)).Select(static one => one.Name))
+                ("goqueue schedule list reports", "list the schedules of one topic")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    found.AddRange(await client.Schedules.ListAsync(name, session.Cancel));
-                }
+                    List<ScheduleDescription> found = [];
+                    foreach (
+                        string name in session.Find(topic) is { } only
+                            ? [only]
+                            : (await client.Admin.ListTopicsAsync(session.Cancel)).Select(static one => one.Name)
+                    )
+                    {
+                        found.AddRange(await client.Schedules.ListAsync(name, session.Cancel));
+                    }
 
-                Write(session, found, new JsonObject { ["schedules"] = new JsonArray([.. found.Select(Document)]) });
-                return ExitCode.Ok;
-            }));
+                    Write(session, found, new JsonObject { ["schedules"] = new JsonArray([.. found.Select(Document)]) });
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddNext(CommandTree tree, Command group)
     {
         Argument<string?> topic = new("topic")
         {
-            Description = "Topic name. Omit it to preview --every or --cron.", Arity = ArgumentArity.ZeroOrOne,
+            Description = "Topic name. Omit it to preview --every or --cron.",
+            Arity = ArgumentArity.ZeroOrOne,
         };
         Argument<string?> name = new("name") { Description = "Schedule name.", Arity = ArgumentArity.ZeroOrOne };
         RuleOptions rule = new();
         Option<long?> count = OptionOf.Whole("--count", ["-n"], "Number of run times to show. Default: 10.", "COUNT", 1, 1000);
         Command command = new("next", "Show the next run times of a schedule, or preview an interval or cron expression.")
         {
-            topic, name, count,
+            topic,
+            name,
+            count,
         };
         rule.AddTo(command);
         tree.Add(
@@ -118,28 +144,37 @@ internal static class ScheduleCommands
             new CommandText(
                 string.Empty,
                 ("goqueue schedule next reports daily", "show the next runs of an existing schedule"),
-                ("goqueue schedule next --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin", "preview a cron expression")),
-            session => session.WithClientAsync(async client =>
-            {
-                int most = (int)(session.Get(count) ?? 10);
-                bool isRule = rule.IsGiven(session);
-                IReadOnlyList<DateTimeOffset> runs = (session.Find(topic), session.Find(name), isRule) switch
+                ("goqueue schedule next --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin", "preview a cron expression")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    ({ } of, { } one, false) => await client.Schedules.NextAsync(of, one, most, session.Cancel),
-                    (null, null, true) => await client.Schedules.PreviewAsync(rule.Read(session), most, session.Cancel),
-                    _ => throw CommandFailure.Usage(
-                        "specify either a topic and a schedule name, or --every or --cron",
-                        "for example goqueue schedule next reports daily"),
-                };
-                ResultTable table = new("TIME");
-                foreach (DateTimeOffset run in runs)
-                {
-                    table.Add(Text(run));
-                }
+                    int most = (int)(session.Get(count) ?? 10);
+                    bool isRule = rule.IsGiven(session);
+                    IReadOnlyList<DateTimeOffset> runs = (session.Find(topic), session.Find(name), isRule) switch
+                    {
+                        ({ } of, { } one, false) => await client.Schedules.NextAsync(of, one, most, session.Cancel),
+                        (null, null, true) => await client.Schedules.PreviewAsync(rule.Read(session), most, session.Cancel),
+                        _ => throw CommandFailure.Usage(
+                            "specify either a topic and a schedule name, or --every or --cron",
+                            "for example goqueue schedule next reports daily"
+                        ),
+                    };
+                    ResultTable table = new("TIME");
+                    foreach (DateTimeOffset run in runs)
+                    {
+                        table.Add(Text(run));
+                    }
 
-                session.Results.Write(new CommandResult(new JsonObject { ["runs"] = new JsonArray([.. runs.Select(static run => (JsonNode)Text(run))]) }, table));
-                return ExitCode.Ok;
-            }));
+                    session.Results.Write(
+                        new CommandResult(
+                            new JsonObject { ["runs"] = new JsonArray([.. runs.Select(static run => (JsonNode)Text(run))]) },
+                            table
+                        )
+                    );
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddCancel(CommandTree tree, Command group)
@@ -153,24 +188,30 @@ internal static class ScheduleCommands
             command,
             new CommandText(
                 string.Empty,
-                ("goqueue schedule cancel reports daily", "stop the schedule; messages that it has already published are kept")),
-            session => session.WithClientAsync(async client =>
-            {
-                V1.SchedulesDeleteRequest request = plans.ApplyTo(session, new V1.SchedulesDeleteRequest { Topic = session.Get(topic), Name = session.Get(name) });
-                try
+                ("goqueue schedule cancel reports daily", "stop the schedule; messages that it has already published are kept")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
                 {
-                    if (!PlanOptions.Show(session, await client.Schedules.DeleteAsync(request, session.Cancel)))
+                    V1.SchedulesDeleteRequest request = plans.ApplyTo(
+                        session,
+                        new V1.SchedulesDeleteRequest { Topic = session.Get(topic), Name = session.Get(name) }
+                    );
+                    try
                     {
-                        session.Notices.Info("cancelled");
+                        if (!PlanOptions.Show(session, await client.Schedules.DeleteAsync(request, session.Cancel)))
+                        {
+                            session.Notices.Info("cancelled");
+                        }
                     }
-                }
-                catch (GoQueueException gone) when (gone.Code == Core.ErrorCode.UnknownSchedule)
-                {
-                    throw CommandFailure.Refused($"topic {request.Topic} has no schedule {request.Name}", "see goqueue schedule list");
-                }
+                    catch (GoQueueException gone) when (gone.Code == Core.ErrorCode.UnknownSchedule)
+                    {
+                        throw CommandFailure.Refused($"topic {request.Topic} has no schedule {request.Name}", "see goqueue schedule list");
+                    }
 
-                return ExitCode.Ok;
-            }));
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static Argument<string> Name() => new("name") { Description = "Schedule name, unique within the topic." };
@@ -180,7 +221,14 @@ internal static class ScheduleCommands
         ResultTable table = new ResultTable("TOPIC", "NAME", "SCHEDULE", "NEXT-RUN", "PARTITION", "PRODUCER").AlignRight("PARTITION");
         foreach (ScheduleDescription schedule in schedules)
         {
-            table.Add(schedule.Topic, schedule.Name, Rule(schedule.Rule), Text(schedule.NextRun), schedule.Partition.ToString(CultureInfo.InvariantCulture), schedule.Producer ?? "-");
+            table.Add(
+                schedule.Topic,
+                schedule.Name,
+                Rule(schedule.Rule),
+                Text(schedule.NextRun),
+                schedule.Partition.ToString(CultureInfo.InvariantCulture),
+                schedule.Producer ?? "-"
+            );
         }
 
         session.Results.Write(new CommandResult(document, table));
@@ -188,7 +236,13 @@ internal static class ScheduleCommands
 
     private static JsonNode Document(ScheduleDescription schedule)
     {
-        JsonObject document = new() { ["topic"] = schedule.Topic, ["name"] = schedule.Name, ["partition"] = schedule.Partition, ["producer"] = schedule.Producer };
+        JsonObject document = new()
+        {
+            ["topic"] = schedule.Topic,
+            ["name"] = schedule.Name,
+            ["partition"] = schedule.Partition,
+            ["producer"] = schedule.Producer,
+        };
         if (schedule.Rule.Every is { } every)
         {
             document["every"] = DurationText.Format(every);
@@ -208,9 +262,10 @@ internal static class ScheduleCommands
         return document;
     }
 
-    private static string Rule(ScheduleRule rule) => rule.Every is { } every
-        ? $"every {DurationText.Format(every)}"
-        : $"{rule.Cron} {rule.TimeZone}{(rule.IsLegacyCron ? " (legacy cron)" : string.Empty)}";
+    private static string Rule(ScheduleRule rule) =>
+        rule.Every is { } every
+            ? $"every {DurationText.Format(every)}"
+            : $"{rule.Cron} {rule.TimeZone}{(rule.IsLegacyCron ? " (legacy cron)" : string.Empty)}";
 
     private static string Text(DateTimeOffset time) => InstantText.Format(time.ToUnixTimeMilliseconds());
 }

@@ -61,7 +61,9 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         {
             if (warnedIds.Add(id))
             {
-                session.Notices.Info($"goqueue: a message does not match schema {id} and is printed undecoded: {reason.Path}: {reason.Reason}");
+                session.Notices.Info(
+                    $"goqueue: a message does not match schema {id} and is printed undecoded: {reason.Path}: {reason.Reason}"
+                );
             }
 
             return value;
@@ -95,7 +97,10 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
         documents[id] = null;
         try
         {
-            (SchemaDescription schema, IReadOnlyList<SchemaDescription> others) = await client.Schemas.GetWithReferencesAsync(id, session.Cancel);
+            (SchemaDescription schema, IReadOnlyList<SchemaDescription> others) = await client.Schemas.GetWithReferencesAsync(
+                id,
+                session.Cancel
+            );
             if (SchemaParser.ParseStored(SourceOf(schema, others, [])).TryGet(out SchemaDocument? document, out Error broken))
             {
                 documents[id] = document;
@@ -112,13 +117,19 @@ internal sealed class SchemaDecoder(Session session, GoQueueClient client)
     }
 
     /// <param name="known">A cache of resolved schemas, because many schemas may reference the same one.</param>
-    private static SchemaSource SourceOf(SchemaDescription schema, IReadOnlyList<SchemaDescription> others, Dictionary<(string Subject, int Version), SchemaSource> known)
+    private static SchemaSource SourceOf(
+        SchemaDescription schema,
+        IReadOnlyList<SchemaDescription> others,
+        Dictionary<(string Subject, int Version), SchemaSource> known
+    )
     {
         List<ReferencedSchema> references = [];
         foreach (SchemaReference reference in schema.References)
         {
-            if (!known.TryGetValue((reference.Subject, reference.Version), out SchemaSource? source)
-                && others.FirstOrDefault(one => one.Subject == reference.Subject && one.Version == reference.Version) is { } found)
+            if (
+                !known.TryGetValue((reference.Subject, reference.Version), out SchemaSource? source)
+                && others.FirstOrDefault(one => one.Subject == reference.Subject && one.Version == reference.Version) is { } found
+            )
             {
                 source = SourceOf(found, others, known);
                 known.Add((reference.Subject, reference.Version), source);

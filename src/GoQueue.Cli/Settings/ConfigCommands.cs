@@ -17,7 +17,9 @@ internal static class ConfigCommands
             new Command("config", "View and change settings at runtime."),
             new CommandText(
                 "Precedence, from lowest to highest: default, file, environment, flag, cluster (set here for all nodes), node (set here "
-                + "with --node)."));
+                    + "with --node)."
+            )
+        );
         AddDescribe(tree, group);
         AddGet(tree, group);
         AddSet(tree, group);
@@ -38,13 +40,17 @@ internal static class ConfigCommands
             group,
             new Command("describe", "Show settings, the source of each value, and differences between nodes.")
             {
-                keys, node, topic, changed,
+                keys,
+                node,
+                topic,
+                changed,
             },
             new CommandText(
                 "The command queries every node. If a node does not respond, the command reports it and exits with code 4. For a single "
-                + "key, it shows the value from every source and marks the effective one.",
+                    + "key, it shows the value from every source and marks the effective one.",
                 ("goqueue config describe --changed", "show explicitly configured settings and the nodes that have them"),
-                ("goqueue config describe log-level", "show the effective and overridden values of one setting")),
+                ("goqueue config describe log-level", "show the effective and overridden values of one setting")
+            ),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -52,17 +58,27 @@ internal static class ConfigCommands
                 {
                     if (session.Get(topic) is { } name)
                     {
-                        session.Results.Write(TopicSettings.Result(await client.Admin.DescribeTopicAsync(name, session.Cancel), session.Get(keys)));
+                        session.Results.Write(
+                            TopicSettings.Result(await client.Admin.DescribeTopicAsync(name, session.Cancel), session.Get(keys))
+                        );
                         return ExitCode.Ok;
                     }
 
                     IReadOnlyList<NodeAnswer<ListSettingsResponse>> responses = session.Get(node) is { } id
-                        ? [new NodeAnswer<ListSettingsResponse>(id, await client.Nodes.ListSettingsAsync(id, session.Get(keys), session.Cancel), null)]
+                        ?
+                        [
+                            new NodeAnswer<ListSettingsResponse>(
+                                id,
+                                await client.Nodes.ListSettingsAsync(id, session.Get(keys), session.Cancel),
+                                null
+                            ),
+                        ]
                         : await client.Nodes.ListAllSettingsAsync(session.Get(keys), session.Cancel);
                     session.Results.Write(SettingResult.Of(responses, session.Get(keys), session.Get(changed)));
                     return responses.ReportUnresponsive(session) ? ExitCode.PartlyDone : ExitCode.Ok;
                 });
-            });
+            }
+        );
     }
 
     private static void AddGet(CommandTree tree, Command group)
@@ -85,14 +101,16 @@ internal static class ConfigCommands
                     session.Results.Write(SettingResult.Value(value));
                     return ExitCode.Ok;
                 });
-            });
+            }
+        );
     }
 
     private static void AddSet(CommandTree tree, Command group)
     {
         Argument<string[]> pairs = new("key=value")
         {
-            Description = "Settings to change. They are applied atomically.", Arity = ArgumentArity.OneOrMore,
+            Description = "Settings to change. They are applied atomically.",
+            Arity = ArgumentArity.OneOrMore,
         };
         Option<string?> node = Node("Change the settings on this node only. Default: all nodes.");
         Option<string?> topic = Topic("Change the settings of this topic.");
@@ -103,10 +121,11 @@ internal static class ConfigCommands
             command,
             new CommandText(
                 "The cluster stores the values. They take effect on every node shortly afterwards and persist across restarts. Settings "
-                + "that require a restart are rejected.",
+                    + "that require a restart are rejected.",
                 ("goqueue config set log-level=debug --node n2", "enable debug logging on one node"),
                 ("goqueue config set http.max-connections=20000 http.idle-timeout=2m", "change two settings on all nodes"),
-                ("goqueue config set retentionMs=3d --topic orders", "change a topic setting, as topic alter does")),
+                ("goqueue config set retentionMs=3d --topic orders", "change a topic setting, as topic alter does")
+            ),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -122,20 +141,24 @@ internal static class ConfigCommands
                     request.Set.AddRange(session.Get(pairs).Select(PairOf));
                     return AlterAsync(session, client, plans.ApplyTo(session, request), session.Get(node));
                 });
-            });
+            }
+        );
     }
 
     private static void AddUnset(CommandTree tree, Command group)
     {
         Argument<string[]> keys = new("key")
         {
-            Description = "Settings to unset. They are removed atomically.", Arity = ArgumentArity.OneOrMore,
+            Description = "Settings to unset. They are removed atomically.",
+            Arity = ArgumentArity.OneOrMore,
         };
         Option<string?> node = Node("Remove the override for this node. Default: the cluster-wide override.");
         Option<string?> topic = Topic("Reset settings of this topic to their defaults.");
         Command command = new("unset", "Remove an override, so that the source with the next lower precedence applies.")
         {
-            keys, node, topic,
+            keys,
+            node,
+            topic,
         };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
@@ -144,7 +167,8 @@ internal static class ConfigCommands
             new CommandText(
                 string.Empty,
                 ("goqueue config unset log-level --node n2", "remove the override of one node"),
-                ("goqueue config unset retentionMs --topic orders", "reset a topic setting to the current default")),
+                ("goqueue config unset retentionMs --topic orders", "reset a topic setting to the current default")
+            ),
             session =>
             {
                 session.Exclusive(node, topic);
@@ -160,7 +184,8 @@ internal static class ConfigCommands
                     request.Unset.AddRange(session.Get(keys));
                     return AlterAsync(session, client, plans.ApplyTo(session, request), session.Get(node));
                 });
-            });
+            }
+        );
     }
 
     private static async Task<ExitCode> AlterAsync(Session session, GoQueueClient client, AlterSettingsRequest request, string? node)
@@ -188,12 +213,19 @@ internal static class ConfigCommands
             session.Notices.Info(
                 isSeen
                     ? $"{setting.Key} is now {setting.Value} on node {response.Node} ({who})"
-                    : $"{setting.Key} changed for node {node}; see `goqueue config describe {setting.Key}`");
-            if (isSeen && request.Set.FirstOrDefault(each => each.Key == setting.Key) is not null && node is null && setting.Source == SettingSource.Node)
+                    : $"{setting.Key} changed for node {node}; see `goqueue config describe {setting.Key}`"
+            );
+            if (
+                isSeen
+                && request.Set.FirstOrDefault(each => each.Key == setting.Key) is not null
+                && node is null
+                && setting.Source == SettingSource.Node
+            )
             {
                 session.Notices.Info(
                     $"  node {response.Node} has its own override, which takes precedence; remove it with `goqueue config unset "
-                    + $"{setting.Key} --node {response.Node}`");
+                        + $"{setting.Key} --node {response.Node}`"
+                );
             }
         }
 
@@ -206,6 +238,8 @@ internal static class ConfigCommands
         return equals > 0
             ? new SettingValue { Key = pair[..equals].Trim(), Value = pair[(equals + 1)..].Trim() }
             : throw CommandFailure.Usage(
-                $"'{pair}' is not KEY=VALUE", "for example, use log-level=debug; `goqueue config describe` lists the keys");
+                $"'{pair}' is not KEY=VALUE",
+                "for example, use log-level=debug; `goqueue config describe` lists the keys"
+            );
     }
 }

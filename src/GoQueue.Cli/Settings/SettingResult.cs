@@ -11,13 +11,23 @@ internal static class SettingResult
 {
     /// <param name="keys">The requested keys. A single key is shown in detail.</param>
     /// <param name="isChangedOnly">Whether to omit settings that are at their default on every node.</param>
-    public static CommandResult Of(IReadOnlyList<NodeAnswer<ListSettingsResponse>> responses, IReadOnlyCollection<string> keys, bool isChangedOnly)
+    public static CommandResult Of(
+        IReadOnlyList<NodeAnswer<ListSettingsResponse>> responses,
+        IReadOnlyCollection<string> keys,
+        bool isChangedOnly
+    )
     {
         ListSettingsResponse[] nodes = [.. responses.Select(static response => response.Answer).OfType<ListSettingsResponse>()];
         if (isChangedOnly)
         {
             // Show a setting for all nodes if any node overrides it, so that differences are visible.
-            HashSet<string> given = [.. nodes.SelectMany(static node => node.Settings).Where(static setting => setting.Source != SettingSource.Default || setting.HasProblem).Select(static setting => setting.Key)];
+            HashSet<string> given =
+            [
+                .. nodes
+                    .SelectMany(static node => node.Settings)
+                    .Where(static setting => setting.Source != SettingSource.Default || setting.HasProblem)
+                    .Select(static setting => setting.Key),
+            ];
             nodes = [.. nodes.Select(node => Only(node, given))];
         }
 
@@ -41,7 +51,11 @@ internal static class SettingResult
     private static ResultTable Table(ListSettingsResponse[] nodes)
     {
         ResultTable table = new("KEY", "VALUE", "SOURCE", "UPDATE", "NODES");
-        foreach (IGrouping<string, (string Node, Setting Setting)> same in nodes.SelectMany(static node => node.Settings.Select(setting => (node.Node, setting))).GroupBy(static each => each.setting.Key, StringComparer.Ordinal))
+        foreach (
+            IGrouping<string, (string Node, Setting Setting)> same in nodes
+                .SelectMany(static node => node.Settings.Select(setting => (node.Node, setting)))
+                .GroupBy(static each => each.setting.Key, StringComparer.Ordinal)
+        )
         {
             var values = same.GroupBy(static each => (each.Setting.Value, each.Setting.Source, each.Setting.HasProblem)).ToList();
             foreach (var value in values)
@@ -52,7 +66,8 @@ internal static class SettingResult
                     setting.Value,
                     Word(setting.Source) + (setting.HasProblem ? " (not applied; describe this key for details)" : string.Empty),
                     setting.ChangesWhileRunning ? "dynamic" : "restart",
-                    values.Count == 1 && value.Count() == nodes.Length ? "all" : string.Join(',', value.Select(static each => each.Node)));
+                    values.Count == 1 && value.Count() == nodes.Length ? "all" : string.Join(',', value.Select(static each => each.Node))
+                );
             }
         }
 
@@ -70,7 +85,14 @@ internal static class SettingResult
             .Add("key", any.Key)
             .Add("description", any.Summary)
             .Add("allowed", any.Allowed)
-            .Add("update", any.ChangesWhileRunning ? any.OfCluster ? "dynamic, cluster-wide" : "dynamic" : "requires a restart");
+            .Add(
+                "update",
+                any.ChangesWhileRunning
+                    ? any.OfCluster
+                        ? "dynamic, cluster-wide"
+                        : "dynamic"
+                    : "requires a restart"
+            );
         ResultTable given = new("NODE", "SOURCE", "VALUE", "LOCATION", string.Empty);
         foreach (ListSettingsResponse node in nodes)
         {
@@ -84,7 +106,8 @@ internal static class SettingResult
                         Word(each.Source),
                         each.Value,
                         each.Place.Length > 0 ? each.Place : "-",
-                        i == setting.Given.Count - 1 ? "effective" : "overridden");
+                        i == setting.Given.Count - 1 ? "effective" : "overridden"
+                    );
                 }
 
                 if (setting.HasProblem)

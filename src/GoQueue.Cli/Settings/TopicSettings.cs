@@ -45,10 +45,13 @@ internal static class TopicSettings
         return ExitCode.Ok;
     }
 
-    private static JsonNode? Find(JsonObject settings, string key) => settings.TryGetPropertyValue(key, out JsonNode? value)
-        ? value
-        : throw CommandFailure.Usage(
-            $"'{key}' is not a topic setting", $"valid keys: {string.Join(", ", settings.Select(static setting => setting.Key))}");
+    private static JsonNode? Find(JsonObject settings, string key) =>
+        settings.TryGetPropertyValue(key, out JsonNode? value)
+            ? value
+            : throw CommandFailure.Usage(
+                $"'{key}' is not a topic setting",
+                $"valid keys: {string.Join(", ", settings.Select(static setting => setting.Key))}"
+            );
 
     private static string TextOf(JsonNode? value) => value?.ToString() ?? "-";
 }

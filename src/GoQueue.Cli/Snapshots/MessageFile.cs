@@ -21,7 +21,11 @@ internal sealed class MessageFile : IDisposable
     public MessageFile(string path)
     {
         file = File.Create(path);
-        lines = new StreamWriter(new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), 64 << 10);
+        lines = new StreamWriter(
+            new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true),
+            new UTF8Encoding(encoderShouldEmitUTF8Identifier: false),
+            64 << 10
+        );
     }
 
     public long Count { get; private set; }
@@ -42,7 +46,12 @@ internal sealed class MessageFile : IDisposable
 
     /// <summary>The messages, each with the offset that it had.</summary>
     /// <exception cref="CommandFailure">The file is corrupt or has an unexpected number of messages.</exception>
-    public static async IAsyncEnumerable<SavedMessage> ReadAsync(string path, long expected, DateTimeOffset now, [EnumeratorCancellation] CancellationToken cancel)
+    public static async IAsyncEnumerable<SavedMessage> ReadAsync(
+        string path,
+        long expected,
+        DateTimeOffset now,
+        [EnumeratorCancellation] CancellationToken cancel
+    )
     {
         long count = 0;
         await using FileStream file = Open(path);
@@ -106,7 +115,8 @@ internal sealed class MessageFile : IDisposable
             ExitCode.Refused,
             $"{what} is corrupt: {reason}",
             "restore another snapshot, or select only the intact topics with --topic",
-            cause);
+            cause
+        );
 }
 
 /// <param name="Offset">The original offset.</param>

@@ -47,7 +47,8 @@ internal sealed record SnapshotManifest
                 ? manifest
                 : throw CommandFailure.Refused(
                     $"{path} has format {manifest?.Format}, but this version reads format {CurrentFormat}",
-                    "restore it with the version of goqueue that created it, or a later one");
+                    "restore it with the version of goqueue that created it, or a later one"
+                );
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or JsonException)
         {
@@ -55,7 +56,8 @@ internal sealed record SnapshotManifest
                 ExitCode.Usage,
                 $"{folder} does not contain a complete snapshot: {wrong.Message}",
                 "specify the directory of a completed `goqueue snapshot create`",
-                wrong);
+                wrong
+            );
         }
     }
 
@@ -75,7 +77,13 @@ internal sealed record SnapshotManifest
 /// <param name="Messages">The message count of each partition.</param>
 /// <param name="Delayed">The number of delayed messages in <c>TOPIC/delayed.jsonl.gz</c>.</param>
 /// <param name="Schedules">The number of recurring schedules in <c>TOPIC/schedules.jsonl.gz</c>.</param>
-internal sealed record SnapshotTopic(string Name, TopicConfiguration Settings, IReadOnlyList<long> Messages, long Delayed = 0, long Schedules = 0)
+internal sealed record SnapshotTopic(
+    string Name,
+    TopicConfiguration Settings,
+    IReadOnlyList<long> Messages,
+    long Delayed = 0,
+    long Schedules = 0
+)
 {
     public string FileOf(string folder, int partition) => Path.Combine(folder, Name, $"{partition}.jsonl.gz");
 

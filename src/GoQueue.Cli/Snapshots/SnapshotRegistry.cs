@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Failures;
 using GoQueue.Client;
 using GoQueue.Contracts.Json;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Snapshots;
@@ -17,7 +17,12 @@ namespace GoQueue.Cli.Snapshots;
 /// </summary>
 /// <param name="Levels">The compatibility level of each subject.</param>
 internal sealed record SnapshotRegistry(
-    IReadOnlyList<SchemaDescription> Schemas, IReadOnlyDictionary<string, CompatibilityLevel> Levels, IReadOnlyList<string> Tenants, IReadOnlyList<JsonNode> Quotas, IReadOnlyList<JsonNode> Rules)
+    IReadOnlyList<SchemaDescription> Schemas,
+    IReadOnlyDictionary<string, CompatibilityLevel> Levels,
+    IReadOnlyList<string> Tenants,
+    IReadOnlyList<JsonNode> Quotas,
+    IReadOnlyList<JsonNode> Rules
+)
 {
     public static async Task<SnapshotRegistry> ReadAsync(GoQueueClient client, Action<string> say, CancellationToken cancel)
     {
@@ -31,15 +36,28 @@ internal sealed record SnapshotRegistry(
             }
         }
 
-        Dictionary<string, CompatibilityLevel> levels = subjects.ToDictionary(static subject => subject.Name, static subject => subject.Compatibility, StringComparer.Ordinal);
+        Dictionary<string, CompatibilityLevel> levels = subjects.ToDictionary(
+            static subject => subject.Name,
+            static subject => subject.Compatibility,
+            StringComparer.Ordinal
+        );
         try
         {
             return new SnapshotRegistry(
                 schemas,
                 levels,
-                [.. (await client.Tenants.ListAsync(cancel)).Where(static tenant => tenant.HasCreatedMs).Select(static tenant => tenant.Name)],
-                [.. (await client.Tenants.ListQuotasAsync(cancel)).Select(static quota => ClusterResult.Document(new Quota(quota) { Used = null }))],
-                [.. (await client.Access.ListRulesAsync(cancel)).Rules.Select(static rule => ClusterResult.Document(rule))]);
+                [
+                    .. (await client.Tenants.ListAsync(cancel))
+                        .Where(static tenant => tenant.HasCreatedMs)
+                        .Select(static tenant => tenant.Name),
+                ],
+                [
+                    .. (await client.Tenants.ListQuotasAsync(cancel)).Select(static quota =>
+                        ClusterResult.Document(new Quota(quota) { Used = null })
+                    ),
+                ],
+                [.. (await client.Access.ListRulesAsync(cancel)).Rules.Select(static rule => ClusterResult.Document(rule))]
+            );
         }
         catch (GoQueueException refused) when (refused.Code == ErrorCode.PermissionDenied)
         {
@@ -53,7 +71,8 @@ internal sealed record SnapshotRegistry(
     /// </summary>
     public async Task RestoreAsync(GoQueueClient client, Action<string> say, CancellationToken cancel)
     {
-        HashSet<string> tenants = Tenants.Count == 0 ? [] : [.. (await client.Tenants.ListAsync(cancel)).Select(static tenant => tenant.Name)];
+        HashSet<string> tenants =
+            Tenants.Count == 0 ? [] : [.. (await client.Tenants.ListAsync(cancel)).Select(static tenant => tenant.Name)];
         foreach (string tenant in Tenants.Where(tenant => !tenants.Contains(tenant)))
         {
             await client.Tenants.CreateAsync(tenant, cancel);
@@ -70,7 +89,8 @@ internal sealed record SnapshotRegistry(
             throw CommandFailure.Refused(
                 $"the snapshot's schemas conflict with those of this cluster: {clash.Detail}",
                 "restore into an empty cluster, or skip the schemas by selecting topics with --topic",
-                clash);
+                clash
+            );
         }
 
         foreach (string subject in missing.Select(static schema => schema.Subject).Distinct(StringComparer.Ordinal))
@@ -82,7 +102,8 @@ internal sealed record SnapshotRegistry(
         {
             say(
                 $"{missing.Length} of {Schemas.Count} schema versions "
-                + $"restored{(missing.Length < Schemas.Count ? "; existing subjects are unchanged" : string.Empty)}");
+                    + $"restored{(missing.Length < Schemas.Count ? "; existing subjects are unchanged" : string.Empty)}"
+            );
         }
     }
 

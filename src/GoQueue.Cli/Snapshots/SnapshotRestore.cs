@@ -42,9 +42,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     {
         if (expected > 0 || File.Exists(path)) // --no-delayed writes none
         {
-            await foreach (SavedMessage _ in MessageFile.ReadAsync(path, expected, time.GetUtcNow(), cancel))
-            {
-            }
+            await foreach (SavedMessage _ in MessageFile.ReadAsync(path, expected, time.GetUtcNow(), cancel)) { }
         }
     }
 
@@ -69,7 +67,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             {
                 List<(SnapshotGroup Group, long Offset)> open =
                 [
-                    .. from one in groups from place in one.Positions where place.Topic == topic.Name && place.Partition == partition select (one, place.Offset),
+                    .. from one in groups
+                    from place in one.Positions
+                    where place.Topic == topic.Name && place.Partition == partition
+                    select (one, place.Offset),
                 ];
                 await RestoreAsync(producer, topic, name, partition, open);
             });
@@ -77,7 +78,16 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
 
         await RestoreDelayedAsync(topic, name);
         await client.Admin.AlterTopicAsync(
-            name, new TopicConfiguration { Timestamps = settings.Timestamps, TimestampDifference = settings.TimestampDifference, DeduplicationWindow = settings.DeduplicationWindow }, null, cancel);
+            name,
+            new TopicConfiguration
+            {
+                Timestamps = settings.Timestamps,
+                TimestampDifference = settings.TimestampDifference,
+                DeduplicationWindow = settings.DeduplicationWindow,
+            },
+            null,
+            cancel
+        );
     }
 
     /// <summary>
@@ -97,17 +107,36 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         SnapshotGroup[] groups = [.. committedOffsets.Keys.Select(place => place.Group).Distinct()];
         foreach (SnapshotGroup group in groups)
         {
-            await client.Groups.CommitAsync(group.Name, committedOffsets.Where(place => place.Key.Group == group).ToDictionary(place => place.Key.Partition, place => place.Value), group.Type, cancel);
+            await client.Groups.CommitAsync(
+                group.Name,
+                committedOffsets.Where(place => place.Key.Group == group).ToDictionary(place => place.Key.Partition, place => place.Value),
+                group.Type,
+                cancel
+            );
         }
 
         return groups.Length;
     }
 
-    private async Task RestoreAsync(GoQueueProducer producer, SnapshotTopic topic, string name, int partition, List<(SnapshotGroup Group, long Offset)> open)
+    private async Task RestoreAsync(
+        GoQueueProducer producer,
+        SnapshotTopic topic,
+        string name,
+        int partition,
+        List<(SnapshotGroup Group, long Offset)> open
+    )
     {
         List<(ProducerMessage Message, long Offset)> chunk = [];
-        long bytes = 0, next = 0;
-        await foreach (SavedMessage saved in MessageFile.ReadAsync(topic.FileOf(folder, partition), topic.Messages[partition], time.GetUtcNow(), cancel))
+        long bytes = 0,
+            next = 0;
+        await foreach (
+            SavedMessage saved in MessageFile.ReadAsync(
+                topic.FileOf(folder, partition),
+                topic.Messages[partition],
+                time.GetUtcNow(),
+                cancel
+            )
+        )
         {
             chunk.Add((saved.Message.Onto(new ProducerMessage(null, null), null) with { Partition = partition }, saved.Offset));
             bytes += (saved.Message.Key?.Length ?? 0) + (saved.Message.Value?.Length ?? 0);
@@ -200,12 +229,28 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         await foreach (SavedMessage saved in MessageFile.ReadAsync(topic.SchedulesFile(folder), topic.Schedules, time.GetUtcNow(), cancel))
         {
             JsonElement about = saved.About;
-            ScheduleRule rule = about.GetProperty("cron").GetString() is { } cron ? ScheduleRule.OfCron(cron, about.GetProperty("timeZone").GetString() ?? "UTC")
+            ScheduleRule rule = about.GetProperty("cron").GetString() is { } cron
+                ? ScheduleRule.OfCron(cron, about.GetProperty("timeZone").GetString() ?? "UTC")
                 : ScheduleRule.OfInterval(TimeSpan.FromMilliseconds(about.GetProperty("everyMs").GetInt64()));
             rule = rule with { IsLegacyCron = !about.TryGetProperty("legacyCron", out JsonElement legacy) || legacy.GetBoolean() };
-            DateTimeOffset? start = about.GetProperty("startAtMs") is { ValueKind: JsonValueKind.Number } at ? StartOf(rule, at.GetInt64()) : null;
-            ProducerMessage message = saved.Message.Onto(new ProducerMessage(null, null), null) with { Timestamp = null, Partition = about.GetProperty(MessageFile.Inner).GetProperty("partition").GetInt32() };
-            await client.Schedules.CreateAsync(topic.Name, about.GetProperty("name").GetString()!, rule with { StartAt = start }, message, cancel);
+            DateTimeOffset? start = about.GetProperty("startAtMs") is { ValueKind: JsonValueKind.Number } at
+                ? StartOf(rule, at.GetInt64())
+                : null;
+            ProducerMessage message = saved.Message.Onto(new ProducerMessage(null, null), null) with
+            {
+                Timestamp = null,
+                Partition = about.GetProperty(MessageFile.Inner).GetProperty("partition").GetInt32(),
+            };
+            await client.Schedules.CreateAsync(
+                topic.Name,
+                about.GetProperty("name").GetString()!,
+                rule with
+                {
+                    StartAt = start,
+                },
+                message,
+                cancel
+            );
         }
     }
 
@@ -224,6 +269,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         int nodes = (await client.Cluster.ListBrokersAsync(cancel)).Brokers.Count(static broker => broker.State == BrokerState.Online);
         return settings.ReplicationFactor <= nodes
             ? settings
-            : settings with { ReplicationFactor = nodes, MinInSyncReplicas = Math.Min(settings.MinInSyncReplicas ?? 1, Math.Max(1, nodes - 1)) };
+            : settings with
+            {
+                ReplicationFactor = nodes,
+                MinInSyncReplicas = Math.Min(settings.MinInSyncReplicas ?? 1, Math.Max(1, nodes - 1)),
+            };
     }
 }

@@ -13,9 +13,19 @@ namespace GoQueue.Cli.Snapshots;
 /// cause duplicates rather than loss.
 /// </summary>
 internal sealed class SnapshotWriter(
-    GoQueueClient client, string folder, TimeSpan transactionWait, TimeProvider time, CancellationToken cancel)
+    GoQueueClient client,
+    string folder,
+    TimeSpan transactionWait,
+    TimeProvider time,
+    CancellationToken cancel
+)
 {
-    public async Task<SnapshotManifest> WriteAsync(IReadOnlyList<TopicDescription> topics, bool withDelayed, bool isWhole, Action<string> say)
+    public async Task<SnapshotManifest> WriteAsync(
+        IReadOnlyList<TopicDescription> topics,
+        bool withDelayed,
+        bool isWhole,
+        Action<string> say
+    )
     {
         DateTimeOffset created = time.GetUtcNow();
         List<SnapshotGroup> groups = await GroupsAsync([.. topics.Select(topic => topic.Name)]);
@@ -26,13 +36,27 @@ internal sealed class SnapshotWriter(
             SnapshotTopic planned = new(topic.Name, topic.Configuration, []);
             long delayed = withDelayed ? await WriteDelayedAsync(planned, topic.Partitions.Count) : 0;
             await WaitForTransactionsAsync(topic, topics, say);
-            SnapshotTopic saved = planned with { Delayed = delayed, Schedules = await WriteSchedulesAsync(planned), Messages = await WriteMessagesAsync(planned, topic.Partitions.Count) };
+            SnapshotTopic saved = planned with
+            {
+                Delayed = delayed,
+                Schedules = await WriteSchedulesAsync(planned),
+                Messages = await WriteMessagesAsync(planned, topic.Partitions.Count),
+            };
             written.Add(saved);
-            say($"{topic.Name}: {saved.Messages.Sum()} messages{(delayed > 0 ? $", {delayed} delayed" : string.Empty)}{(saved.Schedules > 0 ? $", {saved.Schedules} scheduled" : string.Empty)}");
+            say(
+                $"{topic.Name}: {saved.Messages.Sum()} messages{(delayed > 0 ? $", {delayed} delayed" : string.Empty)}{(saved.Schedules > 0 ? $", {saved.Schedules} scheduled" : string.Empty)}"
+            );
         }
 
         SnapshotRegistry? registry = isWhole ? await SnapshotRegistry.ReadAsync(client, say, cancel) : null;
-        SnapshotManifest manifest = new() { Registry = registry, Created = created, Cluster = (await client.Cluster.GetClusterAsync(cancel)).ClusterId, Topics = written, Groups = groups };
+        SnapshotManifest manifest = new()
+        {
+            Registry = registry,
+            Created = created,
+            Cluster = (await client.Cluster.GetClusterAsync(cancel)).ClusterId,
+            Topics = written,
+            Groups = groups,
+        };
         await manifest.WriteAsync(folder, cancel);
         return manifest;
     }
@@ -49,8 +73,11 @@ internal sealed class SnapshotWriter(
             foreach (string written in topics.Select(one => Path.Combine(folder, one.Name)).Where(Directory.Exists))
             {
                 Directory.Delete(written, recursive: true);
-                if (Path.GetDirectoryName(written) is { } tenant && Path.GetRelativePath(folder, tenant) != "."
-                    && !Directory.EnumerateFileSystemEntries(tenant).Any())
+                if (
+                    Path.GetDirectoryName(written) is { } tenant
+                    && Path.GetRelativePath(folder, tenant) != "."
+                    && !Directory.EnumerateFileSystemEntries(tenant).Any()
+                )
                 {
                     Directory.Delete(tenant);
                 }
@@ -66,17 +93,26 @@ internal sealed class SnapshotWriter(
         foreach (ConsumerGroup group in await client.Groups.ListAsync(cancel))
         {
             ConsumerGroupDescription known = await client.Groups.DescribeAsync(group.Name, cancel);
-            if (known.Positions.FirstOrDefault(position => position.Error is not null && topics.Contains(position.Partition.Topic)) is { } missing)
+            if (
+                known.Positions.FirstOrDefault(position => position.Error is not null && topics.Contains(position.Partition.Topic)) is
+                { } missing
+            )
             {
                 throw CommandFailure.Refused(
                     $"the committed offset of group {group.Name} in {missing.Partition} is unavailable: {missing.Error}",
-                    "retry when the partition has a leader");
+                    "retry when the partition has a leader"
+                );
             }
 
             SnapshotPosition[] positions =
             [
-                .. known.Positions.Where(position => position.Committed is not null && topics.Contains(position.Partition.Topic))
-                    .Select(position => new SnapshotPosition(position.Partition.Topic, position.Partition.Partition, position.Committed!.Value)),
+                .. known
+                    .Positions.Where(position => position.Committed is not null && topics.Contains(position.Partition.Topic))
+                    .Select(position => new SnapshotPosition(
+                        position.Partition.Topic,
+                        position.Partition.Partition,
+                        position.Committed!.Value
+                    )),
             ];
             if (positions.Length > 0)
             {
@@ -97,12 +133,14 @@ internal sealed class SnapshotWriter(
                 continue; // a schedule's next occurrence, which the restored schedule re-creates
             }
 
-            file.Add(new JsonObject
-            {
-                ["deliverAtMs"] = message.DeliverAt.ToUnixTimeMilliseconds(),
-                ["scheduleKey"] = message.ScheduleKey,
-                [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(message)),
-            });
+            file.Add(
+                new JsonObject
+                {
+                    ["deliverAtMs"] = message.DeliverAt.ToUnixTimeMilliseconds(),
+                    ["scheduleKey"] = message.ScheduleKey,
+                    [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(message)),
+                }
+            );
         }
 
         return file.Count;
@@ -114,16 +152,18 @@ internal sealed class SnapshotWriter(
         foreach (ScheduleDescription listed in await client.Schedules.ListAsync(topic.Name, cancel))
         {
             ScheduleDescription schedule = await client.Schedules.GetAsync(topic.Name, listed.Name, cancel);
-            file.Add(new JsonObject
-            {
-                ["name"] = schedule.Name,
-                ["everyMs"] = (long?)schedule.Rule.Every?.TotalMilliseconds,
-                ["cron"] = schedule.Rule.Cron,
-                ["legacyCron"] = schedule.Rule.IsLegacyCron,
-                ["timeZone"] = schedule.Rule.TimeZone,
-                ["startAtMs"] = schedule.Rule.StartAt?.ToUnixTimeMilliseconds(),
-                [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(schedule)),
-            });
+            file.Add(
+                new JsonObject
+                {
+                    ["name"] = schedule.Name,
+                    ["everyMs"] = (long?)schedule.Rule.Every?.TotalMilliseconds,
+                    ["cron"] = schedule.Rule.Cron,
+                    ["legacyCron"] = schedule.Rule.IsLegacyCron,
+                    ["timeZone"] = schedule.Rule.TimeZone,
+                    ["startAtMs"] = schedule.Rule.StartAt?.ToUnixTimeMilliseconds(),
+                    [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(schedule)),
+                }
+            );
         }
 
         return file.Count;
@@ -158,19 +198,23 @@ internal sealed class SnapshotWriter(
                 headers.Add(new RecordHeader(Encoding.UTF8.GetString(header.Key), header.Value.ToArray(), header.ValueIsNull));
             }
 
-            file.Add(MessageJson.Of(new PrintedMessage
-            {
-                Topic = batch.Topic,
-                Partition = batch.Partition,
-                Offset = message.Offset,
-                Timestamp = message.TimestampMillis,
-                Key = message.Key,
-                KeyIsNull = message.KeyIsNull,
-                Value = message.Value,
-                ValueIsNull = message.ValueIsNull,
-                Headers = headers,
-                Priority = message.Priority,
-            }));
+            file.Add(
+                MessageJson.Of(
+                    new PrintedMessage
+                    {
+                        Topic = batch.Topic,
+                        Partition = batch.Partition,
+                        Offset = message.Offset,
+                        Timestamp = message.TimestampMillis,
+                        Key = message.Key,
+                        KeyIsNull = message.KeyIsNull,
+                        Value = message.Value,
+                        ValueIsNull = message.ValueIsNull,
+                        Headers = headers,
+                        Priority = message.Priority,
+                    }
+                )
+            );
         }
     }
 }

@@ -49,7 +49,8 @@ internal sealed class DelimitedReader(Stream input, byte delimiter, int maxBytes
             {
                 throw CommandFailure.Refused(
                     $"message {Number + 1} is longer than {maxBytes} bytes",
-                    "send it with --file, split it, or check that the input uses the expected delimiter");
+                    "send it with --file, split it, or check that the input uses the expected delimiter"
+                );
             }
 
             EnsureBufferSpace();

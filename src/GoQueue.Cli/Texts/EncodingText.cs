@@ -30,7 +30,9 @@ internal static class EncodingText
         };
         try
         {
-            Encoding found = int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int page) ? Encoding.GetEncoding(page) : Encoding.GetEncoding(name);
+            Encoding found = int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int page)
+                ? Encoding.GetEncoding(page)
+                : Encoding.GetEncoding(name);
             encoding = Strict(found);
             return true;
         }
@@ -42,5 +44,6 @@ internal static class EncodingText
     }
 
     /// <summary>The same encoding, which throws on bytes that mean nothing in it instead of replacing them.</summary>
-    public static Encoding Strict(Encoding encoding) => Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
+    public static Encoding Strict(Encoding encoding) =>
+        Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
 }

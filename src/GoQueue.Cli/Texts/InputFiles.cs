@@ -29,7 +29,11 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
     /// Whether everything can be read a second time. A pipe, like that of <c>--file &lt;(command)</c>, cannot: it has no length, or no file
     /// behind its link.
     /// </summary>
-    public bool AreRepeatable => Paths.All(path => path is not StandardInput && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 });
+    public bool AreRepeatable =>
+        Paths.All(path =>
+            path is not StandardInput
+            && (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Exists: true, Length: > 0 }
+        );
 
     /// <summary>Formats a file location for error messages.</summary>
     public static string FormatLocation(string path, long line) => path is StandardInput ? $"line {line}" : $"{path}, line {line}";
@@ -43,7 +47,9 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
         {
             throw Directory.Exists(path)
                 ? CommandFailure.Refused(
-                    $"cannot read {path}: it is a directory", $"specify the files in it, for example {Path.Combine(path, "*")}")
+                    $"cannot read {path}: it is a directory",
+                    $"specify the files in it, for example {Path.Combine(path, "*")}"
+                )
                 : CommandFailure.Refused($"cannot read {path}: no such file", "check the path");
         }
 
@@ -75,7 +81,7 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
         using MemoryStream content = new();
         await using Stream file = Open(path);
         byte[] chunk = new byte[64 << 10];
-        for (int read = 1; read > 0;)
+        for (int read = 1; read > 0; )
         {
             read = await file.ReadAsync(chunk, cancel).AsTask().WaitAsync(cancel);
             content.Write(chunk, 0, read);
@@ -83,7 +89,8 @@ internal sealed class InputFiles(IReadOnlyList<string> paths, Stream standardInp
             {
                 throw CommandFailure.Refused(
                     $"{path} is larger than {MaxMessageBytes} bytes",
-                    "this exceeds the maximum message size; split the file, or send each line as a message with --lines");
+                    "this exceeds the maximum message size; split the file, or send each line as a message with --lines"
+                );
             }
         }
 

@@ -73,7 +73,8 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
         return taken;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override int Read(byte[] buffer, int offset, int count) =>
         throw new NotSupportedException("use ReadAsync: a synchronous read from a terminal or pipe can block indefinitely");
@@ -126,8 +127,9 @@ internal sealed class TextStream(Stream input, string name, Encoding? named = nu
             throw CommandFailure.Refused(
                 $"{name}, line {at} is not valid {encoding!.WebName} ({shown})",
                 "specify the encoding, for example --encoding windows-1252 for files from older Windows programs, or send the bytes "
-                + "unchanged with --raw",
-                wrong);
+                    + "unchanged with --raw",
+                wrong
+            );
         }
     }
 

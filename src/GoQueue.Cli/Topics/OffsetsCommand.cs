@@ -16,25 +16,34 @@ internal static class OffsetsCommand
     {
         Argument<string> topic = tree.ExistingTopic();
         Option<string?> time = OptionOf.Text(
-            "--time", "Also show the first offset at or after this time: RFC 3339, Unix milliseconds, now, or relative (-1h).", "TIME");
+            "--time",
+            "Also show the first offset at or after this time: RFC 3339, Unix milliseconds, now, or relative (-1h).",
+            "TIME"
+        );
         tree.Add(
             null,
             new Command("offsets", "Show the start and end offsets of each partition of a topic.") { topic, time },
             new CommandText(
                 "START is the first readable offset. END is the offset of the next message. END-START counts offsets, so a compacted "
-                + "partition can contain fewer messages. LAST-STABLE appears while a transaction is open: read-committed consumers stop at "
-                + "that offset.",
+                    + "partition can contain fewer messages. LAST-STABLE appears while a transaction is open: read-committed consumers stop at "
+                    + "that offset.",
                 ("goqueue offsets orders", "show the offset range of each partition"),
-                ("goqueue offsets orders --time -1h", "also show the first offset of the last hour")),
-            session => session.WithClientAsync(async client =>
-            {
-                DateTimeOffset? instant = session.Get(time) is { } text ? ReadTime(session, text) : null;
-                TopicDescription description = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
-                PartitionOffsets[] offsets = await Task.WhenAll(
-                    description.Partitions.Select(partition => client.Admin.GetOffsetsAsync(description.Name, partition.Index, instant, session.Cancel)));
-                session.Results.Write(Result(description, offsets, instant));
-                return ExitCode.Ok;
-            }));
+                ("goqueue offsets orders --time -1h", "also show the first offset of the last hour")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    DateTimeOffset? instant = session.Get(time) is { } text ? ReadTime(session, text) : null;
+                    TopicDescription description = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+                    PartitionOffsets[] offsets = await Task.WhenAll(
+                        description.Partitions.Select(partition =>
+                            client.Admin.GetOffsetsAsync(description.Name, partition.Index, instant, session.Cancel)
+                        )
+                    );
+                    session.Results.Write(Result(description, offsets, instant));
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     /// <exception cref="CommandFailure">It is not a time.</exception>
@@ -43,14 +52,37 @@ internal static class OffsetsCommand
     private static CommandResult Result(TopicDescription topic, PartitionOffsets[] offsets, DateTimeOffset? instant)
     {
         bool hasOpen = offsets.Any(static found => found.LastStable < found.HighWatermark);
-        string[] columns = ["PARTITION", "START", "END", "END-START", .. hasOpen ? (string[])["LAST-STABLE"] : [], .. instant is null ? (string[])[] : ["AT-TIME"]];
+        string[] columns =
+        [
+            "PARTITION",
+            "START",
+            "END",
+            "END-START",
+            .. hasOpen ? (string[])["LAST-STABLE"] : [],
+            .. instant is null ? (string[])[] : ["AT-TIME"],
+        ];
         ResultTable table = new ResultTable(columns).AlignRight(columns);
         JsonArray list = [];
         for (int i = 0; i < offsets.Length; i++)
         {
             PartitionOffsets found = offsets[i];
-            JsonObject document = new() { ["partition"] = topic.Partitions[i].Index, ["start"] = found.LogStart, ["end"] = found.HighWatermark, ["lastStable"] = found.LastStable };
-            List<string> cells = [.. new long[] { topic.Partitions[i].Index, found.LogStart, found.HighWatermark, found.HighWatermark - found.LogStart }.Select(Text)];
+            JsonObject document = new()
+            {
+                ["partition"] = topic.Partitions[i].Index,
+                ["start"] = found.LogStart,
+                ["end"] = found.HighWatermark,
+                ["lastStable"] = found.LastStable,
+            };
+            List<string> cells =
+            [
+                .. new long[]
+                {
+                    topic.Partitions[i].Index,
+                    found.LogStart,
+                    found.HighWatermark,
+                    found.HighWatermark - found.LogStart,
+                }.Select(Text),
+            ];
             if (hasOpen)
             {
                 cells.Add(Text(found.LastStable));

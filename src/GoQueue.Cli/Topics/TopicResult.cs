@@ -41,7 +41,9 @@ internal static class TopicResult
             .Column("REPLICAS", static partition => Nodes(partition.Replicas))
             .Column("IN-SYNC", static partition => Nodes(partition.InSync))
             .Column("ELIGIBLE", static partition => Nodes(partition.EligibleLeaders))
-            .Column("KEY-HASHES", static partition => string.Create(CultureInfo.InvariantCulture, $"{partition.FirstHash:x8}-{partition.LastHash:x8}"))
+            .Column("KEY-HASHES", static partition =>
+                string.Create(CultureInfo.InvariantCulture, $"{partition.FirstHash:x8}-{partition.LastHash:x8}")
+            )
             .ToTable();
         return new CommandResult(ToJson(topic), facts, partitions);
     }
@@ -51,18 +53,21 @@ internal static class TopicResult
         JsonArray partitions = [];
         foreach (PartitionDescription partition in topic.Partitions)
         {
-            partitions.Add((JsonNode)new JsonObject
-            {
-                ["partition"] = partition.Index,
-                ["leader"] = partition.Leader.Length == 0 ? null : partition.Leader,
-                ["leaderEpoch"] = partition.LeaderEpoch,
-                ["partitionEpoch"] = partition.PartitionEpoch,
-                ["replicas"] = Array(partition.Replicas),
-                ["inSync"] = Array(partition.InSync),
-                ["eligibleLeaders"] = Array(partition.EligibleLeaders),
-                ["firstHash"] = partition.FirstHash,
-                ["lastHash"] = partition.LastHash,
-            });
+            partitions.Add(
+                (JsonNode)
+                    new JsonObject
+                    {
+                        ["partition"] = partition.Index,
+                        ["leader"] = partition.Leader.Length == 0 ? null : partition.Leader,
+                        ["leaderEpoch"] = partition.LeaderEpoch,
+                        ["partitionEpoch"] = partition.PartitionEpoch,
+                        ["replicas"] = Array(partition.Replicas),
+                        ["inSync"] = Array(partition.InSync),
+                        ["eligibleLeaders"] = Array(partition.EligibleLeaders),
+                        ["firstHash"] = partition.FirstHash,
+                        ["lastHash"] = partition.LastHash,
+                    }
+            );
         }
 
         JsonObject document = new()

@@ -43,7 +43,13 @@ internal sealed record TopicSetting(string Key, string Name)
     public int DescribeOrder { get; init; }
 
     public static TopicSetting Duration(
-        string key, string name, string help, Func<TopicConfiguration, TimeSpan?> get, Setter<TimeSpan?> set, bool unlimited = false) =>
+        string key,
+        string name,
+        string help,
+        Func<TopicConfiguration, TimeSpan?> get,
+        Setter<TimeSpan?> set,
+        bool unlimited = false
+    ) =>
         new(key, name)
         {
             CreateOption = () => Bind(OptionOf.Duration("--" + name, help, unlimited), set),
@@ -54,11 +60,18 @@ internal sealed record TopicSetting(string Key, string Name)
         };
 
     public static TopicSetting Size(
-        string key, string name, string help, Func<TopicConfiguration, long?> get, Setter<long?> set, bool unlimited = false) =>
+        string key,
+        string name,
+        string help,
+        Func<TopicConfiguration, long?> get,
+        Setter<long?> set,
+        bool unlimited = false
+    ) =>
         new(key, name)
         {
             CreateOption = () => Bind(OptionOf.Size("--" + name, help, unlimited), set),
-            Parse = (settings, typed, value) => unlimited && value is "-1" ? set(settings, -1)
+            Parse = (settings, typed, value) =>
+                unlimited && value is "-1" ? set(settings, -1)
                 : ByteSizeText.TryParse(value, out long bytes) ? set(settings, bytes)
                 : throw Invalid(typed, value, ByteSizeText.Expected),
             ToJson = settings => get(settings),
@@ -68,24 +81,34 @@ internal sealed record TopicSetting(string Key, string Name)
     public static TopicSetting Count(string key, string name, string help, Func<TopicConfiguration, int?> get, Setter<int?> set, int max) =>
         new(key, name)
         {
-            CreateOption = () => Bind(
-                OptionOf.Whole("--" + name, [], help, "COUNT", 1, max), (settings, count) => set(settings, (int?)count)),
-            Parse = (settings, typed, value) => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int count)
-                ? set(settings, count)
-                : throw Invalid(typed, value, "a whole number"),
+            CreateOption = () =>
+                Bind(OptionOf.Whole("--" + name, [], help, "COUNT", 1, max), (settings, count) => set(settings, (int?)count)),
+            Parse = (settings, typed, value) =>
+                int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int count)
+                    ? set(settings, count)
+                    : throw Invalid(typed, value, "a whole number"),
             ToJson = settings => get(settings),
             Format = settings => get(settings)?.ToString(CultureInfo.InvariantCulture) ?? "-",
         };
 
     public static TopicSetting Flag(string key, string name, string help, Func<TopicConfiguration, bool?> get, Setter<bool?> set) =>
-        OneOf(key, name, help, get, set, [true, false]) with { ToJson = settings => get(settings) };
+        OneOf(key, name, help, get, set, [true, false]) with
+        {
+            ToJson = settings => get(settings),
+        };
 
     public static TopicSetting Choice<T>(string key, string name, string help, Func<TopicConfiguration, T?> get, Setter<T?> set)
         where T : struct, Enum => OneOf(key, name, help, get, set, Enum.GetValues<T>());
 
     /// <summary>A value that the server parses.</summary>
     public static TopicSetting Text(
-        string key, string name, string help, Func<TopicConfiguration, string?> get, Setter<string?> set, string placeholder) =>
+        string key,
+        string name,
+        string help,
+        Func<TopicConfiguration, string?> get,
+        Setter<string?> set,
+        string placeholder
+    ) =>
         new(key, name)
         {
             CreateOption = () => Bind(OptionOf.Text("--" + name, help, placeholder), set),

@@ -10,10 +10,16 @@ namespace GoQueue.Cli.Topics;
 internal sealed class TopicSettingOptions
 {
     private readonly (Option Option, TopicSetting.OptionReader Read)[] options =
-        [.. TopicSettingTable.All.Select(static setting => setting.CreateOption())];
+    [
+        .. TopicSettingTable.All.Select(static setting => setting.CreateOption()),
+    ];
 
     private readonly Option<string[]> config = OptionOf.Texts(
-        "--config", [], "Setting by name, such as retentionMs=60000 or cleanup.policy=compact.", "KEY=VALUE");
+        "--config",
+        [],
+        "Setting by name, such as retentionMs=60000 or cleanup.policy=compact.",
+        "KEY=VALUE"
+    );
 
     public void AddTo(Command command)
     {

@@ -13,7 +13,8 @@ internal static class TopicSettingTable
             "Minimum time to retain messages; -1 for unlimited. Default: 7d.",
             static topic => topic.Retention,
             static (topic, value) => topic with { Retention = value },
-            unlimited: true) with
+            unlimited: true
+        ) with
         {
             Alias = ("retentionHours", static (topic, key, value) => topic with { Retention = TopicSetting.ParseHours(key, value) }),
         },
@@ -23,25 +24,29 @@ internal static class TopicSettingTable
             "Approximate maximum size retained per partition; -1 for unlimited. Default: -1.",
             static topic => topic.RetentionBytes,
             static (topic, value) => topic with { RetentionBytes = value },
-            unlimited: true),
+            unlimited: true
+        ),
         TopicSetting.Size(
             "segmentBytes",
             "segment-bytes",
             "Size at which a log segment is rolled. Default: 64MiB.",
             static topic => topic.SegmentBytes,
-            static (topic, value) => topic with { SegmentBytes = value }),
+            static (topic, value) => topic with { SegmentBytes = value }
+        ),
         TopicSetting.Duration(
             "segmentMs",
             "segment-age",
             "Age at which a log segment is rolled. Default: 7d.",
             static topic => topic.SegmentAge,
-            static (topic, value) => topic with { SegmentAge = value }),
+            static (topic, value) => topic with { SegmentAge = value }
+        ),
         TopicSetting.Choice(
             "cleanupPolicy",
             "cleanup-policy",
             "delete removes old messages; compact keeps the latest message of each key. Default: delete.",
             static topic => topic.Cleanup,
-            static (topic, value) => topic with { Cleanup = value }) with
+            static (topic, value) => topic with { Cleanup = value }
+        ) with
         {
             DescribeOrder = -1,
         },
@@ -50,92 +55,106 @@ internal static class TopicSettingTable
             "max-message-bytes",
             "Maximum size of a message batch. Default: 1MiB.",
             static topic => topic.MaxMessageBytes,
-            static (topic, value) => topic with { MaxMessageBytes = (int)Math.Min(value.GetValueOrDefault(), int.MaxValue) }),
+            static (topic, value) => topic with { MaxMessageBytes = (int)Math.Min(value.GetValueOrDefault(), int.MaxValue) }
+        ),
         TopicSetting.Choice(
             "flushMode",
             "flush-mode",
             "When to fsync: before acknowledging (flush), every --flush-interval (interval), or when the operating system decides "
-            + "(none). Default: flush.",
+                + "(none). Default: flush.",
             static topic => topic.Flush,
-            static (topic, value) => topic with { Flush = value }),
+            static (topic, value) => topic with { Flush = value }
+        ),
         TopicSetting.Duration(
             "flushIntervalMs",
             "flush-interval",
             "Time between fsyncs with --flush-mode interval. Default: 1s.",
             static topic => topic.FlushInterval,
-            static (topic, value) => topic with { FlushInterval = value }),
+            static (topic, value) => topic with { FlushInterval = value }
+        ),
         TopicSetting.Count(
             "replicationFactor",
             "replication-factor",
             "Number of replicas per partition, applied when partitions are assigned to nodes. Default: 3, or the number of nodes if "
-            + "lower.",
+                + "lower.",
             static topic => topic.ReplicationFactor,
             static (topic, value) => topic with { ReplicationFactor = value },
-            max: 8),
+            max: 8
+        ),
         TopicSetting.Count(
             "minInSyncReplicas",
             "min-in-sync-replicas",
             "Minimum number of in-sync replicas for acks=all. Default: 2 with three or more replicas, otherwise 1.",
             static topic => topic.MinInSyncReplicas,
             static (topic, value) => topic with { MinInSyncReplicas = value },
-            max: 8),
+            max: 8
+        ),
         TopicSetting.Flag(
             "uncleanLeaderElection",
             "unclean-leader-election",
             "Allow an out-of-sync replica to become leader as a last resort. Acknowledged messages can be lost. Default: false.",
             static topic => topic.UncleanLeaderElection,
-            static (topic, value) => topic with { UncleanLeaderElection = value }),
+            static (topic, value) => topic with { UncleanLeaderElection = value }
+        ),
         TopicSetting.Count(
             "maxAttempts",
             "max-attempts",
             "Maximum number of delivery attempts before a message is dead-lettered. Default: 3.",
             static topic => topic.MaxAttempts,
             static (topic, value) => topic with { MaxAttempts = value },
-            max: 1000),
+            max: 1000
+        ),
         TopicSetting.Duration(
             "visibilityMs",
             "visibility",
             "Visibility timeout: how long a message stays leased to an unresponsive consumer. Default: 30s.",
             static topic => topic.Visibility,
-            static (topic, value) => topic with { Visibility = value }),
+            static (topic, value) => topic with { Visibility = value }
+        ),
         TopicSetting.Duration(
             "retryBackoffMs",
             "retry-backoff",
             "Backoff after the first failed attempt. It grows with each failure, up to one minute or this value, whichever is longer. "
-            + "Default: 1s.",
+                + "Default: 1s.",
             static topic => topic.RetryBackoff,
-            static (topic, value) => topic with { RetryBackoff = value }),
+            static (topic, value) => topic with { RetryBackoff = value }
+        ),
         TopicSetting.Choice(
             "retryBackoffType",
             "retry-backoff-type",
             "Backoff growth: exponential (1, 2, 4, 8 s) or linear (1, 2, 3, 4 s). Default: exponential.",
             static topic => topic.RetryBackoffType,
-            static (topic, value) => topic with { RetryBackoffType = value }),
+            static (topic, value) => topic with { RetryBackoffType = value }
+        ),
         TopicSetting.Flag(
             "deadLetter",
             "dead-letter",
             "Store messages that exhaust their attempts or are rejected in TOPIC.dlq (see goqueue dlq). Default: true.",
             static topic => topic.DeadLetter,
-            static (topic, value) => topic with { DeadLetter = value }),
+            static (topic, value) => topic with { DeadLetter = value }
+        ),
         TopicSetting.Flag(
             "deadLetterExpired",
             "dead-letter-expired",
             "Also dead-letter messages whose TTL (goqueue-ttl-ms) expires before a group receives them. Default: false.",
             static topic => topic.DeadLetterExpired,
-            static (topic, value) => topic with { DeadLetterExpired = value }),
+            static (topic, value) => topic with { DeadLetterExpired = value }
+        ),
         TopicSetting.Choice(
             "timestampType",
             "timestamps",
             "Timestamp type: set by the producer (create) or by the broker (append). Default: create.",
             static topic => topic.Timestamps,
-            static (topic, value) => topic with { Timestamps = value }),
+            static (topic, value) => topic with { Timestamps = value }
+        ),
         TopicSetting.Duration(
             "timestampDifferenceMs",
             "timestamp-difference",
             "Reject messages whose timestamp differs from the broker's clock by more than this. Default: -1 (unlimited).",
             static topic => topic.TimestampDifference,
             static (topic, value) => topic with { TimestampDifference = value },
-            unlimited: true) with
+            unlimited: true
+        ) with
         {
             Format = static topic =>
                 topic.TimestampDifference == Timeout.InfiniteTimeSpan ? "any" : TopicSettingText.Duration(topic.TimestampDifference),
@@ -145,7 +164,8 @@ internal static class TopicSettingTable
             "deduplication-window",
             "How long message IDs are remembered for deduplication, up to 30d; 0 disables deduplication. Default: 10m.",
             static topic => topic.DeduplicationWindow,
-            static (topic, value) => topic with { DeduplicationWindow = value }) with
+            static (topic, value) => topic with { DeduplicationWindow = value }
+        ) with
         {
             Alias = ("deduplicationWindow", null),
             Format = static topic =>
@@ -155,22 +175,25 @@ internal static class TopicSettingTable
             "priorityWeights",
             "priority-weights",
             "Delivery weights of the priorities critical, high, normal, low and background in shared groups, or strict for highest "
-            + "priority first. Default: 50/25/15/7/3.",
+                + "priority first. Default: 50/25/15/7/3.",
             static topic => topic.PriorityWeights,
             static (topic, value) => topic with { PriorityWeights = value },
-            placeholder: "WEIGHTS"),
+            placeholder: "WEIGHTS"
+        ),
         TopicSetting.Choice(
             "priorityUnit",
             "priority-unit",
             "Unit in which the priority weights are measured. Default: bytes.",
             static topic => topic.PriorityUnit,
-            static (topic, value) => topic with { PriorityUnit = value }),
+            static (topic, value) => topic with { PriorityUnit = value }
+        ),
         TopicSetting.Choice(
             "schemaValidation",
             "schema-validation",
             "Validate messages against their schema: warn marks invalid messages, and enforce rejects them. Default: off.",
             static topic => topic.SchemaValidation,
-            static (topic, value) => topic with { SchemaValidation = value }) with
+            static (topic, value) => topic with { SchemaValidation = value }
+        ) with
         {
             DescribeOrder = 1,
         },
@@ -178,12 +201,17 @@ internal static class TopicSettingTable
             "schemaSubject",
             "schema-subject",
             "Subject under which the schema of a validated message must be registered: any, topic-name (TOPIC-value), record-name, "
-            + "topic-record-name, or subject:NAME. Default: any.",
+                + "topic-record-name, or subject:NAME. Default: any.",
             static topic => topic.SchemaSubject,
-            static (topic, value) => value is "" // gRPC would treat it as "unchanged"
-                ? throw CommandFailure.Usage("the schema subject is empty", "use any to remove the restriction")
-                : topic with { SchemaSubject = value },
-            placeholder: "STRATEGY") with
+            static (topic, value) =>
+                value is "" // gRPC would treat it as "unchanged"
+                    ? throw CommandFailure.Usage("the schema subject is empty", "use any to remove the restriction")
+                    : topic with
+                    {
+                        SchemaSubject = value,
+                    },
+            placeholder: "STRATEGY"
+        ) with
         {
             DescribeOrder = 1,
         },
@@ -191,9 +219,10 @@ internal static class TopicSettingTable
             "partitioner",
             "partitioner",
             "How keys map to partitions: hash ranges, or murmur2 as in Kafka's Java client. Use murmur2 if Kafka clients also produce "
-            + "to the topic. Default: ranges.",
+                + "to the topic. Default: ranges.",
             static topic => topic.Partitioner,
-            static (topic, value) => topic with { Partitioner = value }) with
+            static (topic, value) => topic with { Partitioner = value }
+        ) with
         {
             DescribeOrder = 2,
         },
@@ -201,9 +230,10 @@ internal static class TopicSettingTable
             "tracing",
             "tracing",
             "Messages to trace (see goqueue trace): failures, a sample such as 1%, flagged (traced by the producer), or flagged+1%. "
-            + "Default: failures.",
+                + "Default: failures.",
             static topic => topic.Tracing,
             static (topic, value) => topic with { Tracing = value },
-            placeholder: "SAMPLING"),
+            placeholder: "SAMPLING"
+        ),
     ];
 }

@@ -11,8 +11,11 @@ namespace GoQueue.Cli.Topics;
 /// </summary>
 internal static class TopicSettingText
 {
-    private static string Names => string.Join(
-        ", ", TopicSettingTable.All.Select(static setting => setting.Alias is { } alias ? $"{setting.Key}, {alias.Key}" : setting.Key));
+    private static string Names =>
+        string.Join(
+            ", ",
+            TopicSettingTable.All.Select(static setting => setting.Alias is { } alias ? $"{setting.Key}, {alias.Key}" : setting.Key)
+        );
 
     /// <exception cref="CommandFailure">An unknown name or a value that cannot be read.</exception>
     public static TopicConfiguration Parse(IEnumerable<string> pairs)
@@ -37,15 +40,22 @@ internal static class TopicSettingText
         new(TopicSettingTable.All.Select(setting => KeyValuePair.Create(setting.Key, setting.ToJson(settings))));
 
     /// <summary>Formats a duration for display: <c>7d</c>, <c>unlimited</c>.</summary>
-    public static string Duration(TimeSpan? duration) => duration switch
-    {
-        null => "-",
-        { } forever when forever == Timeout.InfiniteTimeSpan => "unlimited",
-        { } known => DurationText.Format(known),
-    };
+    public static string Duration(TimeSpan? duration) =>
+        duration switch
+        {
+            null => "-",
+            { } forever when forever == Timeout.InfiniteTimeSpan => "unlimited",
+            { } known => DurationText.Format(known),
+        };
 
     /// <summary>Formats a size for display: <c>64MiB</c>, <c>unlimited</c>.</summary>
-    public static string Size(long? bytes) => bytes switch { null => "-", -1 => "unlimited", { } known => ByteSizeText.Format(known) };
+    public static string Size(long? bytes) =>
+        bytes switch
+        {
+            null => "-",
+            -1 => "unlimited",
+            { } known => ByteSizeText.Format(known),
+        };
 
     private static TopicConfiguration Apply(TopicConfiguration settings, string key, string value)
     {

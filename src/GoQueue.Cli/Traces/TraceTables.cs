@@ -25,13 +25,20 @@ internal static class TraceTables
             .ToResult(ToJson(found));
 
     /// <summary>Returns a summary table and a timeline for each trace.</summary>
-    public static CommandResult OfTimelines(TraceReport found) => new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);
+    public static CommandResult OfTimelines(TraceReport found) =>
+        new(ToJson(found), [.. found.Messages.SelectMany(static message => new[] { Facts(message), Timeline(message) })]);
 
     public static string Word<T>(T value)
         where T : struct, Enum => System.Text.Json.JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    private static ResultTable Facts(RecordedMessage message) => new ResultTable("MESSAGE", "STATUS", "DURATION", "KEY", "TRACE").Add(
-        FormatPosition(message.Topic, message.Partition, message.Offset), Word(message.Status), DurationText.Format(message.Duration), message.Key ?? "-", message.TraceId);
+    private static ResultTable Facts(RecordedMessage message) =>
+        new ResultTable("MESSAGE", "STATUS", "DURATION", "KEY", "TRACE").Add(
+            FormatPosition(message.Topic, message.Partition, message.Offset),
+            Word(message.Status),
+            DurationText.Format(message.Duration),
+            message.Key ?? "-",
+            message.TraceId
+        );
 
     private static ResultTable Timeline(RecordedMessage message)
     {
@@ -47,7 +54,8 @@ internal static class TraceTables
                 Word(step.Step),
                 FormatPosition(step.Topic, step.Partition, step.Offset),
                 FormatActor(step),
-                FormatDetails(step));
+                FormatDetails(step)
+            );
             before = step.Time;
         }
 
@@ -55,57 +63,74 @@ internal static class TraceTables
     }
 
     /// <summary>Draws the interval since the previous event, on a line that spans the whole trace.</summary>
-    private static string Line(int from, int to) => $"|{new string(' ', from)}{new string('-', to - from)}*{new string(' ', LineWidth - to)}|";
+    private static string Line(int from, int to) =>
+        $"|{new string(' ', from)}{new string('-', to - from)}*{new string(' ', LineWidth - to)}|";
 
     private static int Part(TimeSpan time, TimeSpan whole) => whole <= TimeSpan.Zero ? 0 : (int)(time / whole * LineWidth);
 
-    private static string FormatActor(RecordedStep step) => string.Join(' ', new[]
-    {
-        step.Node,
-        step.Group is null ? null : $"group {step.Group}",
-        step.Consumer is null ? null : $"consumer {step.Consumer}",
-    }.Where(static part => part is not null));
+    private static string FormatActor(RecordedStep step) =>
+        string.Join(
+            ' ',
+            new[]
+            {
+                step.Node,
+                step.Group is null ? null : $"group {step.Group}",
+                step.Consumer is null ? null : $"consumer {step.Consumer}",
+            }.Where(static part => part is not null)
+        );
 
-    private static string FormatDetails(RecordedStep step) => string.Join(", ", new[]
-    {
-        step.Attempt > 0 ? $"attempt {Text(step.Attempt)}" : null,
-        step.Reason,
-        step.Until is { } until ? $"until {InstantText.Format(until.ToUnixTimeMilliseconds())}" : null,
-    }.Where(static part => part is not null));
+    private static string FormatDetails(RecordedStep step) =>
+        string.Join(
+            ", ",
+            new[]
+            {
+                step.Attempt > 0 ? $"attempt {Text(step.Attempt)}" : null,
+                step.Reason,
+                step.Until is { } until ? $"until {InstantText.Format(until.ToUnixTimeMilliseconds())}" : null,
+            }.Where(static part => part is not null)
+        );
 
-    private static JsonObject ToJson(TraceReport found) => new()
-    {
-        ["messages"] = new JsonArray([.. found.Messages.Select(ToJson)]),
-        ["silentNodes"] = new JsonArray([.. found.SilentNodes.Select(static node => (JsonNode)JsonValue.Create(node))]),
-    };
-
-    private static JsonNode ToJson(RecordedMessage message) => new JsonObject
-    {
-        ["traceId"] = message.TraceId,
-        ["topic"] = message.Topic,
-        ["partition"] = message.Partition,
-        ["offset"] = message.Offset,
-        ["status"] = Word(message.Status),
-        ["durationMs"] = (long)message.Duration.TotalMilliseconds,
-        ["traceparent"] = message.TraceParent,
-        ["key"] = message.Key,
-        ["events"] = new JsonArray([.. message.Steps.Select(static step => (JsonNode)new JsonObject
+    private static JsonObject ToJson(TraceReport found) =>
+        new()
         {
-            ["timeMs"] = step.Time.ToUnixTimeMilliseconds(),
-            ["step"] = Word(step.Step),
-            ["node"] = step.Node,
-            ["topic"] = step.Topic,
-            ["partition"] = step.Partition,
-            ["offset"] = step.Offset,
-            ["group"] = step.Group,
-            ["consumer"] = step.Consumer,
-            ["attempt"] = step.Attempt,
-            ["reason"] = step.Reason,
-            ["untilMs"] = step.Until?.ToUnixTimeMilliseconds(),
-        })]),
-    };
+            ["messages"] = new JsonArray([.. found.Messages.Select(ToJson)]),
+            ["silentNodes"] = new JsonArray([.. found.SilentNodes.Select(static node => (JsonNode)JsonValue.Create(node))]),
+        };
 
-    private static string FormatPosition(string topic, int partition, long offset) => string.Create(CultureInfo.InvariantCulture, $"{topic}/{partition}/{offset}");
+    private static JsonNode ToJson(RecordedMessage message) =>
+        new JsonObject
+        {
+            ["traceId"] = message.TraceId,
+            ["topic"] = message.Topic,
+            ["partition"] = message.Partition,
+            ["offset"] = message.Offset,
+            ["status"] = Word(message.Status),
+            ["durationMs"] = (long)message.Duration.TotalMilliseconds,
+            ["traceparent"] = message.TraceParent,
+            ["key"] = message.Key,
+            ["events"] = new JsonArray([
+                .. message.Steps.Select(static step =>
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["timeMs"] = step.Time.ToUnixTimeMilliseconds(),
+                            ["step"] = Word(step.Step),
+                            ["node"] = step.Node,
+                            ["topic"] = step.Topic,
+                            ["partition"] = step.Partition,
+                            ["offset"] = step.Offset,
+                            ["group"] = step.Group,
+                            ["consumer"] = step.Consumer,
+                            ["attempt"] = step.Attempt,
+                            ["reason"] = step.Reason,
+                            ["untilMs"] = step.Until?.ToUnixTimeMilliseconds(),
+                        }
+                ),
+            ]),
+        };
+
+    private static string FormatPosition(string topic, int partition, long offset) =>
+        string.Create(CultureInfo.InvariantCulture, $"{topic}/{partition}/{offset}");
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

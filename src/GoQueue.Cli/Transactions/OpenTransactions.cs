@@ -19,13 +19,18 @@ internal static class OpenTransactions
     /// <summary>A warning if open transactions hide messages now, otherwise null. Errors are left to the read itself.</summary>
     /// <param name="partitions">Null for all.</param>
     public static async Task<string?> FindWarningAsync(
-        GoQueueClient client, string topic, IReadOnlyList<int>? partitions, CancellationToken cancel)
+        GoQueueClient client,
+        string topic,
+        IReadOnlyList<int>? partitions,
+        CancellationToken cancel
+    )
     {
         try
         {
             partitions ??= [.. (await client.Admin.DescribeTopicAsync(topic, cancel)).Partitions.Select(static one => one.Index)];
             List<(int Partition, PartitionOffsets Offsets)> blocked = await FindBlockedAsync(client, topic, partitions, cancel);
-            return blocked.Count == 0 ? null
+            return blocked.Count == 0
+                ? null
                 : $"goqueue: warning: the result is incomplete: {await DescribeAsync(client, topic, blocked, cancel)}; "
                     + $"up to {blocked.Sum(static one => one.Offsets.HighWatermark - one.Offsets.LastStable)} messages are hidden";
         }
@@ -47,11 +52,21 @@ internal static class OpenTransactions
     /// <summary>Waits until every message that the topic holds now is readable or aborted. Later transactions are not waited for.</summary>
     /// <exception cref="CommandFailure">A transaction is still open after <paramref name="timeout"/>.</exception>
     public static async Task WaitAsync(
-        GoQueueClient client, TopicDescription topic, TimeSpan timeout, Action<string> say, TimeProvider time, CancellationToken cancel)
+        GoQueueClient client,
+        TopicDescription topic,
+        TimeSpan timeout,
+        Action<string> say,
+        TimeProvider time,
+        CancellationToken cancel
+    )
     {
         long started = time.GetTimestamp();
-        List<(int Partition, PartitionOffsets Offsets)> blocked =
-            await FindBlockedAsync(client, topic.Name, topic.Partitions.Select(static one => one.Index), cancel);
+        List<(int Partition, PartitionOffsets Offsets)> blocked = await FindBlockedAsync(
+            client,
+            topic.Name,
+            topic.Partitions.Select(static one => one.Index),
+            cancel
+        );
         Dictionary<int, long> ends = blocked.ToDictionary(static one => one.Partition, static one => one.Offsets.HighWatermark);
         if (blocked.Count > 0 && timeout > TimeSpan.Zero)
         {
@@ -64,7 +79,8 @@ internal static class OpenTransactions
             {
                 throw CommandFailure.Refused(
                     $"the snapshot would be incomplete: {await DescribeAsync(client, topic.Name, blocked, cancel)}",
-                    "retry with a longer --transaction-wait, or abort the transaction with `goqueue txn abort`");
+                    "retry with a longer --transaction-wait, or abort the transaction with `goqueue txn abort`"
+                );
             }
 
             await Task.Delay(PollInterval, time, cancel);
@@ -74,7 +90,11 @@ internal static class OpenTransactions
     }
 
     private static async Task<List<(int Partition, PartitionOffsets Offsets)>> FindBlockedAsync(
-        GoQueueClient client, string topic, IEnumerable<int> partitions, CancellationToken cancel)
+        GoQueueClient client,
+        string topic,
+        IEnumerable<int> partitions,
+        CancellationToken cancel
+    )
     {
         List<(int Partition, PartitionOffsets Offsets)> all = [];
         foreach (int[] some in partitions.Chunk(MaxConcurrentRequests))
@@ -86,7 +106,11 @@ internal static class OpenTransactions
     }
 
     private static async Task<string> DescribeAsync(
-        GoQueueClient client, string topic, List<(int Partition, PartitionOffsets Offsets)> blocked, CancellationToken cancel)
+        GoQueueClient client,
+        string topic,
+        List<(int Partition, PartitionOffsets Offsets)> blocked,
+        CancellationToken cancel
+    )
     {
         string[] ids = [];
         try
@@ -94,8 +118,9 @@ internal static class OpenTransactions
             ids =
             [
                 .. (await client.Transactions.ListAsync(cancel))
-                    .Where(open => open.Partitions.Any(one => one.Topic == topic
-                        && blocked.Exists(held => held.Partition == one.Partition)))
+                    .Where(open =>
+                        open.Partitions.Any(one => one.Topic == topic && blocked.Exists(held => held.Partition == one.Partition))
+                    )
                     .Select(static open => $"'{open.TransactionalId}'"),
             ];
         }

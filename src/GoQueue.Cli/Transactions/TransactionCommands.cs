@@ -17,16 +17,20 @@ internal static class TransactionCommands
             new Command("txn", "List, inspect and abort open transactions."),
             new CommandText(
                 "Read-committed consumers stop at the first message of an open transaction. The broker aborts a transaction that exceeds "
-                + "its timeout (default: one minute)."));
+                    + "its timeout (default: one minute)."
+            )
+        );
         tree.Add(
             txn,
             new Command("list", "List open transactions, oldest first."),
             new CommandText("The outcome of a committing or aborting transaction is final, but some partitions have not applied it yet."),
-            session => session.WithClientAsync(async client =>
-            {
-                session.Results.Write(TransactionResult.OfMany(await client.Transactions.ListAsync(session.Cancel)));
-                return ExitCode.Ok;
-            }));
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    session.Results.Write(TransactionResult.OfMany(await client.Transactions.ListAsync(session.Cancel)));
+                    return ExitCode.Ok;
+                })
+        );
         AddDescribe(tree, txn);
         AddAbort(tree, txn);
     }
@@ -44,12 +48,17 @@ internal static class TransactionCommands
             },
             new CommandText(
                 "Messages after a partition's last stable offset can also be blocked by another transaction; see `goqueue txn list`.",
-                ("goqueue txn describe billing-1", "show the client and age of a transaction, and the messages that it blocks")),
-            session => session.WithClientAsync(async client =>
-            {
-                session.Results.Write(TransactionResult.OfOne(await client.Transactions.DescribeAsync(session.Get(id), session.Cancel)));
-                return ExitCode.Ok;
-            }));
+                ("goqueue txn describe billing-1", "show the client and age of a transaction, and the messages that it blocks")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    session.Results.Write(
+                        TransactionResult.OfOne(await client.Transactions.DescribeAsync(session.Get(id), session.Cancel))
+                    );
+                    return ExitCode.Ok;
+                })
+        );
     }
 
     private static void AddAbort(CommandTree tree, Command txn)
@@ -62,11 +71,17 @@ internal static class TransactionCommands
             command,
             new CommandText(
                 "The transaction has no effect, and the messages that it blocked become readable.",
-                ("goqueue txn abort billing-1", "unblock consumers without waiting for the timeout")),
-            session => session.WithClientAsync(client => plans.RunAsync(
-                session,
-                new TransactionsCancelRequest { TransactionalId = session.Get(id) },
-                client.Transactions.AbortAsync,
-                _ => session.Notices.Info($"transaction {session.Get(id)} aborted"))));
+                ("goqueue txn abort billing-1", "unblock consumers without waiting for the timeout")
+            ),
+            session =>
+                session.WithClientAsync(client =>
+                    plans.RunAsync(
+                        session,
+                        new TransactionsCancelRequest { TransactionalId = session.Get(id) },
+                        client.Transactions.AbortAsync,
+                        _ => session.Notices.Info($"transaction {session.Get(id)} aborted")
+                    )
+                )
+        );
     }
 }

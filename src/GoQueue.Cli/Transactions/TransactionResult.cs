@@ -41,26 +41,33 @@ internal static class TransactionResult
         return new CommandResult(ToJson(one), [facts, partitions]);
     }
 
-    private static JsonObject ToJson(OpenTransaction one) => new()
-    {
-        ["transactionalId"] = one.TransactionalId,
-        ["producerId"] = one.ProducerId,
-        ["epoch"] = one.Epoch,
-        ["state"] = Word(one.Stage),
-        ["ageMs"] = (long)one.Age.TotalMilliseconds,
-        ["timeoutMs"] = (long)one.Timeout.TotalMilliseconds,
-        ["clientHost"] = one.ClientHost,
-        ["lastUsedMs"] = one.LastUsed.ToUnixTimeMilliseconds(),
-        ["partitions"] = new JsonArray([.. one.Partitions.Select(static partition => (JsonNode)new JsonObject
+    private static JsonObject ToJson(OpenTransaction one) =>
+        new()
         {
-            ["topic"] = partition.Topic,
-            ["partition"] = partition.Partition,
-            ["readableTo"] = partition.ReadableTo,
-            ["messagesBehind"] = partition.MessagesBehind,
-        })]),
-    };
+            ["transactionalId"] = one.TransactionalId,
+            ["producerId"] = one.ProducerId,
+            ["epoch"] = one.Epoch,
+            ["state"] = Word(one.Stage),
+            ["ageMs"] = (long)one.Age.TotalMilliseconds,
+            ["timeoutMs"] = (long)one.Timeout.TotalMilliseconds,
+            ["clientHost"] = one.ClientHost,
+            ["lastUsedMs"] = one.LastUsed.ToUnixTimeMilliseconds(),
+            ["partitions"] = new JsonArray([
+                .. one.Partitions.Select(static partition =>
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["topic"] = partition.Topic,
+                            ["partition"] = partition.Partition,
+                            ["readableTo"] = partition.ReadableTo,
+                            ["messagesBehind"] = partition.MessagesBehind,
+                        }
+                ),
+            ]),
+        };
 
-    private static string AgeOf(OpenTransaction one) => one.Stage == TransactionStage.Empty ? "-" : DurationText.Format(TimeSpan.FromSeconds(Math.Floor(one.Age.TotalSeconds)));
+    private static string AgeOf(OpenTransaction one) =>
+        one.Stage == TransactionStage.Empty ? "-" : DurationText.Format(TimeSpan.FromSeconds(Math.Floor(one.Age.TotalSeconds)));
 
     private static string Host(OpenTransaction one) => one.ClientHost.Length > 0 ? one.ClientHost : "-";
 

@@ -9,13 +9,23 @@ internal static class ByteSizeText
 {
     public const string Expected =
         "a number of bytes with an optional unit: B, KiB, MiB, GiB, TiB (powers of 1024) or kB, MB, GB, TB (powers of 1000), for example "
-            + "64MiB";
+        + "64MiB";
 
     private static readonly (string Suffix, decimal Bytes)[] Units =
     [
-        ("KiB", 1L << 10), ("MiB", 1L << 20), ("GiB", 1L << 30), ("TiB", 1L << 40),
-        ("kB", 1_000), ("MB", 1_000_000), ("GB", 1_000_000_000), ("TB", 1_000_000_000_000),
-        ("K", 1L << 10), ("M", 1L << 20), ("G", 1L << 30), ("T", 1L << 40), ("B", 1),
+        ("KiB", 1L << 10),
+        ("MiB", 1L << 20),
+        ("GiB", 1L << 30),
+        ("TiB", 1L << 40),
+        ("kB", 1_000),
+        ("MB", 1_000_000),
+        ("GB", 1_000_000_000),
+        ("TB", 1_000_000_000_000),
+        ("K", 1L << 10),
+        ("M", 1L << 20),
+        ("G", 1L << 30),
+        ("T", 1L << 40),
+        ("B", 1),
     ];
 
     public static bool TryParse(string text, out long bytes)
@@ -34,10 +44,12 @@ internal static class ByteSizeText
         }
 
         // The length bound keeps the product below inside a decimal.
-        if (number.Length > 19
+        if (
+            number.Length > 19
             || !decimal.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal amount)
             || amount * unit > long.MaxValue
-            || amount * unit != decimal.Truncate(amount * unit))
+            || amount * unit != decimal.Truncate(amount * unit)
+        )
         {
             return false;
         }
@@ -47,15 +59,16 @@ internal static class ByteSizeText
     }
 
     /// <summary>An exact short form: <c>64MiB</c>, <c>1000B</c>.</summary>
-    public static string Format(long bytes) => bytes switch
-    {
-        0 => "0B",
-        _ when bytes % (1L << 40) == 0 => $"{bytes >> 40}TiB",
-        _ when bytes % (1L << 30) == 0 => $"{bytes >> 30}GiB",
-        _ when bytes % (1L << 20) == 0 => $"{bytes >> 20}MiB",
-        _ when bytes % (1L << 10) == 0 => $"{bytes >> 10}KiB",
-        _ => $"{bytes}B",
-    };
+    public static string Format(long bytes) =>
+        bytes switch
+        {
+            0 => "0B",
+            _ when bytes % (1L << 40) == 0 => $"{bytes >> 40}TiB",
+            _ when bytes % (1L << 30) == 0 => $"{bytes >> 30}GiB",
+            _ when bytes % (1L << 20) == 0 => $"{bytes >> 20}MiB",
+            _ when bytes % (1L << 10) == 0 => $"{bytes >> 10}KiB",
+            _ => $"{bytes}B",
+        };
 
     /// <summary>A rounded form for people: <c>1.4 GiB</c>.</summary>
     public static string Approximate(double bytes)

@@ -20,9 +20,14 @@ internal static class DurationWords
             (duration.Seconds, "second"),
             (duration.Milliseconds, "millisecond"),
         ];
-        return string.Join(' ', parts
-            .Where(static part => part.Count > 0)
-            .Select(static part => string.Create(CultureInfo.InvariantCulture, $"{part.Count} {part.Unit}{(part.Count == 1 ? null : "s")}"))
-            .DefaultIfEmpty("0 seconds"));
+        return string.Join(
+            ' ',
+            parts
+                .Where(static part => part.Count > 0)
+                .Select(static part =>
+                    string.Create(CultureInfo.InvariantCulture, $"{part.Count} {part.Unit}{(part.Count == 1 ? null : "s")}")
+                )
+                .DefaultIfEmpty("0 seconds")
+        );
     }
 }

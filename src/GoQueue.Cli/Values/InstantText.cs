@@ -54,7 +54,8 @@ internal static class InstantText
     }
 
     /// <summary>RFC 3339 in UTC with milliseconds; the bare number when it is outside the years RFC 3339 knows.</summary>
-    public static string Format(long unixMillis) => unixMillis is >= 0 and <= LastMillis
-        ? DateTimeOffset.FromUnixTimeMilliseconds(unixMillis).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
-        : unixMillis.ToString(CultureInfo.InvariantCulture);
+    public static string Format(long unixMillis) =>
+        unixMillis is >= 0 and <= LastMillis
+            ? DateTimeOffset.FromUnixTimeMilliseconds(unixMillis).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+            : unixMillis.ToString(CultureInfo.InvariantCulture);
 }

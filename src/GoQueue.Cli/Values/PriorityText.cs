@@ -7,7 +7,11 @@ internal static class PriorityText
 {
     public static readonly (string Word, PriorityLane Value)[] All =
     [
-        ("critical", PriorityLane.Critical), ("high", PriorityLane.High), ("normal", PriorityLane.Normal), ("low", PriorityLane.Low), ("background", PriorityLane.Background),
+        ("critical", PriorityLane.Critical),
+        ("high", PriorityLane.High),
+        ("normal", PriorityLane.Normal),
+        ("low", PriorityLane.Low),
+        ("background", PriorityLane.Background),
     ];
 
     public static string Format(PriorityLane lane)

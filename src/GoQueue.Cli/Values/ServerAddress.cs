@@ -19,7 +19,9 @@ internal sealed record ServerAddress(string Host, int Port, string? Scheme = nul
     {
         address = Default;
         text = text.Trim();
-        string? scheme = new[] { Uri.UriSchemeHttp, Uri.UriSchemeHttps }.FirstOrDefault(scheme => text.StartsWith(scheme + Uri.SchemeDelimiter, StringComparison.OrdinalIgnoreCase));
+        string? scheme = new[] { Uri.UriSchemeHttp, Uri.UriSchemeHttps }.FirstOrDefault(scheme =>
+            text.StartsWith(scheme + Uri.SchemeDelimiter, StringComparison.OrdinalIgnoreCase)
+        );
         if (scheme is not null)
         {
             text = text[(scheme.Length + Uri.SchemeDelimiter.Length)..].TrimEnd('/');

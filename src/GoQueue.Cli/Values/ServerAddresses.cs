@@ -42,7 +42,8 @@ internal sealed class ServerAddresses
     public bool AreEncrypted => All.Any(static one => one.Scheme == Uri.UriSchemeHttps);
 
     /// <summary>Returns a copy in which addresses without a scheme use TLS.</summary>
-    public ServerAddresses Encrypted() => new([.. All.Select(static one => one.Scheme is null ? one with { Scheme = Uri.UriSchemeHttps } : one)]);
+    public ServerAddresses Encrypted() =>
+        new([.. All.Select(static one => one.Scheme is null ? one with { Scheme = Uri.UriSchemeHttps } : one)]);
 
     /// <summary>Formats the addresses for the client library.</summary>
     public override string ToString() => string.Join(',', All);

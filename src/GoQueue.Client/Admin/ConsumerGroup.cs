@@ -67,7 +67,14 @@ public sealed record ConsumerGroupDescription
 /// <param name="Epoch">The group epoch that the member has reached.</param>
 /// <param name="Topics">The topics that the member subscribes to.</param>
 /// <param name="Assignment">The partitions assigned to the member.</param>
-public sealed record ConsumerGroupMember(string Id, string? InstanceId, string Host, int Epoch, IReadOnlyList<string> Topics, IReadOnlyList<PartitionName> Assignment)
+public sealed record ConsumerGroupMember(
+    string Id,
+    string? InstanceId,
+    string Host,
+    int Epoch,
+    IReadOnlyList<string> Topics,
+    IReadOnlyList<PartitionName> Assignment
+)
 {
     /// <summary>The client name and version reported on joining, or null if none was reported.</summary>
     public string? Client { get; init; }
@@ -84,7 +91,16 @@ public sealed record ConsumerGroupMember(string Id, string? InstanceId, string H
 /// <param name="LagAge">The age of the oldest unprocessed message.</param>
 /// <param name="InFlight">The number of messages currently leased to consumers.</param>
 /// <param name="Error">Why the statistics are missing, or null if they are present.</param>
-public sealed record ConsumerGroupPosition(PartitionName Partition, string? Member, long? Committed, long End, long Lag, TimeSpan LagAge, int InFlight, string? Error)
+public sealed record ConsumerGroupPosition(
+    PartitionName Partition,
+    string? Member,
+    long? Committed,
+    long End,
+    long Lag,
+    TimeSpan LagAge,
+    int InFlight,
+    string? Error
+)
 {
     /// <summary>
     /// Why failed messages could not be moved to the dead-letter topic yet, for example a full disk. They stay in the partition, and the

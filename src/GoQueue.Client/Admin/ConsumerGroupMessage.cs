@@ -27,7 +27,13 @@ public enum ConsumerGroupMessageState
 /// <param name="Attempt">The current attempt or, for a message that awaits redelivery, the number of failures so far.</param>
 /// <param name="LeaseLeft">The remaining lease time. Null if the lease lasts as long as the consumer owns the partition.</param>
 /// <param name="RetryAt">When the message will be redelivered.</param>
-public sealed record ConsumerGroupMessage(ConsumerGroupMessageState State, string? Consumer, int Attempt, TimeSpan? LeaseLeft, DateTimeOffset? RetryAt)
+public sealed record ConsumerGroupMessage(
+    ConsumerGroupMessageState State,
+    string? Consumer,
+    int Attempt,
+    TimeSpan? LeaseLeft,
+    DateTimeOffset? RetryAt
+)
 {
     /// <summary>When an offset reset skipped the message. Null if no reset did, or if no node still has a record of the reset.</summary>
     public DateTimeOffset? SkippedAt { get; init; }

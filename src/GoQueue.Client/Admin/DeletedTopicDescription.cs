@@ -11,8 +11,22 @@ namespace GoQueue.Client;
 /// When the topic is permanently removed. It is removed earlier if a node with one of its replicas runs out of disk space.
 /// </param>
 /// <param name="Configuration">The topic's settings, with every property set.</param>
-public sealed record DeletedTopicDescription(string Name, string Id, int Partitions, DateTimeOffset Deleted, DateTimeOffset KeptUntil, TopicConfiguration Configuration)
+public sealed record DeletedTopicDescription(
+    string Name,
+    string Id,
+    int Partitions,
+    DateTimeOffset Deleted,
+    DateTimeOffset KeptUntil,
+    TopicConfiguration Configuration
+)
 {
-    internal static DeletedTopicDescription FromWire(DeletedTopic topic) => new(
-        topic.Name, topic.Id, topic.Partitions, DateTimeOffset.FromUnixTimeMilliseconds(topic.DeletedMs), DateTimeOffset.FromUnixTimeMilliseconds(topic.KeptUntilMs), TopicMapping.FromWire(topic.Settings));
+    internal static DeletedTopicDescription FromWire(DeletedTopic topic) =>
+        new(
+            topic.Name,
+            topic.Id,
+            topic.Partitions,
+            DateTimeOffset.FromUnixTimeMilliseconds(topic.DeletedMs),
+            DateTimeOffset.FromUnixTimeMilliseconds(topic.KeptUntilMs),
+            TopicMapping.FromWire(topic.Settings)
+        );
 }

@@ -23,41 +23,69 @@ public sealed class GoQueueAdmin
     /// <param name="configuration">The topic settings. Null properties use the server's defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> CreateTopicAsync(
-        string name, int partitions = 0, TopicConfiguration? configuration = null, CancellationToken cancellationToken = default)
+        string name,
+        int partitions = 0,
+        TopicConfiguration? configuration = null,
+        CancellationToken cancellationToken = default
+    )
     {
-        CreateTopicRequest request = new() { Name = name, Partitions = partitions, Settings = TopicMapping.ToWire(configuration) };
-        CreateTopicResponse response = await caller.CallAsync("CreateTopic", request, CreateTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        CreateTopicRequest request = new()
+        {
+            Name = name,
+            Partitions = partitions,
+            Settings = TopicMapping.ToWire(configuration),
+        };
+        CreateTopicResponse response = await caller
+            .CallAsync("CreateTopic", request, CreateTopicResponse.Parser, isRepeatable: false, cancellationToken)
+            .ConfigureAwait(false);
         return TopicMapping.FromWire(response.Topic);
     }
 
     /// <summary>Lists all topics, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken cancellationToken = default) => ListTopicsAsync(string.Empty, cancellationToken);
+    public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken cancellationToken = default) =>
+        ListTopicsAsync(string.Empty, cancellationToken);
 
     /// <summary>Lists the topics whose names contain a text.</summary>
     /// <param name="search">The text to match, ignoring case.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(string search, CancellationToken cancellationToken = default)
     {
-        ListTopicsResponse response =
-            await caller.CallAsync("ListTopics", new ListTopicsRequest { Search = search }, ListTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        ListTopicsResponse response = await caller
+            .CallAsync(
+                "ListTopics",
+                new ListTopicsRequest { Search = search },
+                ListTopicsResponse.Parser,
+                isRepeatable: true,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return [.. response.Topics.Select(TopicMapping.FromWire)];
     }
 
     /// <summary>Lists one page of topics with their size and activity. Error codes: InvalidArgument.</summary>
     /// <param name="request">The filters, sort order and page.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<ListTopicStatsResponse> ListTopicStatsAsync(ListTopicStatsRequest request, CancellationToken cancellationToken = default) =>
-        await caller.CallAsync("ListTopicStats", request, ListTopicStatsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+    public async Task<ListTopicStatsResponse> ListTopicStatsAsync(
+        ListTopicStatsRequest request,
+        CancellationToken cancellationToken = default
+    ) =>
+        await caller
+            .CallAsync("ListTopicStats", request, ListTopicStatsResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <summary>Describes a topic. Error codes: UnknownTopic.</summary>
     /// <param name="name">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> DescribeTopicAsync(string name, CancellationToken cancellationToken = default)
     {
-        GetTopicResponse response =
-            await caller.CallAsync("GetTopic", new GetTopicRequest { Name = name }, GetTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return TopicMapping.FromWire(response.Topic) with { Defaults = response.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null };
+        GetTopicResponse response = await caller
+            .CallAsync("GetTopic", new GetTopicRequest { Name = name }, GetTopicResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic) with
+        {
+            Defaults = response.Defaults is { } defaults ? TopicMapping.FromWire(defaults) : null,
+        };
     }
 
     /// <summary>Changes the settings of a topic. Error codes: UnknownTopic, InvalidConfiguration, PreconditionFailed.</summary>
@@ -66,7 +94,11 @@ public sealed class GoQueueAdmin
     /// <param name="expectedVersion">The call fails unless the topic still has this version. Null skips the check.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AlterTopicAsync(
-        string name, TopicConfiguration changes, long? expectedVersion = null, CancellationToken cancellationToken = default)
+        string name,
+        TopicConfiguration changes,
+        long? expectedVersion = null,
+        CancellationToken cancellationToken = default
+    )
     {
         AlterTopicRequest request = new() { Name = name, Settings = TopicMapping.ToWire(changes) };
         if (expectedVersion is { } version)
@@ -74,7 +106,9 @@ public sealed class GoQueueAdmin
             request.ExpectedVersion = version;
         }
 
-        AlterTopicResponse response = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        AlterTopicResponse response = await caller
+            .CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken)
+            .ConfigureAwait(false);
         return TopicMapping.FromWire(response.Topic);
     }
 
@@ -82,8 +116,27 @@ public sealed class GoQueueAdmin
     /// <param name="name">The topic name.</param>
     /// <param name="changes">The settings to change. Null properties are left unchanged.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<Plan> PlanTopicAlterationAsync(string name, TopicConfiguration changes, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync("AlterTopic", new AlterTopicRequest { Name = name, Settings = TopicMapping.ToWire(changes), DryRun = true }, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
+    public async Task<Plan> PlanTopicAlterationAsync(
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    ) =>
+        (
+            await caller
+                .CallAsync(
+                    "AlterTopic",
+                    new AlterTopicRequest
+                    {
+                        Name = name,
+                        Settings = TopicMapping.ToWire(changes),
+                        DryRun = true,
+                    },
+                    AlterTopicResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Plan;
 
     /// <summary>
     /// Changes the settings of a topic exactly as planned, or not at all. Error codes: UnknownTopic, PreconditionFailed if the plan is out
@@ -93,20 +146,42 @@ public sealed class GoQueueAdmin
     /// <param name="name">The same value as in the planning call.</param>
     /// <param name="changes">The same value as in the planning call.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<TopicDescription> AlterTopicAsync(Plan plan, string name, TopicConfiguration changes, CancellationToken cancellationToken = default)
+    public async Task<TopicDescription> AlterTopicAsync(
+        Plan plan,
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    )
     {
-        AlterTopicRequest request = new() { Name = name, Settings = TopicMapping.ToWire(changes), Plan = plan.Id };
-        return TopicMapping.FromWire((await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Topic);
+        AlterTopicRequest request = new()
+        {
+            Name = name,
+            Settings = TopicMapping.ToWire(changes),
+            Plan = plan.Id,
+        };
+        return TopicMapping.FromWire(
+            (
+                await caller
+                    .CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: false, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Topic
+        );
     }
 
     /// <summary>Resets topic settings to their defaults, atomically. Error codes: UnknownTopic, InvalidConfiguration.</summary>
     /// <param name="name">The topic name.</param>
     /// <param name="settings">The setting names, such as <c>retentionMs</c>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<TopicDescription> UnsetTopicSettingsAsync(string name, IEnumerable<string> settings, CancellationToken cancellationToken = default)
+    public async Task<TopicDescription> UnsetTopicSettingsAsync(
+        string name,
+        IEnumerable<string> settings,
+        CancellationToken cancellationToken = default
+    )
     {
         AlterTopicRequest request = new() { Name = name, Unset = { settings } };
-        AlterTopicResponse response = await caller.CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        AlterTopicResponse response = await caller
+            .CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
         return TopicMapping.FromWire(response.Topic);
     }
 
@@ -118,7 +193,12 @@ public sealed class GoQueueAdmin
     /// <param name="total">The new total number of partitions, which must exceed the current number.</param>
     /// <param name="expectedVersion">The call fails unless the topic still has this version. Null skips the check.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<TopicDescription> AddPartitionsAsync(string name, int total, long? expectedVersion = null, CancellationToken cancellationToken = default)
+    public async Task<TopicDescription> AddPartitionsAsync(
+        string name,
+        int total,
+        long? expectedVersion = null,
+        CancellationToken cancellationToken = default
+    )
     {
         AddPartitionsRequest request = new() { Name = name, Total = total };
         if (expectedVersion is { } version)
@@ -126,7 +206,9 @@ public sealed class GoQueueAdmin
             request.ExpectedVersion = version;
         }
 
-        AddPartitionsResponse response = await caller.CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        AddPartitionsResponse response = await caller
+            .CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken)
+            .ConfigureAwait(false);
         return TopicMapping.FromWire(response.Topic);
     }
 
@@ -138,7 +220,22 @@ public sealed class GoQueueAdmin
     /// <param name="total">The new total number of partitions, which must exceed the current number.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Plan> PlanPartitionsAsync(string name, int total, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync("AddPartitions", new AddPartitionsRequest { Name = name, Total = total, DryRun = true }, AddPartitionsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
+        (
+            await caller
+                .CallAsync(
+                    "AddPartitions",
+                    new AddPartitionsRequest
+                    {
+                        Name = name,
+                        Total = total,
+                        DryRun = true,
+                    },
+                    AddPartitionsResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Plan;
 
     /// <summary>
     /// Adds partitions exactly as planned, or not at all. Error codes: UnknownTopic, PreconditionFailed if the plan is out of date.
@@ -149,8 +246,19 @@ public sealed class GoQueueAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDescription> AddPartitionsAsync(Plan plan, string name, int total, CancellationToken cancellationToken = default)
     {
-        AddPartitionsRequest request = new() { Name = name, Total = total, Plan = plan.Id };
-        return TopicMapping.FromWire((await caller.CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Topic);
+        AddPartitionsRequest request = new()
+        {
+            Name = name,
+            Total = total,
+            Plan = plan.Id,
+        };
+        return TopicMapping.FromWire(
+            (
+                await caller
+                    .CallAsync("AddPartitions", request, AddPartitionsResponse.Parser, isRepeatable: false, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Topic
+        );
     }
 
     /// <summary>
@@ -160,7 +268,15 @@ public sealed class GoQueueAdmin
     /// <param name="name">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task DeleteTopicAsync(string name, CancellationToken cancellationToken = default) =>
-        await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        await caller
+            .CallAsync(
+                "DeleteTopic",
+                new DeleteTopicRequest { Name = name },
+                DeleteTopicResponse.Parser,
+                isRepeatable: false,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
 
     /// <summary>
     /// Deletes the topic that a plan describes, and never a different topic with the same name. Error codes: UnknownTopic,
@@ -170,13 +286,36 @@ public sealed class GoQueueAdmin
     /// <param name="isForGood">True to delete the topic permanently and free its disk space immediately.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task DeleteTopicAsync(TopicDeletion plan, bool isForGood = false, CancellationToken cancellationToken = default) =>
-        await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = plan.Name, ExpectedVersion = plan.Version, Now = isForGood }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        await caller
+            .CallAsync(
+                "DeleteTopic",
+                new DeleteTopicRequest
+                {
+                    Name = plan.Name,
+                    ExpectedVersion = plan.Version,
+                    Now = isForGood,
+                },
+                DeleteTopicResponse.Parser,
+                isRepeatable: false,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
 
     /// <summary>Reports what deleting a topic would remove. Deletes nothing. Error codes: UnknownTopic.</summary>
     /// <param name="name">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TopicDeletion> PlanTopicDeletionAsync(string name, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name, DryRun = true }, DeleteTopicResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Plan;
+        (
+            await caller
+                .CallAsync(
+                    "DeleteTopic",
+                    new DeleteTopicRequest { Name = name, DryRun = true },
+                    DeleteTopicResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Plan;
 
     /// <summary>
     /// Permanently deletes a topic and frees its disk space immediately. The topic cannot be restored. If no topic has this name, the
@@ -185,13 +324,29 @@ public sealed class GoQueueAdmin
     /// <param name="name">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task EraseTopicAsync(string name, CancellationToken cancellationToken = default) =>
-        await caller.CallAsync("DeleteTopic", new DeleteTopicRequest { Name = name, Now = true }, DeleteTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        await caller
+            .CallAsync(
+                "DeleteTopic",
+                new DeleteTopicRequest { Name = name, Now = true },
+                DeleteTopicResponse.Parser,
+                isRepeatable: false,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
 
     /// <summary>Lists the topics that can be restored, most recently deleted first.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<DeletedTopicDescription>> ListDeletedTopicsAsync(CancellationToken cancellationToken = default)
     {
-        ListDeletedTopicsResponse response = await caller.CallAsync("ListDeletedTopics", new ListDeletedTopicsRequest(), ListDeletedTopicsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        ListDeletedTopicsResponse response = await caller
+            .CallAsync(
+                "ListDeletedTopics",
+                new ListDeletedTopicsRequest(),
+                ListDeletedTopicsResponse.Parser,
+                isRepeatable: true,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return [.. response.Topics.Select(DeletedTopicDescription.FromWire)];
     }
 
@@ -204,10 +359,24 @@ public sealed class GoQueueAdmin
     /// <param name="id">Selects among deleted topics with the same name. Null selects the most recently deleted.</param>
     /// <param name="isDryRun">True to return the same result but change nothing.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<TopicDescription> RestoreTopicAsync(string name, string? newName = null, string? id = null, bool isDryRun = false, CancellationToken cancellationToken = default)
+    public async Task<TopicDescription> RestoreTopicAsync(
+        string name,
+        string? newName = null,
+        string? id = null,
+        bool isDryRun = false,
+        CancellationToken cancellationToken = default
+    )
     {
-        RestoreTopicRequest request = new() { Topic = name, NewTopic = newName ?? string.Empty, Id = id ?? string.Empty, DryRun = isDryRun };
-        RestoreTopicResponse response = await caller.CallAsync("RestoreTopic", request, RestoreTopicResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        RestoreTopicRequest request = new()
+        {
+            Topic = name,
+            NewTopic = newName ?? string.Empty,
+            Id = id ?? string.Empty,
+            DryRun = isDryRun,
+        };
+        RestoreTopicResponse response = await caller
+            .CallAsync("RestoreTopic", request, RestoreTopicResponse.Parser, isRepeatable: false, cancellationToken)
+            .ConfigureAwait(false);
         return TopicMapping.FromWire(response.Topic);
     }
 
@@ -220,7 +389,11 @@ public sealed class GoQueueAdmin
     /// <param name="time">If set, also looks up the first message at or after this time.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<PartitionOffsets> GetOffsetsAsync(
-        string topic, int partition, DateTimeOffset? time = null, CancellationToken cancellationToken = default)
+        string topic,
+        int partition,
+        DateTimeOffset? time = null,
+        CancellationToken cancellationToken = default
+    )
     {
         GetOffsetsRequest request = new() { Topic = topic, Partition = partition };
         if (time is { } at)
@@ -240,7 +413,12 @@ public sealed class GoQueueAdmin
     /// <param name="beforeOffset">The first offset to keep, or null to delete all current messages.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The new log start offset.</returns>
-    public async Task<long> DeleteMessagesAsync(string topic, int partition, long? beforeOffset, CancellationToken cancellationToken = default)
+    public async Task<long> DeleteMessagesAsync(
+        string topic,
+        int partition,
+        long? beforeOffset,
+        CancellationToken cancellationToken = default
+    )
     {
         DeleteMessagesRequest request = new() { Topic = topic, Partition = partition };
         if (beforeOffset is { } before)
@@ -258,7 +436,13 @@ public sealed class GoQueueAdmin
     /// <param name="request">The partition and the first offset to keep.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<DeleteMessagesResponse> DeleteMessagesAsync(DeleteMessagesRequest request, CancellationToken cancellationToken = default) =>
-        caller.CallAsync("DeleteMessages", request, DeleteMessagesResponse.Parser, isRepeatable: request.HasBeforeOffset || request.DryRun, cancellationToken);
+        caller.CallAsync(
+            "DeleteMessages",
+            request,
+            DeleteMessagesResponse.Parser,
+            isRepeatable: request.HasBeforeOffset || request.DryRun,
+            cancellationToken
+        );
 
     /// <summary>
     /// Counts the messages in a partition, excluding the broker's internal records, which also use offsets. Error codes: UnknownTopic,
@@ -267,25 +451,45 @@ public sealed class GoQueueAdmin
     /// <param name="topic">The topic name.</param>
     /// <param name="partition">The partition number.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<long> CountMessagesAsync(string topic, int partition, CancellationToken cancellationToken = default) =>
-        (await GetOffsetsAsync(new GetOffsetsRequest { Topic = topic, Partition = partition, CountMessages = true }, cancellationToken).ConfigureAwait(false)).Messages!.Value;
+    public async Task<long> CountMessagesAsync(string topic, int partition, CancellationToken cancellationToken = default) => (
+            await GetOffsetsAsync(
+                    new GetOffsetsRequest
+                    {
+                        Topic = topic,
+                        Partition = partition,
+                        CountMessages = true,
+                    },
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Messages!.Value;
 
     internal async Task<PartitionOffsets> GetOffsetsAsync(GetOffsetsRequest request, CancellationToken cancellationToken)
     {
-        GetOffsetsResponse response = await caller.CallAsync("GetOffsets", request, GetOffsetsResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
-        return new PartitionOffsets(response.LogStartOffset, response.HighWatermark, response.HasOffsetForTime ? response.OffsetForTime : null)
+        GetOffsetsResponse response = await caller
+            .CallAsync("GetOffsets", request, GetOffsetsResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
+        return new PartitionOffsets(
+            response.LogStartOffset,
+            response.HighWatermark,
+            response.HasOffsetForTime ? response.OffsetForTime : null
+        )
         {
             LastStable = response.HasLastStableOffset ? response.LastStableOffset : response.HighWatermark, // a server without transactions
             // an older server does not count
-            Messages = response.HasMessages ? response.Messages : request.CountMessages ? response.HighWatermark - response.LogStartOffset : null,
+            Messages =
+                response.HasMessages ? response.Messages
+                : request.CountMessages ? response.HighWatermark - response.LogStartOffset
+                : null,
         };
     }
 
     /// <summary>A fresh identity for an idempotent producer.</summary>
     internal async Task<(long Id, short Epoch)> InitProducerAsync(CancellationToken cancellationToken)
     {
-        InitProducerResponse response =
-            await caller.CallAsync("InitProducer", new InitProducerRequest(), InitProducerResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        InitProducerResponse response = await caller
+            .CallAsync("InitProducer", new InitProducerRequest(), InitProducerResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
         return (response.ProducerId, checked((short)response.ProducerEpoch));
     }
 }

@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -50,8 +50,10 @@ public sealed class GoQueueClusterAdmin
     /// <summary>Computes the replica moves that would balance the cluster. Error codes: UnknownTopic, InvalidReplicationFactor.</summary>
     /// <param name="request">The topics to plan for.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<PlanReassignmentResponse> PlanReassignmentAsync(PlanReassignmentRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("PlanReassignment", request, PlanReassignmentResponse.Parser, cancellationToken);
+    public Task<PlanReassignmentResponse> PlanReassignmentAsync(
+        PlanReassignmentRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("PlanReassignment", request, PlanReassignmentResponse.Parser, cancellationToken);
 
     /// <summary>
     /// Starts a partition reassignment. Error codes: UnknownTopic, UnknownPartition, UnknownNode, InvalidReplicationFactor,
@@ -59,8 +61,10 @@ public sealed class GoQueueClusterAdmin
     /// </summary>
     /// <param name="request">The moves, or the topics to plan moves for.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<StartReassignmentResponse> StartReassignmentAsync(StartReassignmentRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("StartReassignment", request, StartReassignmentResponse.Parser, cancellationToken);
+    public Task<StartReassignmentResponse> StartReassignmentAsync(
+        StartReassignmentRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("StartReassignment", request, StartReassignmentResponse.Parser, cancellationToken);
 
     /// <summary>Reports the progress of the reassignment.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -70,14 +74,18 @@ public sealed class GoQueueClusterAdmin
     /// <summary>Changes the reassignment throttle. Error codes: InvalidArgument.</summary>
     /// <param name="request">The new throttle.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<AlterReassignmentResponse> AlterReassignmentAsync(AlterReassignmentRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("AlterReassignment", request, AlterReassignmentResponse.Parser, cancellationToken);
+    public Task<AlterReassignmentResponse> AlterReassignmentAsync(
+        AlterReassignmentRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("AlterReassignment", request, AlterReassignmentResponse.Parser, cancellationToken);
 
     /// <summary>Rolls back reassignments that are in progress. Error codes: UnknownTopic.</summary>
     /// <param name="request">The topics to roll back.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<CancelReassignmentResponse> CancelReassignmentAsync(CancelReassignmentRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("CancelReassignment", request, CancelReassignmentResponse.Parser, cancellationToken);
+    public Task<CancelReassignmentResponse> CancelReassignmentAsync(
+        CancelReassignmentRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("CancelReassignment", request, CancelReassignmentResponse.Parser, cancellationToken);
 
     /// <summary>
     /// Makes a replica the leader of its partition. Error codes: UnknownTopic, UnknownPartition, InvalidArgument, PreconditionFailed.
@@ -105,15 +113,22 @@ public sealed class GoQueueClusterAdmin
     /// <param name="node">The node id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<TransferControllerResponse> TransferControllerAsync(string node, CancellationToken cancellationToken = default) =>
-        CallAsync("TransferController", new TransferControllerRequest { Node = node }, TransferControllerResponse.Parser, cancellationToken);
+        CallAsync(
+            "TransferController",
+            new TransferControllerRequest { Node = node },
+            TransferControllerResponse.Parser,
+            cancellationToken
+        );
 
     /// <summary>
     /// Makes a voter the controller. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan.
     /// </summary>
     /// <param name="request">The node, with an optional dry-run flag or plan id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<TransferControllerResponse> TransferControllerAsync(TransferControllerRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("TransferController", request, TransferControllerResponse.Parser, cancellationToken);
+    public Task<TransferControllerResponse> TransferControllerAsync(
+        TransferControllerRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("TransferController", request, TransferControllerResponse.Parser, cancellationToken);
 
     /// <summary>Starts to drain a node. Error codes: UnknownNode, InvalidReplicationFactor.</summary>
     /// <param name="node">The node id.</param>
@@ -175,7 +190,18 @@ public sealed class GoQueueClusterAdmin
     public Task<RemoveBrokerResponse> RemoveAsync(RemoveBrokerRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("RemoveBroker", request, RemoveBrokerResponse.Parser, cancellationToken);
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> =>
-        caller.CallAsync(Service + method, request, parser, method.StartsWith("Get", StringComparison.Ordinal) || method.StartsWith("List", StringComparison.Ordinal), cancellationToken);
+        caller.CallAsync(
+            Service + method,
+            request,
+            parser,
+            method.StartsWith("Get", StringComparison.Ordinal) || method.StartsWith("List", StringComparison.Ordinal),
+            cancellationToken
+        );
 }

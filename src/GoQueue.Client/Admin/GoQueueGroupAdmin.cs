@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Client.Groups;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -23,36 +23,65 @@ public sealed class GoQueueGroupAdmin
 
     /// <summary>Lists all groups, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<IReadOnlyList<ConsumerGroup>> ListAsync(CancellationToken cancellationToken = default) => ListAsync(string.Empty, cancellationToken);
+    public Task<IReadOnlyList<ConsumerGroup>> ListAsync(CancellationToken cancellationToken = default) =>
+        ListAsync(string.Empty, cancellationToken);
 
     /// <summary>Lists the groups whose names contain a text.</summary>
     /// <param name="search">The text to match, ignoring case.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ConsumerGroup>> ListAsync(string search, CancellationToken cancellationToken = default) =>
-        [.. (await CallAsync("List", new GroupsListRequest { Search = search }, GroupsListResponse.Parser, cancellationToken).ConfigureAwait(false)).Groups.Select(GroupMapping.FromWire)];
+        [
+            .. (
+                await CallAsync("List", new GroupsListRequest { Search = search }, GroupsListResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Groups.Select(GroupMapping.FromWire),
+        ];
 
     /// <summary>Describes a group with its members and its offset and lag in each partition. Error codes: UnknownGroup.</summary>
     /// <param name="group">The group name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ConsumerGroupDescription> DescribeAsync(string group, CancellationToken cancellationToken = default) =>
-        GroupMapping.FromWire(await CallAsync("Describe", new GroupsDescribeRequest { Group = group }, GroupsDescribeResponse.Parser, cancellationToken).ConfigureAwait(false));
+        GroupMapping.FromWire(
+            await CallAsync("Describe", new GroupsDescribeRequest { Group = group }, GroupsDescribeResponse.Parser, cancellationToken)
+                .ConfigureAwait(false)
+        );
 
     /// <summary>Reports the delivery state of one message in a group. Error codes: UnknownGroup, UnknownTopic, UnknownPartition.</summary>
     /// <param name="group">The group name.</param>
     /// <param name="partition">The message's partition.</param>
     /// <param name="offset">The message's offset.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<ConsumerGroupMessage> DescribeMessageAsync(string group, PartitionName partition, long offset, CancellationToken cancellationToken = default) => GroupMapping.FromWire(await CallAsync(
-        "DescribeMessage",
-        new GroupsDescribeMessageRequest { Group = group, Topic = partition.Topic, Partition = partition.Partition, Offset = offset },
-        GroupsDescribeMessageResponse.Parser,
-        cancellationToken).ConfigureAwait(false));
+    public async Task<ConsumerGroupMessage> DescribeMessageAsync(
+        string group,
+        PartitionName partition,
+        long offset,
+        CancellationToken cancellationToken = default
+    ) =>
+        GroupMapping.FromWire(
+            await CallAsync(
+                    "DescribeMessage",
+                    new GroupsDescribeMessageRequest
+                    {
+                        Group = group,
+                        Topic = partition.Topic,
+                        Partition = partition.Partition,
+                        Offset = offset,
+                    },
+                    GroupsDescribeMessageResponse.Parser,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        );
 
     /// <summary>Reports the backlog of each priority, by partition and group. Error codes: UnknownTopic, UnknownGroup.</summary>
     /// <param name="topic">The topic, or null for all topics except dead-letter topics.</param>
     /// <param name="group">The group, or null for all groups.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<PriorityStatistics>> GetPrioritiesAsync(string? topic = null, string? group = null, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<PriorityStatistics>> GetPrioritiesAsync(
+        string? topic = null,
+        string? group = null,
+        CancellationToken cancellationToken = default
+    )
     {
         GroupsPriorityStatsRequest request = new();
         if (topic is not null)
@@ -65,7 +94,12 @@ public sealed class GoQueueGroupAdmin
             request.Group = group;
         }
 
-        return [.. (await CallAsync("PriorityStats", request, GroupsPriorityStatsResponse.Parser, cancellationToken).ConfigureAwait(false)).Partitions.Select(GroupMapping.FromWire)];
+        return
+        [
+            .. (
+                await CallAsync("PriorityStats", request, GroupsPriorityStatsResponse.Parser, cancellationToken).ConfigureAwait(false)
+            ).Partitions.Select(GroupMapping.FromWire),
+        ];
     }
 
     /// <summary>Deletes a group that has no members, with its committed offsets. Error codes: UnknownGroup, GroupNotEmpty.</summary>
@@ -94,9 +128,20 @@ public sealed class GoQueueGroupAdmin
     /// <param name="dryRun">True to report the changes without applying them.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(
-        string group, string topic, StartPosition to, int? partition = null, bool dryRun = false, CancellationToken cancellationToken = default)
+        string group,
+        string topic,
+        StartPosition to,
+        int? partition = null,
+        bool dryRun = false,
+        CancellationToken cancellationToken = default
+    )
     {
-        GroupsResetOffsetsRequest request = new() { Group = group, Topic = topic, DryRun = dryRun };
+        GroupsResetOffsetsRequest request = new()
+        {
+            Group = group,
+            Topic = topic,
+            DryRun = dryRun,
+        };
         if (partition is { } only)
         {
             request.Partition = only;
@@ -127,7 +172,12 @@ public sealed class GoQueueGroupAdmin
     /// <param name="topic">The topic name.</param>
     /// <param name="planned">The result of the dry run.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(string group, string topic, IEnumerable<PositionMove> planned, CancellationToken cancellationToken = default)
+    public Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(
+        string group,
+        string topic,
+        IEnumerable<PositionMove> planned,
+        CancellationToken cancellationToken = default
+    )
     {
         GroupsResetOffsetsRequest request = new() { Group = group, Topic = topic };
         foreach (PositionMove move in planned)
@@ -144,10 +194,21 @@ public sealed class GoQueueGroupAdmin
         return ResetOffsetsAsync(request, cancellationToken);
     }
 
-    private async Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(GroupsResetOffsetsRequest request, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<PositionMove>> ResetOffsetsAsync(
+        GroupsResetOffsetsRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        GroupsResetOffsetsResponse response = await CallAsync("ResetOffsets", request, GroupsResetOffsetsResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return [.. response.Partitions.Select(change => new PositionMove(change.Partition, change.HasFromOffset ? change.FromOffset : null, change.ToOffset))];
+        GroupsResetOffsetsResponse response = await CallAsync("ResetOffsets", request, GroupsResetOffsetsResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
+        return
+        [
+            .. response.Partitions.Select(change => new PositionMove(
+                change.Partition,
+                change.HasFromOffset ? change.FromOffset : null,
+                change.ToOffset
+            )),
+        ];
     }
 
     /// <summary>
@@ -157,18 +218,37 @@ public sealed class GoQueueGroupAdmin
     /// <param name="group">The group name.</param>
     /// <param name="positions">The next offset to read, by partition.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task CommitAsync(string group, IReadOnlyDictionary<PartitionName, long> positions, CancellationToken cancellationToken = default) =>
-        CommitAsync(group, positions, ConsumerGroupType.Exclusive, cancellationToken);
+    public Task CommitAsync(
+        string group,
+        IReadOnlyDictionary<PartitionName, long> positions,
+        CancellationToken cancellationToken = default
+    ) => CommitAsync(group, positions, ConsumerGroupType.Exclusive, cancellationToken);
 
     /// <inheritdoc cref="CommitAsync(string, IReadOnlyDictionary{PartitionName, long}, CancellationToken)"/>
     /// <param name="group">The group name.</param>
     /// <param name="positions">The next offset to read, by partition.</param>
     /// <param name="type">The group type, if this call creates the group.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task CommitAsync(string group, IReadOnlyDictionary<PartitionName, long> positions, ConsumerGroupType type, CancellationToken cancellationToken = default)
+    public Task CommitAsync(
+        string group,
+        IReadOnlyDictionary<PartitionName, long> positions,
+        ConsumerGroupType type,
+        CancellationToken cancellationToken = default
+    )
     {
-        GroupsCommitRequest request = new() { Group = group, Type = type == ConsumerGroupType.Shared ? GroupType.Shared : GroupType.Exclusive };
-        request.Offsets.Add(positions.Select(position => new CommittedOffset { Topic = position.Key.Topic, Partition = position.Key.Partition, Offset = position.Value }));
+        GroupsCommitRequest request = new()
+        {
+            Group = group,
+            Type = type == ConsumerGroupType.Shared ? GroupType.Shared : GroupType.Exclusive,
+        };
+        request.Offsets.Add(
+            positions.Select(position => new CommittedOffset
+            {
+                Topic = position.Key.Topic,
+                Partition = position.Key.Partition,
+                Offset = position.Value,
+            })
+        );
         return CallAsync("Commit", request, GroupsCommitResponse.Parser, cancellationToken);
     }
 
@@ -186,7 +266,8 @@ public sealed class GoQueueGroupAdmin
     /// </summary>
     /// <param name="request">The group, with an optional dry-run flag or plan id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<GroupsPauseResponse> PauseAsync(GroupsPauseRequest request, CancellationToken cancellationToken = default) => CallAsync("Pause", request, GroupsPauseResponse.Parser, cancellationToken);
+    public Task<GroupsPauseResponse> PauseAsync(GroupsPauseRequest request, CancellationToken cancellationToken = default) =>
+        CallAsync("Pause", request, GroupsPauseResponse.Parser, cancellationToken);
 
     /// <summary>Resumes delivery to a paused group. Error codes: UnknownGroup.</summary>
     /// <param name="group">The group name.</param>
@@ -194,6 +275,12 @@ public sealed class GoQueueGroupAdmin
     public Task ResumeAsync(string group, CancellationToken cancellationToken = default) =>
         CallAsync("Pause", new GroupsPauseRequest { Group = group, Resume = true }, GroupsPauseResponse.Parser, cancellationToken);
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken, bool isRepeatable = true)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken,
+        bool isRepeatable = true
+    )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable, cancellationToken);
 }

@@ -22,18 +22,38 @@ public sealed class GoQueueTenantAdmin
     /// <param name="name">1 to 32 characters from <c>a-z 0-9 -</c>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Tenant> CreateAsync(string name, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Create", new TenantsCreateRequest { Name = name }, TenantsCreateResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Tenant;
+        (
+            await caller
+                .CallAsync(
+                    Service + "Create",
+                    new TenantsCreateRequest { Name = name },
+                    TenantsCreateResponse.Parser,
+                    isRepeatable: false,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Tenant;
 
     /// <summary>Lists all tenants with their resource counts, the default tenant first.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Tenant>> ListAsync(CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "List", new TenantsListRequest(), TenantsListResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Tenants;
+        (
+            await caller
+                .CallAsync(Service + "List", new TenantsListRequest(), TenantsListResponse.Parser, isRepeatable: true, cancellationToken)
+                .ConfigureAwait(false)
+        ).Tenants;
 
     /// <summary>Deletes a tenant that has no resources left. Error codes: UnknownTenant, PreconditionFailed.</summary>
     /// <param name="name">The tenant name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        caller.CallAsync(Service + "Delete", new TenantsDeleteRequest { Name = name }, TenantsDeleteResponse.Parser, isRepeatable: false, cancellationToken);
+        caller.CallAsync(
+            Service + "Delete",
+            new TenantsDeleteRequest { Name = name },
+            TenantsDeleteResponse.Parser,
+            isRepeatable: false,
+            cancellationToken
+        );
 
     /// <summary>
     /// Deletes a tenant that has no resources left. A dry run returns a plan and changes nothing. A request with a plan id applies exactly
@@ -53,7 +73,17 @@ public sealed class GoQueueTenantAdmin
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Quota> SetQuotaAsync(Quota quota, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "SetQuota", new TenantsSetQuotaRequest { Quota = quota }, TenantsSetQuotaResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Quota;
+        (
+            await caller
+                .CallAsync(
+                    Service + "SetQuota",
+                    new TenantsSetQuotaRequest { Quota = quota },
+                    TenantsSetQuotaResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Quota;
 
     /// <summary>
     /// Sets a quota. A dry run returns a plan and changes nothing. A request with a plan id applies exactly that plan. Also fails with
@@ -67,5 +97,15 @@ public sealed class GoQueueTenantAdmin
     /// <summary>Lists the quotas of all tenants, users and client IDs.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Quota>> ListQuotasAsync(CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "ListQuotas", new TenantsListQuotasRequest(), TenantsListQuotasResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Quotas;
+        (
+            await caller
+                .CallAsync(
+                    Service + "ListQuotas",
+                    new TenantsListQuotasRequest(),
+                    TenantsListQuotasResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Quotas;
 }

@@ -5,23 +5,25 @@ namespace GoQueue.Client;
 /// <summary>Converts topics and their settings between client types and protocol messages.</summary>
 internal static class TopicMapping
 {
-    public static TopicDescription FromWire(Topic topic) => new()
-    {
-        Name = topic.Name,
-        Id = topic.Id,
-        Configuration = FromWire(topic.Settings),
-        Partitions = [.. topic.Partitions.Select(FromWire).OrderBy(p => p.Index)],
-        Version = topic.Version,
-        Created = DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs),
-    };
+    public static TopicDescription FromWire(Topic topic) =>
+        new()
+        {
+            Name = topic.Name,
+            Id = topic.Id,
+            Configuration = FromWire(topic.Settings),
+            Partitions = [.. topic.Partitions.Select(FromWire).OrderBy(p => p.Index)],
+            Version = topic.Version,
+            Created = DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs),
+        };
 
-    private static PartitionDescription FromWire(Partition partition) => new(partition.Index, partition.FirstHash, partition.LastHash, partition.Leader, partition.LeaderEpoch)
-    {
-        PartitionEpoch = partition.PartitionEpoch,
-        Replicas = [.. partition.Replicas],
-        InSync = [.. partition.InSync],
-        EligibleLeaders = [.. partition.EligibleLeaders],
-    };
+    private static PartitionDescription FromWire(Partition partition) =>
+        new(partition.Index, partition.FirstHash, partition.LastHash, partition.Leader, partition.LeaderEpoch)
+        {
+            PartitionEpoch = partition.PartitionEpoch,
+            Replicas = [.. partition.Replicas],
+            InSync = [.. partition.InSync],
+            EligibleLeaders = [.. partition.EligibleLeaders],
+        };
 
     public static TopicSettings ToWire(TopicConfiguration? configuration)
     {
@@ -126,7 +128,9 @@ internal static class TopicMapping
             TopicRetryBackoff.Linear => RetryBackoffType.Linear,
             _ => RetryBackoffType.Unspecified,
         };
-        wire.SchemaValidation = configuration.SchemaValidation is { } validation ? (SchemaValidation)validation + 1 : SchemaValidation.Unspecified;
+        wire.SchemaValidation = configuration.SchemaValidation is { } validation
+            ? (SchemaValidation)validation + 1
+            : SchemaValidation.Unspecified;
         wire.Partitioner = configuration.Partitioner is { } partitioner ? (Partitioner)partitioner + 1 : Partitioner.Unspecified;
         wire.TimestampType = configuration.Timestamps switch
         {
@@ -150,65 +154,74 @@ internal static class TopicMapping
         return wire;
     }
 
-    public static TopicConfiguration FromWire(TopicSettings? settings) => settings is null ? new() : new()
-    {
-        Retention = settings.HasRetentionMs ? Duration(settings.RetentionMs) : null,
-        RetentionBytes = settings.HasRetentionBytes ? settings.RetentionBytes : null,
-        SegmentBytes = settings.HasSegmentBytes ? settings.SegmentBytes : null,
-        SegmentAge = settings.HasSegmentMs ? Duration(settings.SegmentMs) : null,
-        Cleanup = settings.CleanupPolicy switch
-        {
-            CleanupPolicy.Delete => TopicCleanup.Delete,
-            CleanupPolicy.Compact => TopicCleanup.Compact,
-            _ => null,
-        },
-        MaxMessageBytes = settings.HasMaxMessageBytes ? settings.MaxMessageBytes : null,
-        Flush = settings.FlushMode switch
-        {
-            FlushMode.Flush => TopicFlush.Flush,
-            FlushMode.Interval => TopicFlush.Interval,
-            FlushMode.None => TopicFlush.None,
-            _ => null,
-        },
-        FlushInterval = settings.HasFlushIntervalMs ? Duration(settings.FlushIntervalMs) : null,
-        ReplicationFactor = settings.HasReplicationFactor ? settings.ReplicationFactor : null,
-        MinInSyncReplicas = settings.HasMinInSyncReplicas ? settings.MinInSyncReplicas : null,
-        UncleanLeaderElection = settings.HasUncleanLeaderElection ? settings.UncleanLeaderElection : null,
-        MaxAttempts = settings.HasMaxAttempts ? settings.MaxAttempts : null,
-        Visibility = settings.HasVisibilityMs ? Duration(settings.VisibilityMs) : null,
-        RetryBackoff = settings.HasRetryBackoffMs ? Duration(settings.RetryBackoffMs) : null,
-        RetryBackoffType = settings.RetryBackoffType switch
-        {
-            RetryBackoffType.Exponential => TopicRetryBackoff.Exponential,
-            RetryBackoffType.Linear => TopicRetryBackoff.Linear,
-            _ => null,
-        },
-        DeadLetter = settings.HasDeadLetter ? settings.DeadLetter : null,
-        DeadLetterExpired = settings.HasDeadLetterExpired ? settings.DeadLetterExpired : null,
-        Timestamps = settings.TimestampType switch
-        {
-            TimestampType.Create => TopicTimestamps.Create,
-            TimestampType.Append => TopicTimestamps.Append,
-            _ => null,
-        },
-        TimestampDifference = settings.HasTimestampDifferenceMs ? Duration(settings.TimestampDifferenceMs) : null,
-        DeduplicationWindow = settings.HasDeduplicationWindowMs ? Duration(settings.DeduplicationWindowMs) : null,
-        PriorityWeights = settings.PriorityWeights.Length > 0 ? settings.PriorityWeights : null,
-        PriorityUnit = settings.PriorityUnit switch
-        {
-            PriorityUnit.Bytes => TopicPriorityUnit.Bytes,
-            PriorityUnit.Messages => TopicPriorityUnit.Messages,
-            _ => null,
-        },
-        SchemaValidation = settings.SchemaValidation is SchemaValidation.Unspecified or > SchemaValidation.Enforce ? null : (TopicSchemaValidation)(settings.SchemaValidation - 1),
-        SchemaSubject = settings.SchemaSubject.Length > 0 ? settings.SchemaSubject : null,
-        Partitioner = settings.Partitioner is Partitioner.Unspecified or > Partitioner.Murmur2 ? null : (TopicPartitioner)(settings.Partitioner - 1),
-        Tracing = settings.Tracing.Length > 0 ? settings.Tracing : null,
-    };
+    public static TopicConfiguration FromWire(TopicSettings? settings) =>
+        settings is null
+            ? new()
+            : new()
+            {
+                Retention = settings.HasRetentionMs ? Duration(settings.RetentionMs) : null,
+                RetentionBytes = settings.HasRetentionBytes ? settings.RetentionBytes : null,
+                SegmentBytes = settings.HasSegmentBytes ? settings.SegmentBytes : null,
+                SegmentAge = settings.HasSegmentMs ? Duration(settings.SegmentMs) : null,
+                Cleanup = settings.CleanupPolicy switch
+                {
+                    CleanupPolicy.Delete => TopicCleanup.Delete,
+                    CleanupPolicy.Compact => TopicCleanup.Compact,
+                    _ => null,
+                },
+                MaxMessageBytes = settings.HasMaxMessageBytes ? settings.MaxMessageBytes : null,
+                Flush = settings.FlushMode switch
+                {
+                    FlushMode.Flush => TopicFlush.Flush,
+                    FlushMode.Interval => TopicFlush.Interval,
+                    FlushMode.None => TopicFlush.None,
+                    _ => null,
+                },
+                FlushInterval = settings.HasFlushIntervalMs ? Duration(settings.FlushIntervalMs) : null,
+                ReplicationFactor = settings.HasReplicationFactor ? settings.ReplicationFactor : null,
+                MinInSyncReplicas = settings.HasMinInSyncReplicas ? settings.MinInSyncReplicas : null,
+                UncleanLeaderElection = settings.HasUncleanLeaderElection ? settings.UncleanLeaderElection : null,
+                MaxAttempts = settings.HasMaxAttempts ? settings.MaxAttempts : null,
+                Visibility = settings.HasVisibilityMs ? Duration(settings.VisibilityMs) : null,
+                RetryBackoff = settings.HasRetryBackoffMs ? Duration(settings.RetryBackoffMs) : null,
+                RetryBackoffType = settings.RetryBackoffType switch
+                {
+                    RetryBackoffType.Exponential => TopicRetryBackoff.Exponential,
+                    RetryBackoffType.Linear => TopicRetryBackoff.Linear,
+                    _ => null,
+                },
+                DeadLetter = settings.HasDeadLetter ? settings.DeadLetter : null,
+                DeadLetterExpired = settings.HasDeadLetterExpired ? settings.DeadLetterExpired : null,
+                Timestamps = settings.TimestampType switch
+                {
+                    TimestampType.Create => TopicTimestamps.Create,
+                    TimestampType.Append => TopicTimestamps.Append,
+                    _ => null,
+                },
+                TimestampDifference = settings.HasTimestampDifferenceMs ? Duration(settings.TimestampDifferenceMs) : null,
+                DeduplicationWindow = settings.HasDeduplicationWindowMs ? Duration(settings.DeduplicationWindowMs) : null,
+                PriorityWeights = settings.PriorityWeights.Length > 0 ? settings.PriorityWeights : null,
+                PriorityUnit = settings.PriorityUnit switch
+                {
+                    PriorityUnit.Bytes => TopicPriorityUnit.Bytes,
+                    PriorityUnit.Messages => TopicPriorityUnit.Messages,
+                    _ => null,
+                },
+                SchemaValidation = settings.SchemaValidation is SchemaValidation.Unspecified or > SchemaValidation.Enforce
+                    ? null
+                    : (TopicSchemaValidation)(settings.SchemaValidation - 1),
+                SchemaSubject = settings.SchemaSubject.Length > 0 ? settings.SchemaSubject : null,
+                Partitioner = settings.Partitioner is Partitioner.Unspecified or > Partitioner.Murmur2
+                    ? null
+                    : (TopicPartitioner)(settings.Partitioner - 1),
+                Tracing = settings.Tracing.Length > 0 ? settings.Tracing : null,
+            };
 
     private static long Millis(TimeSpan span) => span == Timeout.InfiniteTimeSpan ? -1 : (long)span.TotalMilliseconds;
 
     /// <summary>Converts milliseconds to a duration. Negative values and values beyond the TimeSpan range mean unlimited.</summary>
     private static TimeSpan Duration(long millis) =>
-        millis < 0 || millis > TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(millis);
+        millis < 0 || millis > TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond
+            ? Timeout.InfiniteTimeSpan
+            : TimeSpan.FromMilliseconds(millis);
 }

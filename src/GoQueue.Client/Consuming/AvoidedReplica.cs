@@ -7,5 +7,6 @@ namespace GoQueue.Client.Consuming;
 /// <param name="Until">Timestamp of the client's clock.</param>
 internal sealed record AvoidedReplica(Uri Address, IReadOnlyList<string> InSync, long Until)
 {
-    public bool Holds(Uri address, IReadOnlyList<string> inSync, TimeProvider time) => address == Address && time.GetTimestamp() < Until && inSync.SequenceEqual(InSync);
+    public bool Holds(Uri address, IReadOnlyList<string> inSync, TimeProvider time) =>
+        address == Address && time.GetTimestamp() < Until && inSync.SequenceEqual(InSync);
 }

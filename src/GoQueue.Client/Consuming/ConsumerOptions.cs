@@ -119,10 +119,22 @@ public sealed record ConsumerOptions
         OptionValidationErrors errors = new();
         errors.Unless(!string.IsNullOrEmpty(Topic), $"{nameof(Topic)} is empty");
         errors.Unless(Partitions is not { Count: 0 }, $"{nameof(Partitions)} is empty; leave it null to read all partitions");
-        errors.Unless(Partitions is null || Partitions.All(partition => partition >= 0), $"{nameof(Partitions)} contains a negative number");
-        errors.Unless(Partitions is null || Partitions.Distinct().Count() == Partitions.Count, $"{nameof(Partitions)} contains a duplicate partition");
-        errors.Unless(StartOffsets is null || StartOffsets.Values.All(offset => offset >= 0), $"{nameof(StartOffsets)} has a negative offset");
-        errors.Unless(StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true), $"{nameof(StartEpochs)} contains a partition that is not in {nameof(StartOffsets)}");
+        errors.Unless(
+            Partitions is null || Partitions.All(partition => partition >= 0),
+            $"{nameof(Partitions)} contains a negative number"
+        );
+        errors.Unless(
+            Partitions is null || Partitions.Distinct().Count() == Partitions.Count,
+            $"{nameof(Partitions)} contains a duplicate partition"
+        );
+        errors.Unless(
+            StartOffsets is null || StartOffsets.Values.All(offset => offset >= 0),
+            $"{nameof(StartOffsets)} has a negative offset"
+        );
+        errors.Unless(
+            StartEpochs is null || StartEpochs.Keys.All(partition => StartOffsets?.ContainsKey(partition) == true),
+            $"{nameof(StartEpochs)} contains a partition that is not in {nameof(StartOffsets)}"
+        );
         errors.Unless(Rack is not "", $"{nameof(Rack)} is empty; leave it null to read from leaders");
         errors.Unless(Enum.IsDefined(OnTruncated), $"{nameof(OnTruncated)} {(int)OnTruncated} is not a valid value");
         errors.Unless(Enum.IsDefined(Isolation), $"{nameof(Isolation)} {(int)Isolation} is not a valid value");

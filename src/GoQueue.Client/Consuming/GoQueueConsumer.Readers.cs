@@ -71,7 +71,10 @@ public sealed partial class GoQueueConsumer
         {
             try
             {
-                TopicLayout topic = await context.Catalog.RefreshAsync(context.Options.Topic).WaitAsync(cancellationToken).ConfigureAwait(false);
+                TopicLayout topic = await context
+                    .Catalog.RefreshAsync(context.Options.Topic)
+                    .WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
                 return topic.Partitions;
             }
             catch (GoQueueException failure) when (failure.IsRetriable)
@@ -86,10 +89,12 @@ public sealed partial class GoQueueConsumer
     private void StartReader(int partition, StartPosition? otherwise = null)
     {
         PartitionState state = context.Progress(partition);
-        StartPosition start = state.Position >= 0 ? StartPosition.AtOffset(state.Position)
+        StartPosition start =
+            state.Position >= 0 ? StartPosition.AtOffset(state.Position)
             : context.Options.StartOffsets?.TryGetValue(partition, out long offset) == true ? StartPosition.AtOffset(offset)
             : otherwise ?? context.Options.Start;
-        ConsumedEpochs epochs = state.Position >= 0 ? state.Trail
+        ConsumedEpochs epochs =
+            state.Position >= 0 ? state.Trail
             : context.Options.StartEpochs?.TryGetValue(partition, out int epoch) == true ? ConsumedEpochs.Empty.With(epoch, start.Value - 1)
             : ConsumedEpochs.Empty;
         PartitionReader reader = new(context, partition, start, epochs, events.Writer);

@@ -25,13 +25,21 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
     private readonly List<Task> stopped = [];
 
     // Bounded by the prefetch budget, which every batch has passed; ends and failures come once per reader.
-    private readonly Channel<ReaderEvent> events = Channel.CreateUnbounded<ReaderEvent>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<ReaderEvent> events = Channel.CreateUnbounded<ReaderEvent>(
+        new UnboundedChannelOptions { SingleReader = true }
+    );
     private int[]? partitions;
     private IDisposable? watch;
     private int isEnumerating;
     private int disposed;
 
-    internal GoQueueConsumer(GoQueueClientOptions client, ConsumerOptions options, GoQueueAdmin admin, TopicCatalog catalog, ClusterNodes nodes)
+    internal GoQueueConsumer(
+        GoQueueClientOptions client,
+        ConsumerOptions options,
+        GoQueueAdmin admin,
+        TopicCatalog catalog,
+        ClusterNodes nodes
+    )
     {
         context = new ReaderContext(client, options, admin, catalog, nodes);
     }
@@ -152,7 +160,10 @@ public sealed partial class GoQueueConsumer : IAsyncDisposable
         context.Dispose();
     }
 
-    private async IAsyncEnumerable<MessageBatch> EnumerateAsync(bool movesPosition, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    private async IAsyncEnumerable<MessageBatch> EnumerateAsync(
+        bool movesPosition,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isEnumerating, 1) != 0)

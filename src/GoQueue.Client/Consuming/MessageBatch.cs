@@ -18,7 +18,14 @@ public sealed class MessageBatch
     private readonly bool includeExpired;
     private readonly bool isCompacted;
 
-    internal MessageBatch(Consuming.PartitionReader source, SharedBuffer buffer, Wire.SubscribeResponseFrame frame, long from, long nextOffset, Consuming.ConsumedEpochs epochs)
+    internal MessageBatch(
+        Consuming.PartitionReader source,
+        SharedBuffer buffer,
+        Wire.SubscribeResponseFrame frame,
+        long from,
+        long nextOffset,
+        Consuming.ConsumedEpochs epochs
+    )
     {
         Source = source;
         this.buffer = buffer;
@@ -150,7 +157,9 @@ public sealed class MessageBatch
                 if (error is { } problem)
                 {
                     throw new GoQueueException(
-                        problem.Code, $"the batch at offset {header.BaseOffset} of partition {batch.Partition} of topic '{batch.Topic}' cannot be read: {problem.Detail}");
+                        problem.Code,
+                        $"the batch at offset {header.BaseOffset} of partition {batch.Partition} of topic '{batch.Topic}' cannot be read: {problem.Detail}"
+                    );
                 }
 
                 lane = header.Lane;

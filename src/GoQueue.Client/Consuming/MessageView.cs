@@ -27,7 +27,8 @@ public readonly ref struct MessageView
     public long TimestampMillis => record.Timestamp.Value;
 
     /// <summary>The message timestamp.</summary>
-    public DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(record.Timestamp.Value, -62135596800000, 253402300799999));
+    public DateTimeOffset Timestamp =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(record.Timestamp.Value, -62135596800000, 253402300799999));
 
     /// <summary>The message priority.</summary>
     public PriorityLane Priority { get; }

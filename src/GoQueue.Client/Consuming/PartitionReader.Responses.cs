@@ -32,7 +32,11 @@ internal sealed partial class PartitionReader
                 Error ended = GrpcChannel.EndOf(response);
                 throw ended.Code == ErrorCode.None
                     ? new GoQueueException(ErrorCode.Unreachable, "the server ended the subscription")
-                    : new GoQueueException(ended.Code, ended.Detail) { Leader = GrpcChannel.LeaderAfter(response), Divergence = GrpcChannel.DivergenceAfter(response) };
+                    : new GoQueueException(ended.Code, ended.Detail)
+                    {
+                        Leader = GrpcChannel.LeaderAfter(response),
+                        Divergence = GrpcChannel.DivergenceAfter(response),
+                    };
             }
 
             Take(message);
@@ -47,7 +51,10 @@ internal sealed partial class PartitionReader
         try
         {
             SubscribeResponseFrame frame = SubscribeResponseFrame.Parse(message.Span);
-            long next = Math.Min(Check(message.Span.Slice(frame.BatchesStart, frame.BatchesLength), frame.NextOffset, out ConsumedEpochs read), end);
+            long next = Math.Min(
+                Check(message.Span.Slice(frame.BatchesStart, frame.BatchesLength), frame.NextOffset, out ConsumedEpochs read),
+                end
+            );
             batch = new MessageBatch(this, message, frame, position, next, read);
             position = next;
             epochs = read;
@@ -73,7 +80,10 @@ internal sealed partial class PartitionReader
             RecordBatchHeader header = new(sequence.Current);
             if (RecordBatchValidator.ValidateStored(sequence.Current) is { } damage)
             {
-                throw new GoQueueException(damage.Code, $"at offset {header.BaseOffset} of partition {Partition} of topic '{Topic}': {damage.Detail}");
+                throw new GoQueueException(
+                    damage.Code,
+                    $"at offset {header.BaseOffset} of partition {Partition} of topic '{Topic}': {damage.Detail}"
+                );
             }
 
             next = Math.Max(next, header.NextOffset.Value);
@@ -82,11 +92,17 @@ internal sealed partial class PartitionReader
 
         if (!sequence.Rest.IsEmpty)
         {
-            throw new GoQueueException(ErrorCode.CorruptBatch, $"{sequence.Rest.Length} bytes of partition {Partition} of topic '{Topic}' are not a complete batch");
+            throw new GoQueueException(
+                ErrorCode.CorruptBatch,
+                $"{sequence.Rest.Length} bytes of partition {Partition} of topic '{Topic}' are not a complete batch"
+            );
         }
 
         return next >= position
             ? next
-            : throw new GoQueueException(ErrorCode.Internal, $"the server moved backwards from offset {position} to {next} in partition {Partition} of topic '{Topic}'");
+            : throw new GoQueueException(
+                ErrorCode.Internal,
+                $"the server moved backwards from offset {position} to {next} in partition {Partition} of topic '{Topic}'"
+            );
     }
 }

@@ -37,7 +37,8 @@ internal sealed partial class PartitionReader
     }
 
     /// <summary>Where the partition ends for this reader.</summary>
-    private long EndOf(PartitionOffsets offsets) => context.Options.Isolation == Isolation.Uncommitted ? offsets.HighWatermark : offsets.LastStable;
+    private long EndOf(PartitionOffsets offsets) =>
+        context.Options.Isolation == Isolation.Uncommitted ? offsets.HighWatermark : offsets.LastStable;
 
     /// <summary>Reports a truncation once the broker has accepted the rewound position, which fixes the exact lost range.</summary>
     private async Task PassAsync(LogTruncation found)
@@ -58,14 +59,16 @@ internal sealed partial class PartitionReader
         output.TryWrite(new ReaderEvent(this, null, null, new PassedTruncation(found, epochs)));
     }
 
-    private static GoQueueException Truncated(LogTruncation found) => new(
-        ErrorCode.LogTruncated,
-        found.IsOtherTopic
-            ? $"topic '{found.Topic}' was deleted and re-created; partition {found.Partition} was previously read up to offset {found.ReadTo}, and its new messages start at offset {found.DivergesAt}"
-            : $"partition {found.Partition} of topic '{found.Topic}' was read up to offset {found.ReadTo}, and an unclean election truncated the log at offset {found.DivergesAt}; later offsets may now hold different messages")
-    {
-        Truncation = found,
-    };
+    private static GoQueueException Truncated(LogTruncation found) =>
+        new(
+            ErrorCode.LogTruncated,
+            found.IsOtherTopic
+                ? $"topic '{found.Topic}' was deleted and re-created; partition {found.Partition} was previously read up to offset {found.ReadTo}, and its new messages start at offset {found.DivergesAt}"
+                : $"partition {found.Partition} of topic '{found.Topic}' was read up to offset {found.ReadTo}, and an unclean election truncated the log at offset {found.DivergesAt}; later offsets may now hold different messages"
+        )
+        {
+            Truncation = found,
+        };
 
     private async Task<bool> TryResetAsync(GoQueueException because)
     {
@@ -97,7 +100,13 @@ internal sealed partial class PartitionReader
         }
         catch (Exception failure)
         {
-            output.TryWrite(new ReaderEvent(this, null, new GoQueueException(because.Code, $"{because.Detail}; the offset reset also failed: {failure.Message}", failure)));
+            output.TryWrite(
+                new ReaderEvent(
+                    this,
+                    null,
+                    new GoQueueException(because.Code, $"{because.Detail}; the offset reset also failed: {failure.Message}", failure)
+                )
+            );
             await stopping.CancelAsync().ConfigureAwait(false);
             return true;
         }

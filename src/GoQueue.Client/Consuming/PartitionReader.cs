@@ -40,7 +40,13 @@ internal sealed partial class PartitionReader
     private volatile AvoidedReplica? shunned;
     private CancellationTokenSource? moving;
 
-    public PartitionReader(ReaderContext context, int partition, StartPosition start, ConsumedEpochs epochs, ChannelWriter<ReaderEvent> output)
+    public PartitionReader(
+        ReaderContext context,
+        int partition,
+        StartPosition start,
+        ConsumedEpochs epochs,
+        ChannelWriter<ReaderEvent> output
+    )
     {
         this.context = context;
         this.start = start;
@@ -86,7 +92,7 @@ internal sealed partial class PartitionReader
     /// <summary>The read loop. Never throws; failures are emitted as events.</summary>
     private async Task RunAsync(long? knownEnd)
     {
-        for (int failures = 0; !stopping.IsCancellationRequested;)
+        for (int failures = 0; !stopping.IsCancellationRequested; )
         {
             try
             {
@@ -194,7 +200,10 @@ internal sealed partial class PartitionReader
                 return; // resume from the next offset on the new node
             }
 
-            throw new GoQueueException(ErrorCode.NotLeader, $"{address.Authority} is no longer the leader of partition {Partition} of topic '{Topic}'");
+            throw new GoQueueException(
+                ErrorCode.NotLeader,
+                $"{address.Authority} is no longer the leader of partition {Partition} of topic '{Topic}'"
+            );
         }
         finally
         {
@@ -213,7 +222,8 @@ internal sealed partial class PartitionReader
             Format = SubscribeFormat.Batches,
             MaxBytes = context.Options.MaxResponseBytes - ResponseOverheadBytes,
             FromFollower = isAtFollower,
-            Isolation = context.Options.Isolation == Isolation.Uncommitted ? Contracts.V1.Isolation.Uncommitted : Contracts.V1.Isolation.Committed,
+            Isolation =
+                context.Options.Isolation == Isolation.Uncommitted ? Contracts.V1.Isolation.Uncommitted : Contracts.V1.Isolation.Committed,
         };
         if (epochs.LastEpoch >= 0)
         {
@@ -231,7 +241,9 @@ internal sealed partial class PartitionReader
         }
 
         string? credential = channel.CurrentCredential();
-        IResponseStream responses = await channel.OpenStreamAsync("Subscribe", request, MaxMessageBytes, cancellationToken).ConfigureAwait(false);
+        IResponseStream responses = await channel
+            .OpenStreamAsync("Subscribe", request, MaxMessageBytes, cancellationToken)
+            .ConfigureAwait(false);
         await using (responses.ConfigureAwait(false))
         {
             try
@@ -253,7 +265,9 @@ internal sealed partial class PartitionReader
     {
         Uri? leader = context.Catalog.AddressOf(layout, Partition);
         Uri? near = context.Options.Rack is { } rack ? context.Catalog.NearestOf(layout, Partition, rack) : null;
-        return near is null || near == leader || (shunned is { } replica && replica.Holds(near, layout.InSyncOf(Partition), Time)) ? (leader, false) : (near, true);
+        return near is null || near == leader || (shunned is { } replica && replica.Holds(near, layout.InSyncOf(Partition), Time))
+            ? (leader, false)
+            : (near, true);
     }
 
     private void Shun(GoQueueException failure)
@@ -266,7 +280,11 @@ internal sealed partial class PartitionReader
 
         // A leader epoch mismatch resolves as soon as the metadata has propagated.
         TimeSpan time = failure.Code is ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch ? ShortShun : LongShun;
-        shunned = new AvoidedReplica(address, context.Catalog.Find(Topic)?.InSyncOf(Partition) ?? [], Time.GetTimestamp() + (long)(time.TotalSeconds * Time.TimestampFrequency));
+        shunned = new AvoidedReplica(
+            address,
+            context.Catalog.Find(Topic)?.InSyncOf(Partition) ?? [],
+            Time.GetTimestamp() + (long)(time.TotalSeconds * Time.TimestampFrequency)
+        );
     }
 
     /// <summary>
@@ -280,7 +298,14 @@ internal sealed partial class PartitionReader
         }
 
         TimeSpan left = Time.GetElapsedTime(Time.GetTimestamp(), replica.Until);
-        return left <= TimeSpan.Zero ? null : Time.CreateTimer(static state => Leave((CancellationTokenSource)state!), ending, left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+        return left <= TimeSpan.Zero
+            ? null
+            : Time.CreateTimer(
+                static state => Leave((CancellationTokenSource)state!),
+                ending,
+                left + TimeSpan.FromMilliseconds(1),
+                Timeout.InfiniteTimeSpan
+            );
     }
 
     /// <summary>Cancels a subscription asynchronously, because the caller may hold locks.</summary>
@@ -312,9 +337,13 @@ internal sealed partial class PartitionReader
 
         try
         {
-            TopicLayout layout = failure.Code == ErrorCode.NotLeader && context.Catalog.Find(Topic) is { } told && context.Catalog.AddressOf(told, Partition) is { } known && known != before
-                ? told // the cached metadata already names the new leader
-                : await context.Catalog.RefreshAsync(Topic).WaitAsync(stopping.Token).ConfigureAwait(false);
+            TopicLayout layout =
+                failure.Code == ErrorCode.NotLeader
+                && context.Catalog.Find(Topic) is { } told
+                && context.Catalog.AddressOf(told, Partition) is { } known
+                && known != before
+                    ? told // the cached metadata already names the new leader
+                    : await context.Catalog.RefreshAsync(Topic).WaitAsync(stopping.Token).ConfigureAwait(false);
             return context.Catalog.AddressOf(layout, Partition) is { } now && now != before;
         }
         catch (Exception)
@@ -325,6 +354,7 @@ internal sealed partial class PartitionReader
 
     private async Task PauseAsync(int failures)
     {
-        await Task.Delay(Backoff.After(failures, context.Client), Time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Backoff.After(failures, context.Client), Time, stopping.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

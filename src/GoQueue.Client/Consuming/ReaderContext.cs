@@ -5,7 +5,13 @@ using GoQueue.Client.Transport;
 namespace GoQueue.Client.Consuming;
 
 /// <summary>What the readers of one consumer share.</summary>
-internal sealed class ReaderContext(GoQueueClientOptions client, ConsumerOptions options, GoQueueAdmin admin, TopicCatalog catalog, ClusterNodes nodes) : IDisposable
+internal sealed class ReaderContext(
+    GoQueueClientOptions client,
+    ConsumerOptions options,
+    GoQueueAdmin admin,
+    TopicCatalog catalog,
+    ClusterNodes nodes
+) : IDisposable
 {
     private readonly ConcurrentDictionary<int, PartitionState> progress = new();
     private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
@@ -41,7 +47,12 @@ internal sealed class ReaderContext(GoQueueClientOptions client, ConsumerOptions
 /// <summary>
 /// An event from a partition reader: a batch, a truncation that the reader recovered from, or its end, with an optional failure.
 /// </summary>
-internal readonly record struct ReaderEvent(PartitionReader Reader, MessageBatch? Batch, GoQueueException? Failure, PassedTruncation? Truncation = null);
+internal readonly record struct ReaderEvent(
+    PartitionReader Reader,
+    MessageBatch? Batch,
+    GoQueueException? Failure,
+    PassedTruncation? Truncation = null
+);
 
 /// <param name="Truncation">The truncation to report to the application.</param>
 /// <param name="Left">The leader epoch history that the consumer and the log share.</param>

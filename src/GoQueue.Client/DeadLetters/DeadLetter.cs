@@ -30,7 +30,11 @@ public sealed class DeadLetter
         Attempts = Number(Header("goqueue-dlq-attempts"));
         Redrives = Number(Header(RedrivesHeader));
         string[] source = Header("goqueue-dlq-source")?.Split('/') ?? []; // topic/partition/offset
-        if (source.Length == 3 && int.TryParse(source[1], NumberStyles.None, CultureInfo.InvariantCulture, out int partition) && long.TryParse(source[2], NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+        if (
+            source.Length == 3
+            && int.TryParse(source[1], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+            && long.TryParse(source[2], NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+        )
         {
             Source = new PartitionName(source[0], partition);
             SourceOffset = offset;
@@ -60,19 +64,27 @@ public sealed class DeadLetter
 
     /// <summary>Builds the message to redrive: removes the dead-letter headers and increments the redrive count.</summary>
     /// <param name="isBack">Whether the target is the source topic.</param>
-    internal ProducerMessage ToSend(bool isBack) => ProducerMessage.OfBytes(Message.Key, Message.Value) with
-    {
-        Headers = (RecordHeader[])
-        [
-            .. Message.Headers.Where(header => !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal) && header.Key is not (RedrivesHeader or RedrivenFromHeader)),
-            RecordHeader.OfText(RedrivesHeader, (Redrives + 1).ToString(CultureInfo.InvariantCulture)),
-            RecordHeader.OfText(RedrivenFromHeader, string.Create(CultureInfo.InvariantCulture, $"{Message.Topic}/{Message.Partition}/{Message.Offset}")),
-        ],
-        Priority = Message.Priority,
-        Partition = isBack && Message.Key is null ? Source?.Partition : null,
-    };
+    internal ProducerMessage ToSend(bool isBack) =>
+        ProducerMessage.OfBytes(Message.Key, Message.Value) with
+        {
+            Headers = (RecordHeader[])
+                [
+                    .. Message.Headers.Where(header =>
+                        !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)
+                        && header.Key is not (RedrivesHeader or RedrivenFromHeader)
+                    ),
+                    RecordHeader.OfText(RedrivesHeader, (Redrives + 1).ToString(CultureInfo.InvariantCulture)),
+                    RecordHeader.OfText(
+                        RedrivenFromHeader,
+                        string.Create(CultureInfo.InvariantCulture, $"{Message.Topic}/{Message.Partition}/{Message.Offset}")
+                    ),
+                ],
+            Priority = Message.Priority,
+            Partition = isBack && Message.Key is null ? Source?.Partition : null,
+        };
 
-    private static int Number(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
+    private static int Number(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 
     private string? Header(string name)
     {

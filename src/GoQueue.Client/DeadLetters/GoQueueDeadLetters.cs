@@ -54,7 +54,10 @@ public sealed class GoQueueDeadLetters
         List<ConsumerGroupPosition> all = [];
         foreach (PartitionDescription partition in description.Partitions)
         {
-            all.Add(Array.Find(known, position => position.Partition.Partition == partition.Index) ?? await CountAllAsync(letters, partition.Index, cancellationToken).ConfigureAwait(false));
+            all.Add(
+                Array.Find(known, position => position.Partition.Partition == partition.Index)
+                    ?? await CountAllAsync(letters, partition.Index, cancellationToken).ConfigureAwait(false)
+            );
         }
 
         return all;
@@ -63,10 +66,30 @@ public sealed class GoQueueDeadLetters
     /// <summary>Counts the messages of a partition from which nothing has been redriven.</summary>
     private async Task<ConsumerGroupPosition> CountAllAsync(string letters, int partition, CancellationToken cancellationToken)
     {
-        PartitionOffsets offsets = await client.Admin.GetOffsetsAsync(new Contracts.V1.GetOffsetsRequest { Topic = letters, Partition = partition, CountMessages = true }, cancellationToken).ConfigureAwait(false);
-        DateTimeOffset? oldest = offsets.Messages > 0 ? await FindOldestAsync(letters, partition, cancellationToken).ConfigureAwait(false) : null;
+        PartitionOffsets offsets = await client
+            .Admin.GetOffsetsAsync(
+                new Contracts.V1.GetOffsetsRequest
+                {
+                    Topic = letters,
+                    Partition = partition,
+                    CountMessages = true,
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        DateTimeOffset? oldest =
+            offsets.Messages > 0 ? await FindOldestAsync(letters, partition, cancellationToken).ConfigureAwait(false) : null;
         TimeSpan age = options.Time.GetUtcNow() - oldest is { Ticks: > 0 } known ? known : TimeSpan.Zero;
-        return new ConsumerGroupPosition(new PartitionName(letters, partition), null, offsets.LogStart, offsets.HighWatermark, oldest is null ? 0 : offsets.Messages!.Value, age, 0, null);
+        return new ConsumerGroupPosition(
+            new PartitionName(letters, partition),
+            null,
+            offsets.LogStart,
+            offsets.HighWatermark,
+            oldest is null ? 0 : offsets.Messages!.Value,
+            age,
+            0,
+            null
+        );
     }
 
     /// <summary>
@@ -75,16 +98,21 @@ public sealed class GoQueueDeadLetters
     /// <param name="topic">The topic, or its dead-letter topic.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <exception cref="GoQueueException">UnknownTopic if no message was ever dead-lettered.</exception>
-    public async IAsyncEnumerable<DeadLetter> PeekAsync(string topic, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<DeadLetter> PeekAsync(
+        string topic,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         IReadOnlyList<ConsumerGroupPosition> positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
-        GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions
-        {
-            Topic = TopicOf(topic),
-            StartOffsets = positions.ToDictionary(position => position.Partition.Partition, position => position.Committed!.Value),
-            OnOutOfRange = OffsetResetPolicy.Earliest, // retention may be quicker
-            StopAtEnd = true,
-        });
+        GoQueueConsumer reader = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = TopicOf(topic),
+                StartOffsets = positions.ToDictionary(position => position.Partition.Partition, position => position.Committed!.Value),
+                OnOutOfRange = OffsetResetPolicy.Earliest, // retention may be quicker
+                StopAtEnd = true,
+            }
+        );
         await using (reader.ConfigureAwait(false))
         {
             await foreach (ConsumedMessage message in reader.ReadAsync(cancellationToken).ConfigureAwait(false))
@@ -105,7 +133,11 @@ public sealed class GoQueueDeadLetters
     /// UnknownTopic if no message was ever dead-lettered, or the reason why a message could not be stored. That message stays in the
     /// dead-letter topic, and the run ends.
     /// </exception>
-    public async Task<RedriveReport> RedriveAsync(string topic, RedriveOptions? redrive = null, CancellationToken cancellationToken = default)
+    public async Task<RedriveReport> RedriveAsync(
+        string topic,
+        RedriveOptions? redrive = null,
+        CancellationToken cancellationToken = default
+    )
     {
         RedriveOptions checkedOptions = redrive ?? new RedriveOptions();
         checkedOptions.Validate();
@@ -120,7 +152,14 @@ public sealed class GoQueueDeadLetters
     /// <summary>Returns the timestamp of a partition's first message, or null if it is empty.</summary>
     private async Task<DateTimeOffset?> FindOldestAsync(string letters, int partition, CancellationToken cancellationToken)
     {
-        GoQueueConsumer reader = client.CreateConsumer(new ConsumerOptions { Topic = letters, Partitions = [partition], StopAtEnd = true });
+        GoQueueConsumer reader = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = letters,
+                Partitions = [partition],
+                StopAtEnd = true,
+            }
+        );
         await using (reader.ConfigureAwait(false))
         {
             await foreach (ConsumedMessage message in reader.ReadAsync(cancellationToken).ConfigureAwait(false))

@@ -29,7 +29,11 @@ public sealed class GoQueueRedrives
     /// <param name="plan">The dead-letter topic, the filters, the target and the rate.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> PlanAsync(RedrivesPlanRequest plan, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Plan", plan, RedrivesPlanResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
+        (
+            await caller
+                .CallAsync(Service + "Plan", plan, RedrivesPlanResponse.Parser, isRepeatable: true, cancellationToken)
+                .ConfigureAwait(false)
+        ).Redrive;
 
     /// <summary>
     /// Starts a planned job, or resumes a paused or failed one. Error codes: UnknownJob, PreconditionFailed if the messages that match the
@@ -38,7 +42,17 @@ public sealed class GoQueueRedrives
     /// <param name="id">The plan id.</param>
     /// <param name="cancellationToken">Cancels the wait. The job may still have started.</param>
     public async Task<Redrive> StartAsync(long id, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Start", new RedrivesStartRequest { Id = id }, RedrivesStartResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
+        (
+            await caller
+                .CallAsync(
+                    Service + "Start",
+                    new RedrivesStartRequest { Id = id },
+                    RedrivesStartResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Redrive;
 
     /// <summary>
     /// Pauses a job after its in-flight messages complete. Error codes: UnknownJob, PreconditionFailed if the job is not running,
@@ -47,7 +61,17 @@ public sealed class GoQueueRedrives
     /// <param name="id">The job id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> PauseAsync(long id, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Pause", new RedrivesPauseRequest { Id = id }, RedrivesPauseResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
+        (
+            await caller
+                .CallAsync(
+                    Service + "Pause",
+                    new RedrivesPauseRequest { Id = id },
+                    RedrivesPauseResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Redrive;
 
     /// <summary>
     /// Permanently cancels a job after its in-flight messages complete. The error codes are those of <see cref="PauseAsync"/>.
@@ -55,18 +79,42 @@ public sealed class GoQueueRedrives
     /// <param name="id">The job id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> CancelAsync(long id, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Cancel", new RedrivesCancelRequest { Id = id }, RedrivesCancelResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
+        (
+            await caller
+                .CallAsync(
+                    Service + "Cancel",
+                    new RedrivesCancelRequest { Id = id },
+                    RedrivesCancelResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Redrive;
 
     /// <summary>Returns the state and progress of a job. Error codes: UnknownJob.</summary>
     /// <param name="id">The job id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Redrive> GetAsync(long id, CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "Get", new RedrivesGetRequest { Id = id }, RedrivesGetResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrive;
+        (
+            await caller
+                .CallAsync(
+                    Service + "Get",
+                    new RedrivesGetRequest { Id = id },
+                    RedrivesGetResponse.Parser,
+                    isRepeatable: true,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Redrive;
 
     /// <summary>Lists plans and jobs, newest first.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<Redrive>> ListAsync(CancellationToken cancellationToken = default) =>
-        (await caller.CallAsync(Service + "List", new RedrivesListRequest(), RedrivesListResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false)).Redrives;
+        (
+            await caller
+                .CallAsync(Service + "List", new RedrivesListRequest(), RedrivesListResponse.Parser, isRepeatable: true, cancellationToken)
+                .ConfigureAwait(false)
+        ).Redrives;
 
     /// <summary>Waits until a job is no longer running, and returns its state.</summary>
     /// <param name="id">The job id.</param>

@@ -33,7 +33,13 @@ internal sealed class Redrive : IAsyncDisposable
     private long left;
     private long tooOften;
 
-    public Redrive(GoQueueClient client, GoQueueClientOptions clientOptions, string topic, RedriveOptions options, IReadOnlyList<ConsumerGroupPosition> positions)
+    public Redrive(
+        GoQueueClient client,
+        GoQueueClientOptions clientOptions,
+        string topic,
+        RedriveOptions options,
+        IReadOnlyList<ConsumerGroupPosition> positions
+    )
     {
         this.client = client;
         this.topic = topic;
@@ -78,7 +84,11 @@ internal sealed class Redrive : IAsyncDisposable
             await SendAsync().ConfigureAwait(false); // no further message is ready
         }
 
-        while (!moving.IsCompleted && await Task.WhenAny(moving, Task.Delay(Quiet, clock.Time, enough.Token)).ConfigureAwait(false) != moving && !enough.IsCancellationRequested)
+        while (
+            !moving.IsCompleted
+            && await Task.WhenAny(moving, Task.Delay(Quiet, clock.Time, enough.Token)).ConfigureAwait(false) != moving
+            && !enough.IsCancellationRequested
+        )
         {
             if (await IsDrainedAsync(enough.Token).ConfigureAwait(false))
             {
@@ -98,7 +108,9 @@ internal sealed class Redrive : IAsyncDisposable
     private async Task<bool> IsDrainedAsync(CancellationToken cancellationToken)
     {
         await consumer.FlushAsync(cancellationToken).ConfigureAwait(false);
-        IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic, cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<ConsumerGroupPosition> positions = await client
+            .DeadLetters.CountAsync(topic, cancellationToken)
+            .ConfigureAwait(false);
         if (failure is not null || positions.Sum(position => position.Lag) <= staying.Count)
         {
             return true;
@@ -170,9 +182,13 @@ internal sealed class Redrive : IAsyncDisposable
             GoQueueTransaction transaction = await client.Transactions.BeginAsync(transactionalId).ConfigureAwait(false);
             await using (transaction.ConfigureAwait(false))
             {
-                foreach (IGrouping<string, (GroupMessage Message, DeadLetter Letter, string To)> topic in together.GroupBy(static one => one.To))
+                foreach (
+                    IGrouping<string, (GroupMessage Message, DeadLetter Letter, string To)> topic in together.GroupBy(static one => one.To)
+                )
                 {
-                    await transaction.PublishAsync(topic.Key, [.. topic.Select(one => one.Letter.ToSend(isBack: options.To is null))]).ConfigureAwait(false);
+                    await transaction
+                        .PublishAsync(topic.Key, [.. topic.Select(one => one.Letter.ToSend(isBack: options.To is null))])
+                        .ConfigureAwait(false);
                 }
 
                 await transaction.AckAsync([.. together.Select(static one => one.Message)]).ConfigureAwait(false);
@@ -182,8 +198,14 @@ internal sealed class Redrive : IAsyncDisposable
         catch (Exception problem)
         {
             (GroupMessage message, _, string to) = together[0];
-            failure ??= together.Length > 1 ? null
-                : problem is GoQueueException refused ? new GoQueueException(refused.Code, $"the message at offset {message.Offset} of partition {message.Partition} of '{topic}' cannot be stored in '{to}' and remains dead-lettered: {refused.Detail}", refused)
+            failure ??=
+                together.Length > 1 ? null
+                : problem is GoQueueException refused
+                    ? new GoQueueException(
+                        refused.Code,
+                        $"the message at offset {message.Offset} of partition {message.Partition} of '{topic}' cannot be stored in '{to}' and remains dead-lettered: {refused.Detail}",
+                        refused
+                    )
                 : problem;
             return problem;
         }

@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core.Records;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -9,7 +9,12 @@ internal static class WireMessage
 {
     public static Message Of(in ProducerMessage message)
     {
-        Message wire = new() { Priority = (Contracts.V1.PriorityLane)message.Priority, TimestampMs = message.Timestamp is { } timestamp ? Math.Max(0, timestamp.ToUnixTimeMilliseconds()) : 0, MessageId = message.MessageId ?? string.Empty };
+        Message wire = new()
+        {
+            Priority = (Contracts.V1.PriorityLane)message.Priority,
+            TimestampMs = message.Timestamp is { } timestamp ? Math.Max(0, timestamp.ToUnixTimeMilliseconds()) : 0,
+            MessageId = message.MessageId ?? string.Empty,
+        };
         if (message.Key is { } key)
         {
             wire.Key = ByteString.CopyFrom(key.Span);
@@ -29,11 +34,12 @@ internal static class WireMessage
     }
 
     /// <summary>Converts a protobuf message, omitting its timestamp.</summary>
-    public static ProducerMessage Read(Message wire) => new(Optional(wire.HasKey, wire.Key), Optional(wire.HasValue, wire.Value))
-    {
-        Priority = (Core.Records.PriorityLane)wire.Priority,
-        Headers = wire.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)).ToArray(),
-    };
+    public static ProducerMessage Read(Message wire) =>
+        new(Optional(wire.HasKey, wire.Key), Optional(wire.HasValue, wire.Value))
+        {
+            Priority = (Core.Records.PriorityLane)wire.Priority,
+            Headers = wire.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)).ToArray(),
+        };
 
     // A null literal would convert to an empty memory, by way of byte[].
     private static ReadOnlyMemory<byte>? Optional(bool isSet, ByteString bytes) => isSet ? bytes.Memory : default(ReadOnlyMemory<byte>?);

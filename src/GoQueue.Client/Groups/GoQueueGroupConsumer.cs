@@ -111,14 +111,20 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// InvalidProducerEpoch if another consumer uses the same transactional id. For other errors, see <see cref="ReadAsync"/>.
     /// </exception>
     public async Task RunTransactionsAsync(
-        string transactionalId, Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler, int maxMessages = 100, CancellationToken stop = default)
+        string transactionalId,
+        Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler,
+        int maxMessages = 100,
+        CancellationToken stop = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxMessages, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(maxMessages, 10_000);
         MessageSource source = Begin();
         try
         {
-            await new TransactionLoop(context, source, context.Transactions, transactionalId, maxMessages, handler).RunAsync(stop).ConfigureAwait(false);
+            await new TransactionLoop(context, source, context.Transactions, transactionalId, maxMessages, handler)
+                .RunAsync(stop)
+                .ConfigureAwait(false);
             await FlushAsync(CancellationToken.None).ConfigureAwait(false);
         }
         finally
@@ -132,9 +138,10 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait. The commit may still take effect.</param>
     /// <exception cref="GoQueueException">The commit failed, for example with FencedMember if the partition was reassigned.</exception>
     /// <exception cref="InvalidOperationException">The group is shared, so each message must be settled individually.</exception>
-    public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken = default) => membership is not null
-        ? membership.CommitAsync([(upTo.Lease.Partition, upTo.Offset + 1)], cancellationToken)
-        : throw new InvalidOperationException("a shared group has no offset commits: acknowledge each message instead");
+    public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken = default) =>
+        membership is not null
+            ? membership.CommitAsync([(upTo.Lease.Partition, upTo.Offset + 1)], cancellationToken)
+            : throw new InvalidOperationException("a shared group has no offset commits: acknowledge each message instead");
 
     /// <summary>Completes when every earlier settlement has been confirmed by the broker or has finally failed.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -179,7 +186,9 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isReading, 1) != 0)
         {
-            throw new InvalidOperationException("the consumer is already being read; create one consumer per reader, or raise its concurrency");
+            throw new InvalidOperationException(
+                "the consumer is already being read; create one consumer per reader, or raise its concurrency"
+            );
         }
 
         membership?.Start();

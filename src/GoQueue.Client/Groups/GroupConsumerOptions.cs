@@ -157,13 +157,23 @@ public sealed record GroupConsumerOptions
     {
         OptionValidationErrors errors = new();
         errors.Unless(!string.IsNullOrEmpty(Group), $"{nameof(Group)} is empty");
-        errors.Unless(Topics.Count > 0 && Topics.All(topic => !string.IsNullOrEmpty(topic)), $"{nameof(Topics)} is empty or contains an empty name");
+        errors.Unless(
+            Topics.Count > 0 && Topics.All(topic => !string.IsNullOrEmpty(topic)),
+            $"{nameof(Topics)} is empty or contains an empty name"
+        );
         errors.Unless(Enum.IsDefined(Type), $"{nameof(Type)} {(int)Type} is not a valid value");
-        errors.Unless(Start.Kind is StartKind.Earliest or StartKind.Latest, $"{nameof(Start)} must be earliest or latest; to start elsewhere, reset the group's offsets first");
+        errors.Unless(
+            Start.Kind is StartKind.Earliest or StartKind.Latest,
+            $"{nameof(Start)} must be earliest or latest; to start elsewhere, reset the group's offsets first"
+        );
         errors.Unless(
             Visibility is not { } visibility || (visibility >= TimeSpan.FromSeconds(1) && visibility <= TimeSpan.FromHours(12)),
-            $"{nameof(Visibility)} is {Visibility}; it must be between 1 s and 12 hours");
-        errors.Unless(Visibility is null || !IsExclusive, $"{nameof(Visibility)} applies only to shared groups; in an exclusive group, leases last until a rebalance");
+            $"{nameof(Visibility)} is {Visibility}; it must be between 1 s and 12 hours"
+        );
+        errors.Unless(
+            Visibility is null || !IsExclusive,
+            $"{nameof(Visibility)} applies only to shared groups; in an exclusive group, leases last until a rebalance"
+        );
         errors.Unless(RenewFor >= TimeSpan.Zero, $"{nameof(RenewFor)} is negative");
         errors.UnlessBetween(PrefetchMessages, 1, 10_000, nameof(PrefetchMessages));
         errors.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
@@ -173,9 +183,14 @@ public sealed record GroupConsumerOptions
         errors.Unless(Enum.IsDefined(Assignor), $"{nameof(Assignor)} {(int)Assignor} is not a valid value");
         errors.UnlessDuration(StopTimeout, nameof(StopTimeout));
         errors.Unless(
-            SessionTimeout >= TimeSpan.FromSeconds(1) && SessionTimeout <= TimeSpan.FromMinutes(30), $"{nameof(SessionTimeout)} is {SessionTimeout}; it must be between 1 s and 30 minutes");
+            SessionTimeout >= TimeSpan.FromSeconds(1) && SessionTimeout <= TimeSpan.FromMinutes(30),
+            $"{nameof(SessionTimeout)} is {SessionTimeout}; it must be between 1 s and 30 minutes"
+        );
         errors.Unless(InstanceId is not "", $"{nameof(InstanceId)} is empty; leave it null for a dynamic member");
-        errors.Unless(IsExclusive || (!AutoCommit && InstanceId is null && OnRebalance is null), $"{nameof(AutoCommit)}, {nameof(InstanceId)} and {nameof(OnRebalance)} apply only to exclusive groups");
+        errors.Unless(
+            IsExclusive || (!AutoCommit && InstanceId is null && OnRebalance is null),
+            $"{nameof(AutoCommit)}, {nameof(InstanceId)} and {nameof(OnRebalance)} apply only to exclusive groups"
+        );
         errors.UnlessDuration(AutoCommitInterval, nameof(AutoCommitInterval));
         errors.Throw(nameof(GroupConsumerOptions));
     }

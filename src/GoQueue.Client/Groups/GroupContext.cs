@@ -5,7 +5,8 @@ using GoQueue.Client.Transport;
 namespace GoQueue.Client.Groups;
 
 /// <summary>What the parts of one group consumer share.</summary>
-internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOptions options, TopicCatalog catalog, ClusterCaller caller) : IDisposable
+internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOptions options, TopicCatalog catalog, ClusterCaller caller)
+    : IDisposable
 {
     /// <summary>The visibility timeout assumed for a topic without metadata.</summary>
     private static readonly TimeSpan DefaultVisibility = TimeSpan.FromSeconds(30);
@@ -47,16 +48,22 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     /// The visibility timeout that polls request; null uses each topic's setting. Patterns need an explicit value, because a matching
     /// topic's setting is unknown before its first lease.
     /// </summary>
-    public TimeSpan? RequestedVisibility => options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? DefaultVisibility : null);
+    public TimeSpan? RequestedVisibility =>
+        options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? DefaultVisibility : null);
 
     /// <summary>The consumer's own connection to that node.</summary>
     public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, static (at, client) => new GrpcChannel(client, at), client);
 
-    public SettleBatcher BatcherOf(PartitionName partition) => batchers.GetOrAdd(LeaderOf(partition), leader => new SettleBatcher(this, leader));
+    public SettleBatcher BatcherOf(PartitionName partition) =>
+        batchers.GetOrAdd(LeaderOf(partition), leader => new SettleBatcher(this, leader));
 
     /// <summary>Returns the leaders of the subscribed partitions. Any of them can serve a poll for all partitions.</summary>
-    public IEnumerable<Uri> Leaders() => Topics.Select(catalog.Find).OfType<TopicLayout>()
-        .SelectMany(layout => layout.Partitions.Select(partition => catalog.AddressOf(layout, partition)).OfType<Uri>()).Distinct();
+    public IEnumerable<Uri> Leaders() =>
+        Topics
+            .Select(catalog.Find)
+            .OfType<TopicLayout>()
+            .SelectMany(layout => layout.Partitions.Select(partition => catalog.AddressOf(layout, partition)).OfType<Uri>())
+            .Distinct();
 
     /// <summary>Adds a topic that was discovered through a pattern. One caller at a time.</summary>
     public void Add(string topic) => Topics = [.. Topics, topic];
@@ -80,5 +87,7 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     private static bool IsPattern(string topic) => topic.Contains('*', StringComparison.Ordinal);
 
     private Uri LeaderOf(PartitionName partition) =>
-        catalog.Find(partition.Topic) is { } layout && catalog.AddressOf(layout, partition.Partition) is { } leader ? leader : caller.Nodes.Any;
+        catalog.Find(partition.Topic) is { } layout && catalog.AddressOf(layout, partition.Partition) is { } leader
+            ? leader
+            : caller.Nodes.Any;
 }

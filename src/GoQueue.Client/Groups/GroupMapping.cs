@@ -8,91 +8,116 @@ internal static class GroupMapping
     /// <param name="start">Earliest or latest.</param>
     public static GroupStart ToWire(StartPosition start) => start.Kind == StartKind.Latest ? GroupStart.Latest : GroupStart.Earliest;
 
-    public static Assignor ToWire(PartitionAssignor assignor) => assignor switch
-    {
-        PartitionAssignor.Range => Assignor.Range,
-        PartitionAssignor.RoundRobin => Assignor.RoundRobin,
-        PartitionAssignor.Single => Assignor.Single,
-        _ => Assignor.Sticky,
-    };
+    public static Assignor ToWire(PartitionAssignor assignor) =>
+        assignor switch
+        {
+            PartitionAssignor.Range => Assignor.Range,
+            PartitionAssignor.RoundRobin => Assignor.RoundRobin,
+            PartitionAssignor.Single => Assignor.Single,
+            _ => Assignor.Sticky,
+        };
 
     public static GroupOrder OrderOf(GroupConsumerOptions options) => options.KeepKeyOrder ? GroupOrder.Key : GroupOrder.Unspecified;
 
-    public static ConsumerGroup FromWire(GroupSummary group) => new(group.Group, FromWire(group.Type), FromWire(group.State), group.MemberCount);
+    public static ConsumerGroup FromWire(GroupSummary group) =>
+        new(group.Group, FromWire(group.Type), FromWire(group.State), group.MemberCount);
 
-    public static PriorityStatistics FromWire(PriorityPartition partition) => new(
-        new PartitionName(partition.Topic, partition.Partition),
-        partition.HasGroup ? partition.Group : null,
-        [
-            .. partition.Priorities.Select(static one => new PriorityFigures(
-                Enum.TryParse(one.Priority, ignoreCase: true, out Core.Records.PriorityLane lane) ? lane : Core.Records.PriorityLane.Normal, one.Ready, one.InFlight, one.DeliveredPerSecond)),
-        ],
-        partition.HasError ? partition.Error : null);
+    public static PriorityStatistics FromWire(PriorityPartition partition) =>
+        new(
+            new PartitionName(partition.Topic, partition.Partition),
+            partition.HasGroup ? partition.Group : null,
+            [
+                .. partition.Priorities.Select(static one => new PriorityFigures(
+                    Enum.TryParse(one.Priority, ignoreCase: true, out Core.Records.PriorityLane lane)
+                        ? lane
+                        : Core.Records.PriorityLane.Normal,
+                    one.Ready,
+                    one.InFlight,
+                    one.DeliveredPerSecond
+                )),
+            ],
+            partition.HasError ? partition.Error : null
+        );
 
-    public static ConsumerGroupMessage FromWire(GroupsDescribeMessageResponse message) => new(
-        message.State switch
+    public static ConsumerGroupMessage FromWire(GroupsDescribeMessageResponse message) =>
+        new(
+            message.State switch
+            {
+                GroupMessageState.Waiting => ConsumerGroupMessageState.Waiting,
+                GroupMessageState.InWork => ConsumerGroupMessageState.InWork,
+                GroupMessageState.Retrying => ConsumerGroupMessageState.Retrying,
+                GroupMessageState.Done => ConsumerGroupMessageState.Done,
+                _ => ConsumerGroupMessageState.NotRead,
+            },
+            message.Consumer.Length > 0 ? message.Consumer : null,
+            message.Attempt,
+            message.HasLeaseMsLeft ? TimeSpan.FromMilliseconds(message.LeaseMsLeft) : null,
+            message.HasRetryAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.RetryAtMs) : null
+        )
         {
-            GroupMessageState.Waiting => ConsumerGroupMessageState.Waiting,
-            GroupMessageState.InWork => ConsumerGroupMessageState.InWork,
-            GroupMessageState.Retrying => ConsumerGroupMessageState.Retrying,
-            GroupMessageState.Done => ConsumerGroupMessageState.Done,
-            _ => ConsumerGroupMessageState.NotRead,
-        },
-        message.Consumer.Length > 0 ? message.Consumer : null,
-        message.Attempt,
-        message.HasLeaseMsLeft ? TimeSpan.FromMilliseconds(message.LeaseMsLeft) : null,
-        message.HasRetryAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.RetryAtMs) : null)
-    {
-        SkippedAt = message.HasSkippedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.SkippedAtMs) : null,
-        SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
-    };
+            SkippedAt = message.HasSkippedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.SkippedAtMs) : null,
+            SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
+        };
 
-    public static ConsumerGroupDescription FromWire(GroupsDescribeResponse group) => new()
-    {
-        Name = group.Group,
-        Type = FromWire(group.Type),
-        State = FromWire(group.State),
-        Epoch = group.Epoch,
-        Assignor = group.Assignor switch { Assignor.Range => PartitionAssignor.Range, Assignor.RoundRobin => PartitionAssignor.RoundRobin, Assignor.Single => PartitionAssignor.Single, _ => PartitionAssignor.Sticky },
-        KeepsKeyOrder = group.Order == GroupOrder.Key,
-        Coordinator = group.HasCoordinator ? group.Coordinator : null,
-        LastRebalance = group.HasLastRebalance ? group.LastRebalance : null,
-        LastRebalanceAt = group.HasLastRebalanceMs ? DateTimeOffset.FromUnixTimeMilliseconds(group.LastRebalanceMs) : null,
-        Members = [.. group.Members.Select(FromWire)],
-        Positions = [.. group.Partitions.Select(FromWire)],
-    };
+    public static ConsumerGroupDescription FromWire(GroupsDescribeResponse group) =>
+        new()
+        {
+            Name = group.Group,
+            Type = FromWire(group.Type),
+            State = FromWire(group.State),
+            Epoch = group.Epoch,
+            Assignor = group.Assignor switch
+            {
+                Assignor.Range => PartitionAssignor.Range,
+                Assignor.RoundRobin => PartitionAssignor.RoundRobin,
+                Assignor.Single => PartitionAssignor.Single,
+                _ => PartitionAssignor.Sticky,
+            },
+            KeepsKeyOrder = group.Order == GroupOrder.Key,
+            Coordinator = group.HasCoordinator ? group.Coordinator : null,
+            LastRebalance = group.HasLastRebalance ? group.LastRebalance : null,
+            LastRebalanceAt = group.HasLastRebalanceMs ? DateTimeOffset.FromUnixTimeMilliseconds(group.LastRebalanceMs) : null,
+            Members = [.. group.Members.Select(FromWire)],
+            Positions = [.. group.Partitions.Select(FromWire)],
+        };
 
-    private static ConsumerGroupMember FromWire(GroupMember member) => new(
-        member.Member,
-        member.HasInstanceId ? member.InstanceId : null,
-        member.ClientHost,
-        member.Epoch,
-        [.. member.Topics],
-        [.. member.Assignment.Select(partition => new PartitionName(partition.Topic, partition.Partition))])
-    {
-        Client = member.HasClient ? member.Client : null,
-    };
+    private static ConsumerGroupMember FromWire(GroupMember member) =>
+        new(
+            member.Member,
+            member.HasInstanceId ? member.InstanceId : null,
+            member.ClientHost,
+            member.Epoch,
+            [.. member.Topics],
+            [.. member.Assignment.Select(partition => new PartitionName(partition.Topic, partition.Partition))]
+        )
+        {
+            Client = member.HasClient ? member.Client : null,
+        };
 
-    private static ConsumerGroupPosition FromWire(GroupPartition partition) => new(
-        new PartitionName(partition.Topic, partition.Partition),
-        partition.HasMember ? partition.Member : null,
-        partition.HasCommitted ? partition.Committed : null,
-        partition.End,
-        partition.Lag,
-        TimeSpan.FromSeconds(partition.LagSeconds),
-        partition.InFlight,
-        partition.HasError ? partition.Error : null)
-    {
-        DeadLetterError = partition.HasDeadLetterError ? partition.DeadLetterError : null,
-    };
+    private static ConsumerGroupPosition FromWire(GroupPartition partition) =>
+        new(
+            new PartitionName(partition.Topic, partition.Partition),
+            partition.HasMember ? partition.Member : null,
+            partition.HasCommitted ? partition.Committed : null,
+            partition.End,
+            partition.Lag,
+            TimeSpan.FromSeconds(partition.LagSeconds),
+            partition.InFlight,
+            partition.HasError ? partition.Error : null
+        )
+        {
+            DeadLetterError = partition.HasDeadLetterError ? partition.DeadLetterError : null,
+        };
 
-    private static ConsumerGroupType FromWire(GroupType type) => type == GroupType.Shared ? ConsumerGroupType.Shared : ConsumerGroupType.Exclusive;
+    private static ConsumerGroupType FromWire(GroupType type) =>
+        type == GroupType.Shared ? ConsumerGroupType.Shared : ConsumerGroupType.Exclusive;
 
-    private static ConsumerGroupState FromWire(GroupState state) => state switch
-    {
-        GroupState.Stable => ConsumerGroupState.Stable,
-        GroupState.Rebalancing => ConsumerGroupState.Rebalancing,
-        GroupState.Paused => ConsumerGroupState.Paused,
-        _ => ConsumerGroupState.Empty,
-    };
+    private static ConsumerGroupState FromWire(GroupState state) =>
+        state switch
+        {
+            GroupState.Stable => ConsumerGroupState.Stable,
+            GroupState.Rebalancing => ConsumerGroupState.Rebalancing,
+            GroupState.Paused => ConsumerGroupState.Paused,
+            _ => ConsumerGroupState.Empty,
+        };
 }

@@ -18,10 +18,20 @@ internal sealed partial class GroupMembership
         {
             GroupsCommitRequest request = new() { Group = context.Options.Group };
             (request.Member, request.Epoch) = await JoinedAsync(cancellationToken).ConfigureAwait(false);
-            request.Offsets.Add(positions.Select(position => new CommittedOffset { Topic = position.Partition.Name.Topic, TopicId = position.Partition.TopicId ?? "", Partition = position.Partition.Name.Partition, Offset = position.Next }));
+            request.Offsets.Add(
+                positions.Select(position => new CommittedOffset
+                {
+                    Topic = position.Partition.Name.Topic,
+                    TopicId = position.Partition.TopicId ?? "",
+                    Partition = position.Partition.Name.Partition,
+                    Offset = position.Next,
+                })
+            );
             try
             {
-                await context.Caller.CallAsync(Service + "Commit", request, GroupsCommitResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+                await context
+                    .Caller.CallAsync(Service + "Commit", request, GroupsCommitResponse.Parser, isRepeatable: true, cancellationToken)
+                    .ConfigureAwait(false);
                 break;
             }
             catch (GoQueueException failure) when (failure.IsRetriable && context.Clock.Ticks < until)
@@ -92,7 +102,11 @@ internal sealed partial class GroupMembership
                 context.Leases.GiveBack(alsoInHands: false, partition);
                 while (context.Leases.HasUnsettledDeliveries(partition))
                 {
-                    await partition.Settled.WaitAsync().AsTask().WaitAsync(LeftUntil(until), context.Client.Time, stopping.Token).ConfigureAwait(false);
+                    await partition
+                        .Settled.WaitAsync()
+                        .AsTask()
+                        .WaitAsync(LeftUntil(until), context.Client.Time, stopping.Token)
+                        .ConfigureAwait(false);
                 }
             }
 
@@ -168,7 +182,8 @@ internal sealed partial class GroupMembership
     {
         while (!stopping.IsCancellationRequested)
         {
-            await Task.Delay(context.Options.AutoCommitInterval, context.Client.Time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(context.Options.AutoCommitInterval, context.Client.Time, stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 await CommitDoneAsync(Held()).ConfigureAwait(false);
@@ -183,7 +198,10 @@ internal sealed partial class GroupMembership
     /// <summary>Auto-commits the processed offsets of these partitions.</summary>
     private async Task CommitDoneAsync(HeldPartition[] partitions)
     {
-        (HeldPartition Partition, long Next)[] done = [.. partitions.Select(partition => (partition, partition.Done)).Where(position => position.Done > position.partition.Committed)];
+        (HeldPartition Partition, long Next)[] done =
+        [
+            .. partitions.Select(partition => (partition, partition.Done)).Where(position => position.Done > position.partition.Committed),
+        ];
         if (done.Length == 0)
         {
             return;

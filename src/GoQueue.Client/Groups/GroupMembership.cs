@@ -37,7 +37,14 @@ internal sealed partial class GroupMembership(GroupContext context)
         {
             lock (gate)
             {
-                return [.. owned.Where(pair => !pair.Value.IsRevoked).Select(pair => pair.Key).OrderBy(name => name.Topic, StringComparer.Ordinal).ThenBy(name => name.Partition)];
+                return
+                [
+                    .. owned
+                        .Where(pair => !pair.Value.IsRevoked)
+                        .Select(pair => pair.Key)
+                        .OrderBy(name => name.Topic, StringComparer.Ordinal)
+                        .ThenBy(name => name.Partition),
+                ];
             }
         }
     }
@@ -49,7 +56,9 @@ internal sealed partial class GroupMembership(GroupContext context)
         {
             if (running.IsCompleted && !stopping.IsCancellationRequested)
             {
-                running = context.Options.AutoCommit ? Task.WhenAll(Task.Run(RunAsync), Task.Run(CommitRegularlyAsync)) : Task.Run(RunAsync);
+                running = context.Options.AutoCommit
+                    ? Task.WhenAll(Task.Run(RunAsync), Task.Run(CommitRegularlyAsync))
+                    : Task.Run(RunAsync);
             }
         }
     }
@@ -148,7 +157,9 @@ internal sealed partial class GroupMembership(GroupContext context)
             if (context.Options.InstanceId is null)
             {
                 GroupsLeaveRequest request = new() { Group = context.Options.Group, Member = member };
-                await context.Caller.CallAsync(Service + "Leave", request, GroupsLeaveResponse.Parser, isRepeatable: true, CancellationToken.None).ConfigureAwait(false);
+                await context
+                    .Caller.CallAsync(Service + "Leave", request, GroupsLeaveResponse.Parser, isRepeatable: true, CancellationToken.None)
+                    .ConfigureAwait(false);
             }
         }
         catch (GoQueueException)
@@ -160,7 +171,7 @@ internal sealed partial class GroupMembership(GroupContext context)
     /// <summary>Never throws.</summary>
     private async Task RunAsync()
     {
-        for (int failures = 0; !stopping.IsCancellationRequested;)
+        for (int failures = 0; !stopping.IsCancellationRequested; )
         {
             TimeSpan pause;
             try
@@ -224,7 +235,9 @@ internal sealed partial class GroupMembership(GroupContext context)
             request.InstanceId = instance;
         }
 
-        GroupsJoinResponse response = await context.Caller.CallAsync(Service + "Join", request, GroupsJoinResponse.Parser, isRepeatable: true, stopping.Token).ConfigureAwait(false);
+        GroupsJoinResponse response = await context
+            .Caller.CallAsync(Service + "Join", request, GroupsJoinResponse.Parser, isRepeatable: true, stopping.Token)
+            .ConfigureAwait(false);
         lastHeartbeatAt = context.Clock.Ticks;
         interval = TimeSpan.FromMilliseconds(Math.Max(1, response.HeartbeatMs));
         (member, epoch, joinId) = (response.Member, response.Epoch, null);
@@ -239,13 +252,21 @@ internal sealed partial class GroupMembership(GroupContext context)
     /// </summary>
     private async Task<TimeSpan> HeartbeatAsync()
     {
-        GroupsHeartbeatRequest request = new() { Group = context.Options.Group, Member = member, Epoch = epoch, Owned = new OwnedPartitions() };
+        GroupsHeartbeatRequest request = new()
+        {
+            Group = context.Options.Group,
+            Member = member,
+            Epoch = epoch,
+            Owned = new OwnedPartitions(),
+        };
         using CancellationTokenSource waiting = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         bool mayWait;
         lock (gate)
         {
             // Read this state atomically: a partition released later must trigger another heartbeat and not count as reported by this one.
-            request.Owned.Partitions.Add(owned.Keys.Select(static name => new AssignedPartition { Topic = name.Topic, Partition = name.Partition }));
+            request.Owned.Partitions.Add(
+                owned.Keys.Select(static name => new AssignedPartition { Topic = name.Topic, Partition = name.Partition })
+            );
             mayWait = !owned.Values.Any(static partition => partition.IsRevoked);
             if (mayWait && !isHeartbeatDue)
             {
@@ -260,7 +281,9 @@ internal sealed partial class GroupMembership(GroupContext context)
         GroupsHeartbeatResponse response;
         try
         {
-            response = await context.Caller.CallAsync(Service + "Heartbeat", request, GroupsHeartbeatResponse.Parser, isRepeatable: true, waiting.Token).ConfigureAwait(false);
+            response = await context
+                .Caller.CallAsync(Service + "Heartbeat", request, GroupsHeartbeatResponse.Parser, isRepeatable: true, waiting.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {

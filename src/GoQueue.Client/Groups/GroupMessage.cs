@@ -50,7 +50,10 @@ public sealed class GroupMessage : ConsumedMessage
     public async Task AckAsync()
     {
         SettleBatch batch = Lease.Settle(Offset, SettlementOperation.Ack)
-            ?? throw new GoQueueException(ErrorCode.UnknownReceipt, $"the message at offset {Offset} of partition {Lease.Partition.Name} was already settled, or its partition was reassigned");
+            ?? throw new GoQueueException(
+                ErrorCode.UnknownReceipt,
+                $"the message at offset {Offset} of partition {Lease.Partition.Name} was already settled, or its partition was reassigned"
+            );
         if (await batch.OutcomeAsync(Lease, Offset).ConfigureAwait(false) is { } failure)
         {
             throw failure.Copy();

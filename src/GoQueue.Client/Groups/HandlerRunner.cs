@@ -16,7 +16,10 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     /// <exception cref="GoQueueException">Polling failed with a non-retriable error.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        Task[] workers = [.. Enumerable.Range(0, context.Options.Concurrency).Select(_ => Task.Run(() => WorkAsync(stop), CancellationToken.None))];
+        Task[] workers =
+        [
+            .. Enumerable.Range(0, context.Options.Concurrency).Select(_ => Task.Run(() => WorkAsync(stop), CancellationToken.None)),
+        ];
         Task working = Task.WhenAll(workers);
         TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using (stop.UnsafeRegister(static state => ((TaskCompletionSource)state!).TrySetResult(), stopped))
@@ -70,8 +73,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             do
             {
                 message = await source.NextAsync(stop).ConfigureAwait(false);
-            }
-            while (message is not null && !order.TryBegin(message));
+            } while (message is not null && !order.TryBegin(message));
 
             return message;
         }
@@ -134,8 +136,10 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             return false;
         }
 
-        TimeSpan rest = (topic?.RetryBackoff ?? TimeSpan.Zero) * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
-        await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        TimeSpan rest =
+            (topic?.RetryBackoff ?? TimeSpan.Zero) * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
+        await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested)
         {
             message.Nack(reason: reason);

@@ -23,7 +23,8 @@ internal sealed class LeaseBook
     }
 
     /// <summary>Whether the user has messages of the partition that are not settled.</summary>
-    public bool HasUnsettledDeliveries(HeldPartition partition) => runs.Keys.Any(run => run.Partition == partition && run.HasUnsettledDeliveries());
+    public bool HasUnsettledDeliveries(HeldPartition partition) =>
+        runs.Keys.Any(run => run.Partition == partition && run.HasUnsettledDeliveries());
 
     /// <summary>Marks the partition's unsettled messages as lost.</summary>
     public void Lose(HeldPartition partition)

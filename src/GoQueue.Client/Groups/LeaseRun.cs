@@ -60,7 +60,8 @@ internal sealed class LeaseRun
     public bool IsOpen(long offset) => (Volatile.Read(ref open[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
     /// <summary>Whether the message was taken away before the user had settled it.</summary>
-    public bool IsLost(long offset) => Volatile.Read(ref lost) is { } bits && (Volatile.Read(ref bits[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
+    public bool IsLost(long offset) =>
+        Volatile.Read(ref lost) is { } bits && (Volatile.Read(ref bits[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
     /// <summary>Marks a message as received. Returns false for a duplicate.</summary>
     public bool TryOpen(long offset)
@@ -107,7 +108,8 @@ internal sealed class LeaseRun
     }
 
     /// <summary>Queues a settlement. Returns null if the message was already settled.</summary>
-    public SettleBatch? Settle(long offset, in SettlementOperation operation) => TryClose(offset) ? Batcher.Add(operation, this, offset, 1) : null;
+    public SettleBatch? Settle(long offset, in SettlementOperation operation) =>
+        TryClose(offset) ? Batcher.Add(operation, this, offset, 1) : null;
 
     /// <summary>Marks a message as settled without notifying the broker. Returns false if it already was.</summary>
     public bool TryClose(long offset)
@@ -173,7 +175,11 @@ internal sealed class LeaseRun
         for (long first = First; first < End; first++)
         {
             int count = 0;
-            while (first + count < End && IsOpen(first + count) && (Volatile.Read(ref extended[(int)(first + count - First) >> 6]) & BitOf(first + count)) == 0)
+            while (
+                first + count < End
+                && IsOpen(first + count)
+                && (Volatile.Read(ref extended[(int)(first + count - First) >> 6]) & BitOf(first + count)) == 0
+            )
             {
                 count++;
             }
@@ -189,7 +195,14 @@ internal sealed class LeaseRun
     public void Renewed(long until) => Interlocked.Exchange(ref expiresAt, until);
 
     /// <summary>Builds the protocol lease that identifies part of this run.</summary>
-    public Lease PartOf(long first, int count) => new() { FirstOffset = first, Count = count, Delivery = lease.Delivery, Attempt = lease.Attempt };
+    public Lease PartOf(long first, int count) =>
+        new()
+        {
+            FirstOffset = first,
+            Count = count,
+            Delivery = lease.Delivery,
+            Attempt = lease.Attempt,
+        };
 
     private ulong BitOf(long offset) => 1UL << (int)((offset - First) & 63);
 

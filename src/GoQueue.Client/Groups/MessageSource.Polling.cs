@@ -43,8 +43,16 @@ internal sealed partial class MessageSource
         DateTimeOffset began = context.Client.Time.GetUtcNow();
         try
         {
-            using SharedBuffer response = await context.ChannelTo(address).CallAsync(
-                "/goqueue.v1.Groups/Poll", request, static reply => reply.Retain(), Wait + context.Client.RequestTimeout, poll.Token).ConfigureAwait(false);
+            using SharedBuffer response = await context
+                .ChannelTo(address)
+                .CallAsync(
+                    "/goqueue.v1.Groups/Poll",
+                    request,
+                    static reply => reply.Retain(),
+                    Wait + context.Client.RequestTimeout,
+                    poll.Token
+                )
+                .ConfigureAwait(false);
             context.Caller.Nodes.Responded(address);
             string next = PolledBatches.ReceivedOf(response.Span);
             if (await TakeAsync(response, messages, began).ConfigureAwait(false))
@@ -83,13 +91,21 @@ internal sealed partial class MessageSource
         foreach (PolledBatches one in partitions)
         {
             await DiscoverTopicAsync(one.Topic).ConfigureAwait(false);
-            HeldPartition partition = await FindAsync(new PartitionName(one.Topic, one.Leases.Partition), one.Leases.TopicId).ConfigureAwait(false);
+            HeldPartition partition = await FindAsync(new PartitionName(one.Topic, one.Leases.Partition), one.Leases.TopicId)
+                .ConfigureAwait(false);
             areOurs &= !partition.IsForeign;
             SettleBatcher batcher = context.BatcherOf(partition.Name);
             long expiresAt = membership is null ? now + context.Visibility.Ticks : LeaseRun.Never;
             ReturnedKeys? returned = context.Options.KeepKeyOrder ? new ReturnedKeys() : null;
-            LeaseRun[] runs = [.. one.Leases.Leases.OrderBy(lease => lease.FirstOffset)
-                .Select(lease => new LeaseRun(context.Leases, partition, batcher, one.Leases.TopicId, lease, now, expiresAt) { Returned = returned })];
+            LeaseRun[] runs =
+            [
+                .. one
+                    .Leases.Leases.OrderBy(lease => lease.FirstOffset)
+                    .Select(lease => new LeaseRun(context.Leases, partition, batcher, one.Leases.TopicId, lease, now, expiresAt)
+                    {
+                        Returned = returned,
+                    }),
+            ];
             List<GroupMessage>? linked = MessageSpans.AreWanted ? [] : null;
             try
             {
@@ -115,7 +131,12 @@ internal sealed partial class MessageSource
     /// <summary>Records metrics and the receive span. The duration includes the long-poll wait.</summary>
     private void RecordReceive(string topic, LeaseRun[] runs, List<GroupMessage>? linked, DateTimeOffset began)
     {
-        MessageMetrics.Received(topic, context.Options.Group, runs.Sum(static run => (int)(run.End - run.First)), context.Client.Time.GetUtcNow() - began);
+        MessageMetrics.Received(
+            topic,
+            context.Options.Group,
+            runs.Sum(static run => (int)(run.End - run.First)),
+            context.Client.Time.GetUtcNow() - began
+        );
         if (linked is { Count: > 0 })
         {
             MessageSpans.Received(topic, context.Options.Group, linked, began);
@@ -152,10 +173,15 @@ internal sealed partial class MessageSource
             }
 
             Error? damage = RecordBatchValidator.ValidateStored(batch);
-            using RecordBatchReader reader = damage is null ? RecordBatchReader.Open(batch, new RecordReadLimits(context.Options.MaxDecompressedBytes), out damage) : default;
+            using RecordBatchReader reader = damage is null
+                ? RecordBatchReader.Open(batch, new RecordReadLimits(context.Options.MaxDecompressedBytes), out damage)
+                : default;
             if (damage is { } problem)
             {
-                throw new GoQueueException(problem.Code, $"the batch at offset {header.BaseOffset} of partition {partition} cannot be read: {problem.Detail}");
+                throw new GoQueueException(
+                    problem.Code,
+                    $"the batch at offset {header.BaseOffset} of partition {partition} cannot be read: {problem.Detail}"
+                );
             }
 
             foreach (Record record in reader)

@@ -21,12 +21,15 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     private static readonly TimeSpan LastPoll = TimeSpan.FromMilliseconds(100);
 
     // Bounded by the window.
-    private readonly Channel<GroupMessage> queue = Channel.CreateUnbounded<GroupMessage>(new UnboundedChannelOptions { SingleWriter = true });
+    private readonly Channel<GroupMessage> queue = Channel.CreateUnbounded<GroupMessage>(
+        new UnboundedChannelOptions { SingleWriter = true }
+    );
     private readonly PrefetchWindow window = new(context.Options.PrefetchMessages, context.Options.PrefetchBytes, context.Clock);
     private readonly CancellationTokenSource cutting = new();
     private readonly List<IDisposable> watches = [];
     private readonly Dictionary<PartitionName, HeldPartition> shared = [];
     private volatile bool isStopping;
+
     // Token from the last response. Sending it back lets the broker redeliver the messages of a lost response.
     private string received = "";
     private volatile Uri? polled;
@@ -48,7 +51,12 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
             }
             catch (ChannelClosedException end)
             {
-                return end.InnerException switch { null => null, GoQueueException failure => throw failure.Copy(), { } problem => throw problem };
+                return end.InnerException switch
+                {
+                    null => null,
+                    GoQueueException failure => throw failure.Copy(),
+                    { } problem => throw problem,
+                };
             }
         }
 
@@ -112,7 +120,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         try
         {
             await LearnTopicsAsync().ConfigureAwait(false);
-            for (int failures = 0; !isStopping;)
+            for (int failures = 0; !isStopping; )
             {
                 (int messages, int bytes) = await window.WaitAsync().ConfigureAwait(false);
                 if (isStopping)
@@ -158,7 +166,8 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         }
 
         polled = null;
-        await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cutting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cutting.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task LearnTopicsAsync()

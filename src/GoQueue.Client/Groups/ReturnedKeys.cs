@@ -21,5 +21,8 @@ internal sealed class ReturnedKeys
 
     /// <summary>Returns whether the broker has revoked the message's lease.</summary>
     public bool Holds(GroupMessage message) =>
-        !offsets.IsEmpty && message.Key is { } key && offsets.TryGetValue(Murmur3.Hash(key), out long returned) && message.Offset > returned;
+        !offsets.IsEmpty
+        && message.Key is { } key
+        && offsets.TryGetValue(Murmur3.Hash(key), out long returned)
+        && message.Offset > returned;
 }

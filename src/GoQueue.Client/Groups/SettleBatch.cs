@@ -57,16 +57,25 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
     public List<LeasePart> PartsInOrder()
     {
         List<LeasePart> inOrder = [.. operation.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts()) : parts];
-        inOrder.Sort(static (one, other) =>
-        {
-            int byTopic = string.CompareOrdinal(one.Run.TopicId, other.Run.TopicId);
-            int byPartition = byTopic != 0 ? byTopic : one.Run.Partition.Name.Partition.CompareTo(other.Run.Partition.Name.Partition);
-            return byPartition != 0 ? byPartition : one.First.CompareTo(other.First);
-        });
+        inOrder.Sort(
+            static (one, other) =>
+            {
+                int byTopic = string.CompareOrdinal(one.Run.TopicId, other.Run.TopicId);
+                int byPartition = byTopic != 0 ? byTopic : one.Run.Partition.Name.Partition.CompareTo(other.Run.Partition.Name.Partition);
+                return byPartition != 0 ? byPartition : one.First.CompareTo(other.First);
+            }
+        );
         List<LeasePart> joined = new(inOrder.Count);
         foreach (LeasePart part in inOrder)
         {
-            if (joined.Count > 0 && joined[^1] is { } last && last.Run == part.Run && last.First + last.Count == part.First && last.MayBeSettled == part.MayBeSettled && !part.IsAlone)
+            if (
+                joined.Count > 0
+                && joined[^1] is { } last
+                && last.Run == part.Run
+                && last.First + last.Count == part.First
+                && last.MayBeSettled == part.MayBeSettled
+                && !part.IsAlone
+            )
             {
                 joined[^1] = last with { Count = last.Count + part.Count };
             }
@@ -88,5 +97,6 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
         completed.SetResult();
     }
 
-    private static bool Holds(in LeasePart part, LeaseRun run, long offset) => part.Run == run && offset >= part.First && offset < part.First + part.Count;
+    private static bool Holds(in LeasePart part, LeaseRun run, long offset) =>
+        part.Run == run && offset >= part.First && offset < part.First + part.Count;
 }

@@ -63,7 +63,10 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     {
         while (Take() is { } batch)
         {
-            if (await TryAsync(batch, context.Caller.Nodes.MayTry(leader) ? leader : context.Caller.Nodes.Any).ConfigureAwait(false) is { } rest)
+            if (
+                await TryAsync(batch, context.Caller.Nodes.MayTry(leader) ? leader : context.Caller.Nodes.Any).ConfigureAwait(false) is
+                { } rest
+            )
             {
                 _ = RetryAsync(rest);
             }
@@ -91,7 +94,8 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
         long until = context.Clock.Ticks + RetryTimeout.Ticks;
         for (int failures = 1; rest is not null; failures++)
         {
-            await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, context.Closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, context.Closing)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rest = await TryAsync(rest, context.Caller.Nodes.Any, isLast: context.Clock.Ticks > until).ConfigureAwait(false);
         }
     }
@@ -105,7 +109,9 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             long sentAt = context.Clock.Ticks;
             try
             {
-                IList<SettleResult> results = await SettleRequest.SendAsync(context.ChannelTo(address), context.Options.Group, batch.Operation, some, AttemptTimeout, context.Closing).ConfigureAwait(false);
+                IList<SettleResult> results = await SettleRequest
+                    .SendAsync(context.ChannelTo(address), context.Options.Group, batch.Operation, some, AttemptTimeout, context.Closing)
+                    .ConfigureAwait(false);
                 context.Caller.Nodes.Responded(address);
                 for (int i = 0; i < some.Length; i++)
                 {
@@ -162,7 +168,12 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             return; // an unknown receipt after an unknown outcome: it was settled by the first try
         }
 
-        if (part.Count > 1 && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired && batch.Operation.Settlement != Settlement.Renew && again is not null)
+        if (
+            part.Count > 1
+            && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired
+            && batch.Operation.Settlement != Settlement.Renew
+            && again is not null
+        )
         {
             // One message may have caused the whole range to fail, so retry each separately.
             for (int i = 0; i < part.Count; i++)
@@ -175,7 +186,13 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
 
         if (failure.IsRetriable && again is not null && !context.Closing.IsCancellationRequested)
         {
-            bool mayHold = failure.Code is ErrorCode.Timeout or ErrorCode.Unreachable or ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend && !GrpcChannel.NeverConnected(failure);
+            bool mayHold =
+                failure.Code
+                    is ErrorCode.Timeout
+                        or ErrorCode.Unreachable
+                        or ErrorCode.OutcomeUnknown
+                        or ErrorCode.NotEnoughReplicasAfterAppend
+                && !GrpcChannel.NeverConnected(failure);
             again.Add(part with { MayBeSettled = part.MayBeSettled || mayHold });
             return;
         }

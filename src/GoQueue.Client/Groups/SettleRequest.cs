@@ -1,8 +1,8 @@
+using Google.Protobuf;
+using Google.Protobuf.Collections;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
-using Google.Protobuf.Collections;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Groups;
@@ -13,11 +13,24 @@ internal static class SettleRequest
     /// <param name="parts">The ranges, sorted by partition and offset. The results have the same order.</param>
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public static async Task<IList<SettleResult>> SendAsync(
-        GrpcChannel channel, string group, SettlementOperation operation, LeasePart[] parts, TimeSpan longest, CancellationToken cancellationToken)
+        GrpcChannel channel,
+        string group,
+        SettlementOperation operation,
+        LeasePart[] parts,
+        TimeSpan longest,
+        CancellationToken cancellationToken
+    )
     {
         (string method, IMessage request) = Of(group, operation, Leases(parts));
-        RepeatedField<SettleResult> results = await channel.CallAsync(
-            "/goqueue.v1.Groups/" + method, request, static response => GroupsAckResponse.Parser.ParseFrom(response.Span).Results, longest, cancellationToken).ConfigureAwait(false);
+        RepeatedField<SettleResult> results = await channel
+            .CallAsync(
+                "/goqueue.v1.Groups/" + method,
+                request,
+                static response => GroupsAckResponse.Parser.ParseFrom(response.Span).Results,
+                longest,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return results.Count == parts.Length
             ? results
             : throw new GoQueueException(ErrorCode.Internal, $"the server returned {results.Count} results for {parts.Length} leases");
@@ -56,7 +69,15 @@ internal static class SettleRequest
 
                 return ("Reject", reject);
             case Settlement.GiveBack or Settlement.Extend or Settlement.Renew:
-                return ("SetVisibility", new GroupsSetVisibilityRequest { Group = group, VisibilityMs = operation.Millis ?? 0, Leases = { leases } });
+                return (
+                    "SetVisibility",
+                    new GroupsSetVisibilityRequest
+                    {
+                        Group = group,
+                        VisibilityMs = operation.Millis ?? 0,
+                        Leases = { leases },
+                    }
+                );
             default:
                 throw new InvariantViolationException($"settlement {operation.Settlement} has no call");
         }

@@ -28,13 +28,16 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 
     public static SettlementOperation GiveBack => new(Settlement.GiveBack, 0);
 
-    public static SettlementOperation Nack(TimeSpan? delay, string? reason) => new(Settlement.Nack, (long?)delay?.TotalMilliseconds, Short(reason));
+    public static SettlementOperation Nack(TimeSpan? delay, string? reason) =>
+        new(Settlement.Nack, (long?)delay?.TotalMilliseconds, Short(reason));
 
-    public static SettlementOperation Nack(DateTimeOffset deliverAt, string? reason) => new(Settlement.Nack, null, Short(reason), deliverAt.ToUnixTimeMilliseconds());
+    public static SettlementOperation Nack(DateTimeOffset deliverAt, string? reason) =>
+        new(Settlement.Nack, null, Short(reason), deliverAt.ToUnixTimeMilliseconds());
 
     public static SettlementOperation Reject(string? reason) => new(Settlement.Reject, null, Short(reason));
 
-    public static SettlementOperation Extend(TimeSpan visibility) => new(Settlement.Extend, (long)Math.Ceiling(visibility.TotalMilliseconds));
+    public static SettlementOperation Extend(TimeSpan visibility) =>
+        new(Settlement.Extend, (long)Math.Ceiling(visibility.TotalMilliseconds));
 
     public static SettlementOperation Renew(TimeSpan visibility) => new(Settlement.Renew, (long)Math.Ceiling(visibility.TotalMilliseconds));
 

@@ -34,8 +34,16 @@ public sealed class GoQueueMessages
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<Message?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default)
     {
-        FetchRequest request = new() { Topic = topic, Partition = partition, Offset = offset, MaxMessages = 1 };
-        FetchResponse response = await caller.CallAsync("Fetch", request, FetchResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        FetchRequest request = new()
+        {
+            Topic = topic,
+            Partition = partition,
+            Offset = offset,
+            MaxMessages = 1,
+        };
+        FetchResponse response = await caller
+            .CallAsync("Fetch", request, FetchResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
         return response.Messages.FirstOrDefault(message => message.Offset == offset);
     }
 }

@@ -39,7 +39,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
     {
         this.context = context;
         loops = [.. Enumerable.Range(0, context.Options.Connections).Select(_ => new PublishLoop(context, OnBufferFreed))];
-        TimeSpan interval = TimeSpan.FromTicks(Math.Clamp(context.Options.MaxBlock.Ticks / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond));
+        TimeSpan interval = TimeSpan.FromTicks(
+            Math.Clamp(context.Options.MaxBlock.Ticks / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond)
+        );
         expiry = context.Clock.Time.CreateTimer(static producer => ((GoQueueProducer)producer!).ExpireWaiting(), this, interval, interval);
     }
 
@@ -111,7 +113,10 @@ public sealed class GoQueueProducer : IAsyncDisposable
     /// <param name="cancellationToken">See <see cref="SendAsync"/>.</param>
     /// <exception cref="GoQueueException">The first failure. Other messages may have been stored.</exception>
     public async Task<IReadOnlyList<DeliveryReport>> SendBatchAsync(
-        string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default)
+        string topic,
+        IReadOnlyList<ProducerMessage> messages,
+        CancellationToken cancellationToken = default
+    )
     {
         Task<DeliveryReport>[] pending = new Task<DeliveryReport>[messages.Count];
         for (int i = 0, awaited = 0; i < pending.Length; i++)
@@ -240,7 +245,9 @@ public sealed class GoQueueProducer : IAsyncDisposable
 
         foreach (TopicRoute route in routes.Values)
         {
-            await route.CloseAsync(new GoQueueException(ErrorCode.Timeout, "the producer was disposed before the message was sent")).ConfigureAwait(false);
+            await route
+                .CloseAsync(new GoQueueException(ErrorCode.Timeout, "the producer was disposed before the message was sent"))
+                .ConfigureAwait(false);
         }
 
         context.Builders.Dispose();
@@ -250,7 +257,8 @@ public sealed class GoQueueProducer : IAsyncDisposable
     internal void Enter(ProducerTransaction transaction) => context.Transaction = transaction;
 
     /// <summary>Fails the transaction's pending messages.</summary>
-    internal Task LeaveTransactionAsync(GoQueueException because) => Task.WhenAll(loops.Select(loop => loop.LeaveTransactionAsync(because)));
+    internal Task LeaveTransactionAsync(GoQueueException because) =>
+        Task.WhenAll(loops.Select(loop => loop.LeaveTransactionAsync(because)));
 
     /// <summary>
     /// Enqueues messages while holding batches open, so that the first are not sent alone. Stops if the buffer is full or metadata is
@@ -307,7 +315,10 @@ public sealed class GoQueueProducer : IAsyncDisposable
         {
             if (routes.Count >= MaxTopics)
             {
-                throw new GoQueueException(ErrorCode.Overloaded, $"this producer has reached its limit of {MaxTopics} topics; use another producer for '{topic}'");
+                throw new GoQueueException(
+                    ErrorCode.Overloaded,
+                    $"this producer has reached its limit of {MaxTopics} topics; use another producer for '{topic}'"
+                );
             }
 
             route = routes.GetOrAdd(topic, name => new TopicRoute(name, context, NextLoop));
@@ -319,17 +330,30 @@ public sealed class GoQueueProducer : IAsyncDisposable
 
     private PublishLoop NextLoop() => loops[(int)((uint)Interlocked.Increment(ref nextLoop) % (uint)loops.Length)];
 
-    private Task Wait(TopicRoute route, in ProducerMessage message, long tag, DeliverySource? source, long size, CancellationToken cancellationToken)
+    private Task Wait(
+        TopicRoute route,
+        in ProducerMessage message,
+        long tag,
+        DeliverySource? source,
+        long size,
+        CancellationToken cancellationToken
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (size > context.Memory.Limit)
         {
-            throw new GoQueueException(ErrorCode.MessageTooLarge, $"the message ({size} bytes) is larger than the producer's buffer ({context.Memory.Limit} bytes)");
+            throw new GoQueueException(
+                ErrorCode.MessageTooLarge,
+                $"the message ({size} bytes) is larger than the producer's buffer ({context.Memory.Limit} bytes)"
+            );
         }
 
         if (context.WaitingSends >= context.Options.MaxWaitingSends)
         {
-            throw new GoQueueException(ErrorCode.Overloaded, $"{context.Options.MaxWaitingSends} sends are already waiting; await earlier ones before sending more");
+            throw new GoQueueException(
+                ErrorCode.Overloaded,
+                $"{context.Options.MaxWaitingSends} sends are already waiting; await earlier ones before sending more"
+            );
         }
 
         WaitingSend send = new(message, tag, source, size, context.Clock.Ticks + context.Options.MaxBlock.Ticks);
@@ -363,7 +387,11 @@ public sealed class GoQueueProducer : IAsyncDisposable
 
     private static long SizeOf(in ProducerMessage message)
     {
-        long size = OverheadBytes + (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0) + (message.MessageId is { } id ? RecordId.HeaderName.Length + (3L * id.Length) : 0)
+        long size =
+            OverheadBytes
+            + (message.Key?.Length ?? 0)
+            + (message.Value?.Length ?? 0)
+            + (message.MessageId is { } id ? RecordId.HeaderName.Length + (3L * id.Length) : 0)
             + (message.FairnessKey is { } owner ? 8 + FairnessKey.HeaderName.Length + (3L * owner.Length) : 0);
         if (!message.Headers.IsEmpty)
         {

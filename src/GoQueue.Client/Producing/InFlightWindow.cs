@@ -65,9 +65,10 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     /// longer recognize its retry.
     /// </summary>
     public bool CanSendNew =>
-        !IsRecovering && !NeedsIdentity && batches.Count < CurrentLimit && (batches.Count == 0
-            ? !needsNextEpoch || identity.HasNextEpoch
-            : !needsNextEpoch && !batches[0].IsOvertaken);
+        !IsRecovering
+        && !NeedsIdentity
+        && batches.Count < CurrentLimit
+        && (batches.Count == 0 ? !needsNextEpoch || identity.HasNextEpoch : !needsNextEpoch && !batches[0].IsOvertaken);
 
     private int CurrentLimit => isIdempotent && !isConfirmed ? 1 : limit;
 
@@ -142,7 +143,8 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
             return Accept(batch);
         }
 
-        bool concernsIdentity = isIdempotent && code is ErrorCode.OutOfOrderSequence or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducer;
+        bool concernsIdentity =
+            isIdempotent && code is ErrorCode.OutOfOrderSequence or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducer;
         if (concernsIdentity)
         {
             return RefuseIdentity(batch, code);
@@ -150,7 +152,9 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
 
         if (!ErrorCodes.IsRetriable(code) && code is not (ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
         {
-            return code != ErrorCode.PreconditionFailed ? RefuseAttempt(batch) : isJoined && batches[0] == batch ? Displace() : Refuse(batch);
+            return code != ErrorCode.PreconditionFailed ? RefuseAttempt(batch)
+                : isJoined && batches[0] == batch ? Displace()
+                : Refuse(batch);
         }
 
         batch.MayBeStored |= ErrorCodes.IsOutcomeUnknown(code);

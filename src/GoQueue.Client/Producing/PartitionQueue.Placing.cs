@@ -4,7 +4,10 @@ namespace GoQueue.Client.Producing;
 internal sealed partial class PartitionQueue
 {
     /// <summary>Signals that the partition was chosen with an outdated partition count, so the message must be routed again.</summary>
-    public static readonly GoQueueException Outdated = new(Core.ErrorCode.PreconditionFailed, "partitions were added to the topic during the send");
+    public static readonly GoQueueException Outdated = new(
+        Core.ErrorCode.PreconditionFailed,
+        "partitions were added to the topic during the send"
+    );
 
     private int knownPartitions; // guarded by gate
     private int unended;

@@ -80,9 +80,17 @@ internal sealed partial class PartitionQueue
     /// </summary>
     /// <returns>Null when accepted.</returns>
     /// <param name="partitions">The partition count that was used to route the message.</param>
-    public GoQueueException? TryAppend(in ProducerMessage message, int partitions, int maxMessageBytes, long tag, DeliverySource? source, long reserved)
+    public GoQueueException? TryAppend(
+        in ProducerMessage message,
+        int partitions,
+        int maxMessageBytes,
+        long tag,
+        DeliverySource? source,
+        long reserved
+    )
     {
-        int largest = context.Options.Compression == CompressionCodec.None ? maxMessageBytes : Math.Max(maxMessageBytes, MaxUncompressedBytes);
+        int largest =
+            context.Options.Compression == CompressionCodec.None ? maxMessageBytes : Math.Max(maxMessageBytes, MaxUncompressedBytes);
         int usual = Math.Min(context.Options.BatchBytes, largest);
         // fits the topic even if compression gains nothing
         int grown = Math.Max(usual, Math.Min(context.Options.MaxBatchBytes, maxMessageBytes));
@@ -116,7 +124,8 @@ internal sealed partial class PartitionQueue
                 fresh.Discard();
                 return new GoQueueException(
                     ErrorCode.MessageTooLarge,
-                    $"the message exceeds the maximum batch size of {largest} bytes for topic '{Topic}' (key {message.Key?.Length ?? 0} bytes, value {message.Value?.Length ?? 0} bytes)");
+                    $"the message exceeds the maximum batch size of {largest} bytes for topic '{Topic}' (key {message.Key?.Length ?? 0} bytes, value {message.Value?.Length ?? 0} bytes)"
+                );
             }
 
             draft = fresh;

@@ -46,7 +46,16 @@ internal sealed partial class ProducerBatch
         foreach (Record record in reader)
         {
             long reserved = at == 0 ? reservedBytes : 0; // the first message carries the whole reservation
-            place(new MisplacedMessage(record, pinned?.BinarySearch(at) >= 0, areIdsJudged, tags.Length > at ? tags[at] : 0, waiting[at], reserved));
+            place(
+                new MisplacedMessage(
+                    record,
+                    pinned?.BinarySearch(at) >= 0,
+                    areIdsJudged,
+                    tags.Length > at ? tags[at] : 0,
+                    waiting[at],
+                    reserved
+                )
+            );
             at++;
         }
 
@@ -60,7 +69,14 @@ internal sealed partial class ProducerBatch
 /// <param name="record">Valid as long as the batch.</param>
 /// <param name="isPinned">Whether the sender chose the partition explicitly, so that the message stays there.</param>
 /// <param name="hasJudgedId">Whether the message's ID, if any, is subject to deduplication.</param>
-internal readonly ref struct MisplacedMessage(Record record, bool isPinned, bool hasJudgedId, long tag, DeliverySource? source, long reserved)
+internal readonly ref struct MisplacedMessage(
+    Record record,
+    bool isPinned,
+    bool hasJudgedId,
+    long tag,
+    DeliverySource? source,
+    long reserved
+)
 {
     public Record Record { get; } = record;
 

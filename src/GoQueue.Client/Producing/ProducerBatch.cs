@@ -11,7 +11,13 @@ namespace GoQueue.Client.Producing;
 /// A batch of outgoing messages. While open (a draft), it is filled under its partition's lock. Once closed, it is owned by the publish
 /// loop, which builds, sends, retries and settles it.
 /// </summary>
-internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLane lane, int knownPartitions, long createdAt, ProducerContext context)
+internal sealed partial class ProducerBatch(
+    PartitionQueue partition,
+    PriorityLane lane,
+    int knownPartitions,
+    long createdAt,
+    ProducerContext context
+)
 {
     /// <summary>Approximate memory of a batch besides its messages: this object, the header and the tags.</summary>
     private const int OverheadBytes = 1024;
@@ -79,13 +85,21 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
     /// <summary>The built batch.</summary>
     public ReadOnlySpan<byte> Bytes => bytes!.Span;
 
-    public bool TryAppend(in ProducerMessage message, UnixMillis timestamp, int maxBatchBytes, long tag, DeliverySource? source, long reserved)
+    public bool TryAppend(
+        in ProducerMessage message,
+        UnixMillis timestamp,
+        int maxBatchBytes,
+        long tag,
+        DeliverySource? source,
+        long reserved
+    )
     {
         ReadOnlyMemory<byte>? key = message.Key;
         ReadOnlyMemory<byte>? value = message.Value;
         Span<byte> id = stackalloc byte[RecordId.MaxBytes];
         id = id[..(message.MessageId is { } text ? Encoding.UTF8.GetBytes(text, id) : 0)]; // checked when the partition was chosen
-        if (!builder!.TryAppend(
+        if (
+            !builder!.TryAppend(
                 timestamp,
                 key.GetValueOrDefault().Span,
                 !key.HasValue,
@@ -93,7 +107,9 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
                 !value.HasValue,
                 message.AllHeaders.Span,
                 maxBatchBytes,
-                id))
+                id
+            )
+        )
         {
             return false;
         }
@@ -149,7 +165,7 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         DateTimeOffset timestamp = timestampMillis > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(timestampMillis) : default;
         InvokeCallback(error, baseOffset, timestamp, replicas, flushed);
         MessageMetrics.Sent(partition.Topic, Count, TimeSpan.FromTicks(context.Clock.Ticks - createdAt), error);
-        for (DeliverySource? source = sources; source is not null;)
+        for (DeliverySource? source = sources; source is not null; )
         {
             DeliverySource? next = source.Next; // once completed it may be in use again
             if (error is null)
@@ -208,7 +224,10 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
         {
             if (duplicate.Index == index)
             {
-                return new DeliveryReport(partition.Topic, partition.Index, duplicate.Offset, duplicate.Timestamp, replicas, flushed) { IsDuplicate = true };
+                return new DeliveryReport(partition.Topic, partition.Index, duplicate.Offset, duplicate.Timestamp, replicas, flushed)
+                {
+                    IsDuplicate = true,
+                };
             }
         }
 
@@ -224,21 +243,23 @@ internal sealed partial class ProducerBatch(PartitionQueue partition, PriorityLa
 
         try
         {
-            callback(new BatchDelivery
-            {
-                Topic = partition.Topic,
-                Partition = partition.Index,
-                Priority = lane,
-                Count = Count,
-                Bytes = bytes?.Length ?? 0,
-                BaseOffset = baseOffset,
-                Timestamp = timestamp,
-                Replicas = replicas,
-                Flushed = flushed,
-                Tags = tags.AsSpan(0, Count),
-                Duplicates = Duplicates,
-                Error = error,
-            });
+            callback(
+                new BatchDelivery
+                {
+                    Topic = partition.Topic,
+                    Partition = partition.Index,
+                    Priority = lane,
+                    Count = Count,
+                    Bytes = bytes?.Length ?? 0,
+                    BaseOffset = baseOffset,
+                    Timestamp = timestamp,
+                    Replicas = replicas,
+                    Flushed = flushed,
+                    Tags = tags.AsSpan(0, Count),
+                    Duplicates = Duplicates,
+                    Error = error,
+                }
+            );
         }
         catch (Exception)
         {

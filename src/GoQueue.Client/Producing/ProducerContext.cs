@@ -5,7 +5,12 @@ namespace GoQueue.Client.Producing;
 
 /// <summary>What the parts of one producer share.</summary>
 internal sealed class ProducerContext(
-    GoQueueClientOptions client, ProducerOptions options, GoQueueAdmin admin, TopicCatalog catalog, ClusterNodes nodes)
+    GoQueueClientOptions client,
+    ProducerOptions options,
+    GoQueueAdmin admin,
+    TopicCatalog catalog,
+    ClusterNodes nodes
+)
 {
     private int waitingSends;
     private int draftHolds;

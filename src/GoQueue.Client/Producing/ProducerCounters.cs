@@ -32,12 +32,14 @@ internal sealed class ProducerCounters
         Interlocked.Add(ref isDelivered ? ref delivered : ref failed, messages);
     }
 
-    public ProducerStatistics Snapshot(long bufferedBytes, int waitingSends) => new(
-        Volatile.Read(ref delivered),
-        Volatile.Read(ref failed),
-        Volatile.Read(ref batches),
-        Volatile.Read(ref bytesSent),
-        Volatile.Read(ref resends),
-        bufferedBytes,
-        waitingSends);
+    public ProducerStatistics Snapshot(long bufferedBytes, int waitingSends) =>
+        new(
+            Volatile.Read(ref delivered),
+            Volatile.Read(ref failed),
+            Volatile.Read(ref batches),
+            Volatile.Read(ref bytesSent),
+            Volatile.Read(ref resends),
+            bufferedBytes,
+            waitingSends
+        );
 }

@@ -54,9 +54,14 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// <param name="key">The key, or null for none.</param>
     /// <param name="value">The value, or null for none.</param>
     public static ProducerMessage OfBytes(byte[]? key, byte[]? value) =>
-        new(key is null ? default(ReadOnlyMemory<byte>?) : key.AsMemory(), value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory());
+        new(
+            key is null ? default(ReadOnlyMemory<byte>?) : key.AsMemory(),
+            value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory()
+        );
 
     /// <summary>The headers to be stored.</summary>
     internal ReadOnlyMemory<RecordHeader> AllHeaders =>
-        FairnessKey is { Length: > 0 } key ? (RecordHeader[])[.. Headers.Span, RecordHeader.OfText(Core.Records.FairnessKey.HeaderName, key)] : Headers;
+        FairnessKey is { Length: > 0 } key
+            ? (RecordHeader[])[.. Headers.Span, RecordHeader.OfText(Core.Records.FairnessKey.HeaderName, key)]
+            : Headers;
 }

@@ -110,7 +110,10 @@ public sealed record ProducerOptions
         errors.UnlessBetween(BatchMessages, 1, 1_000_000, nameof(BatchMessages));
         errors.UnlessBetween(BatchBytes, 1 << 10, 64 << 20, nameof(BatchBytes));
         errors.UnlessBetween(MaxBatchBytes, 1 << 10, 64 << 20, nameof(MaxBatchBytes));
-        errors.Unless(Linger >= TimeSpan.Zero && Linger <= TimeSpan.FromMinutes(1), $"{nameof(Linger)} is {Linger}; it must be between zero and a minute");
+        errors.Unless(
+            Linger >= TimeSpan.Zero && Linger <= TimeSpan.FromMinutes(1),
+            $"{nameof(Linger)} is {Linger}; it must be between zero and a minute"
+        );
         errors.UnlessBetween(BufferBytes, 64 << 10, 16L << 30, nameof(BufferBytes));
         errors.UnlessDuration(MaxBlock, nameof(MaxBlock));
         errors.UnlessBetween(MaxWaitingSends, 1, 10_000_000, nameof(MaxWaitingSends));

@@ -9,4 +9,11 @@ namespace GoQueue.Client;
 /// <param name="BufferedBytes">Bytes of messages that are accepted but not yet completed.</param>
 /// <param name="WaitingSends">Calls that are waiting for buffer space or topic metadata.</param>
 public sealed record ProducerStatistics(
-    long Delivered, long Failed, long Batches, long BytesSent, long Resends, long BufferedBytes, int WaitingSends);
+    long Delivered,
+    long Failed,
+    long Batches,
+    long BytesSent,
+    long Resends,
+    long BufferedBytes,
+    int WaitingSends
+);

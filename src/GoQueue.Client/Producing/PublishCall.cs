@@ -31,7 +31,12 @@ internal sealed class PublishCall : IAsyncDisposable
         this.channel = channel;
         this.signal = signal;
         credential = channel.CurrentCredential();
-        call = channel.NewDuplexCall("PublishStream", MaxResponseBytes, message => responses.Enqueue(PublishResponseFrame.Parse(message.Span)), signal.Set);
+        call = channel.NewDuplexCall(
+            "PublishStream",
+            MaxResponseBytes,
+            message => responses.Enqueue(PublishResponseFrame.Parse(message.Span)),
+            signal.Set
+        );
         running = RunAsync();
     }
 
@@ -101,9 +106,11 @@ internal sealed class PublishCall : IAsyncDisposable
         {
             using HttpResponseMessage response = await call.RunAsync(stopping.Token).ConfigureAwait(false);
             Error end = GrpcChannel.EndOf(response);
-            End(end.Code == ErrorCode.None
-                ? new GoQueueException(ErrorCode.Unreachable, "the server ended the publish stream")
-                : new GoQueueException(end.Code, end.Detail));
+            End(
+                end.Code == ErrorCode.None
+                    ? new GoQueueException(ErrorCode.Unreachable, "the server ended the publish stream")
+                    : new GoQueueException(end.Code, end.Detail)
+            );
         }
         catch (Exception problem)
         {

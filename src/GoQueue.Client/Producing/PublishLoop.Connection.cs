@@ -19,16 +19,17 @@ internal sealed partial class PublishLoop
     private bool LacksIdentity => context.Options.IsIdempotent && context.Transaction is null && identity.IsNone && !isAskingIdentity;
 
     /// <summary>Handles a change of the partition's leader or of its address. Thread-safe.</summary>
-    public void LeaderChanged(PartitionQueue partition) => Post(() =>
-    {
-        if (partition.Link is not null)
+    public void LeaderChanged(PartitionQueue partition) =>
+        Post(() =>
         {
-            LinkOf(partition);
-            partition.RetryAt = 0; // the backoff does not apply to the new leader
-            partition.Window.LeaderChanged();
-            Schedule(partition);
-        }
-    });
+            if (partition.Link is not null)
+            {
+                LinkOf(partition);
+                partition.RetryAt = 0; // the backoff does not apply to the new leader
+                partition.Window.LeaderChanged();
+                Schedule(partition);
+            }
+        });
 
     /// <summary>
     /// Returns the link to the partition's leader; without a known leader, the previous link or any node. Batches outstanding at a former
@@ -44,7 +45,11 @@ internal sealed partial class PublishLoop
                 return present;
             }
 
-            AbandonOutstanding(partition, present, new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} is no longer the partition leader"));
+            AbandonOutstanding(
+                partition,
+                present,
+                new GoQueueException(ErrorCode.NotLeader, $"{present.Address.Authority} is no longer the partition leader")
+            );
             if (present.Unblock(partition))
             {
                 ready.Enqueue(partition); // else it would wait until the old leader can be reached
@@ -168,7 +173,13 @@ internal sealed partial class PublishLoop
             {
                 ProducerBatch batch = window.Batches[0];
                 window.Abandon(batch);
-                Fail(batch, new GoQueueException(ErrorCode.OutcomeUnknown, $"the connection failed while {batch.Count} messages to topic '{partition.Topic}' were in flight: {because.Detail}"));
+                Fail(
+                    batch,
+                    new GoQueueException(
+                        ErrorCode.OutcomeUnknown,
+                        $"the connection failed while {batch.Count} messages to topic '{partition.Topic}' were in flight: {because.Detail}"
+                    )
+                );
             }
         }
 
@@ -195,7 +206,9 @@ internal sealed partial class PublishLoop
         }
         catch (Exception problem)
         {
-            GoQueueException failure = problem as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"requesting a producer id failed: {problem.Message}", problem);
+            GoQueueException failure =
+                problem as GoQueueException
+                ?? new GoQueueException(ErrorCode.Internal, $"requesting a producer id failed: {problem.Message}", problem);
             Post(() =>
             {
                 isAskingIdentity = false;

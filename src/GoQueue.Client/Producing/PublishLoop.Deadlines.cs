@@ -16,7 +16,11 @@ internal sealed partial class PublishLoop
     private void CloseLingering(long now)
     {
         long linger = context.Options.Linger.Ticks;
-        while (lingering.TryPeek(out ProducerBatch? draft) && (draft.IsClosed || now >= draft.CreatedAt + linger) && lingering.TryDequeue(out _))
+        while (
+            lingering.TryPeek(out ProducerBatch? draft)
+            && (draft.IsClosed || now >= draft.CreatedAt + linger)
+            && lingering.TryDequeue(out _)
+        )
         {
             partitions.Add(draft.Partition);
             draft.Partition.LingerEnded(draft);
@@ -78,8 +82,12 @@ internal sealed partial class PublishLoop
 
             if (batch.IsOutstanding && now - batch.SentAt >= context.Client.RequestTimeout.Ticks)
             {
-                partition.Link!.Call?.Break(new GoQueueException(
-                    ErrorCode.Timeout, $"a batch to partition {batch.Partition.Index} of topic '{batch.Partition.Topic}' got no response within {context.Client.RequestTimeout.TotalSeconds} s"));
+                partition.Link!.Call?.Break(
+                    new GoQueueException(
+                        ErrorCode.Timeout,
+                        $"a batch to partition {batch.Partition.Index} of topic '{batch.Partition.Topic}' got no response within {context.Client.RequestTimeout.TotalSeconds} s"
+                    )
+                );
                 return;
             }
         }
@@ -88,19 +96,26 @@ internal sealed partial class PublishLoop
     private GoQueueException TooLate(ProducerBatch batch)
     {
         PartitionQueue partition = batch.Partition;
-        string outcome = batch.IsOutstanding || batch.MayBeStored
-            ? $"they were sent {batch.Attempts} times and may have been stored"
-            : "they were not stored";
-        string problem = partition.LastProblem.Code != ErrorCode.None ? $"; the last response was {partition.LastProblem}"
+        string outcome =
+            batch.IsOutstanding || batch.MayBeStored
+                ? $"they were sent {batch.Attempts} times and may have been stored"
+                : "they were not stored";
+        string problem =
+            partition.LastProblem.Code != ErrorCode.None ? $"; the last response was {partition.LastProblem}"
             : lastFailure is not null ? $"; the last error was {ErrorCodes.Name(lastFailure.Code)}: {lastFailure.Detail}"
             : "";
         return new GoQueueException(
             ErrorCode.Timeout,
-            $"{batch.Count} messages to partition {partition.Index} of topic '{partition.Topic}' were not acknowledged within {context.Options.DeliveryTimeout.TotalSeconds} s; {outcome}{problem}");
+            $"{batch.Count} messages to partition {partition.Index} of topic '{partition.Topic}' were not acknowledged within {context.Options.DeliveryTimeout.TotalSeconds} s; {outcome}{problem}"
+        );
     }
 
-    private long CheckInterval => Math.Clamp(
-        Math.Min(context.Options.DeliveryTimeout.Ticks, context.Client.RequestTimeout.Ticks) / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond);
+    private long CheckInterval =>
+        Math.Clamp(
+            Math.Min(context.Options.DeliveryTimeout.Ticks, context.Client.RequestTimeout.Ticks) / 20,
+            TimeSpan.TicksPerMillisecond * 10,
+            TimeSpan.TicksPerSecond
+        );
 
     /// <summary>Arms the timer for the next deadline. Returns false if work is already due.</summary>
     private bool ArmTimer(long now)
@@ -138,7 +153,12 @@ internal sealed partial class PublishLoop
         }
 
         // Round up: timers truncate to whole milliseconds, so a shorter delay would cause a busy loop.
-        timer.Change(due == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Ceiling(TimeSpan.FromTicks(due - now).TotalMilliseconds)), Timeout.InfiniteTimeSpan);
+        timer.Change(
+            due == long.MaxValue
+                ? Timeout.InfiniteTimeSpan
+                : TimeSpan.FromMilliseconds(Math.Ceiling(TimeSpan.FromTicks(due - now).TotalMilliseconds)),
+            Timeout.InfiniteTimeSpan
+        );
         return true;
     }
 }

@@ -21,7 +21,12 @@ internal sealed partial class PublishLoop
             link.ConnectFailures = 0;
             if (!link.Outstanding.Remove(response.Correlation, out ProducerBatch? batch))
             {
-                call.Break(new GoQueueException(ErrorCode.Internal, $"the server responded to correlation id {response.Correlation}, which is not in flight"));
+                call.Break(
+                    new GoQueueException(
+                        ErrorCode.Internal,
+                        $"the server responded to correlation id {response.Correlation}, which is not in flight"
+                    )
+                );
             }
             else if (batch is not null)
             {
@@ -40,11 +45,13 @@ internal sealed partial class PublishLoop
             case BatchDisposition.Delivered:
                 partition.LastDeliveryAt = now;
                 partition.LastProblem = default;
-                long baseOffset = response.Error.Code == ErrorCode.None && context.Options.Acks != ProducerAcks.None ? response.BaseOffset : -1;
+                long baseOffset =
+                    response.Error.Code == ErrorCode.None && context.Options.Acks != ProducerAcks.None ? response.BaseOffset : -1;
                 batch.Duplicates = response.Duplicates;
                 Settle(batch, null, baseOffset, response.TimestampMillis, response.Replicas, response.Flushed);
                 break;
-            case BatchDisposition.Failed when response.Error.Code == ErrorCode.PreconditionFailed && (context.Transaction is null || !window.HasGap):
+            case BatchDisposition.Failed
+                when response.Error.Code == ErrorCode.PreconditionFailed && (context.Transaction is null || !window.HasGap):
                 Interlocked.Decrement(ref unsettled);
                 partition.Route.Reroute(batch); // its keys have moved to other partitions
                 settledSomething = true;
@@ -60,7 +67,10 @@ internal sealed partial class PublishLoop
 
         if (context.Transaction is not null && window.HasGap)
         {
-            brokenBy ??= new GoQueueException(ErrorCode.OutOfOrderSequence, $"a batch of the transaction is missing in partition {partition.Index} of topic '{partition.Topic}'");
+            brokenBy ??= new GoQueueException(
+                ErrorCode.OutOfOrderSequence,
+                $"a batch of the transaction is missing in partition {partition.Index} of topic '{partition.Topic}'"
+            );
         }
 
         if (window.IsRecovering)
@@ -78,18 +88,28 @@ internal sealed partial class PublishLoop
         string what = $"{batch.Count} messages to partition {partition.Index} of topic '{partition.Topic}' were rejected: {error.Detail}";
         if (error.Code == ErrorCode.DuplicateSequence)
         {
-            return new GoQueueException(ErrorCode.OutcomeUnknown, $"{what}. Later messages have since been stored, so it is unknown whether these were stored");
+            return new GoQueueException(
+                ErrorCode.OutcomeUnknown,
+                $"{what}. Later messages have since been stored, so it is unknown whether these were stored"
+            );
         }
 
         return error.Code == ErrorCode.OutOfOrderSequence
-            ? new GoQueueException(error.Code, $"{what}. They start at sequence {sequence} and all earlier messages were acknowledged, so the broker has lost acknowledged messages of this partition; these were not stored")
+            ? new GoQueueException(
+                error.Code,
+                $"{what}. They start at sequence {sequence} and all earlier messages were acknowledged, so the broker has lost acknowledged messages of this partition; these were not stored"
+            )
             : new GoQueueException(error.Code, batch.MayBeStored ? $"{what}. An earlier attempt may have been stored" : what);
     }
 
     private void Retried(PartitionQueue partition, in PublishResponseFrame response, long now)
     {
         ErrorCode code = response.Error.Code;
-        if (code == ErrorCode.NotLeader && response.Leader is { } leader && context.Catalog.ApplyLeaderHint(partition.Topic, partition.Index, leader))
+        if (
+            code == ErrorCode.NotLeader
+            && response.Leader is { } leader
+            && context.Catalog.ApplyLeaderHint(partition.Topic, partition.Index, leader)
+        )
         {
             partition.RetryAt = now; // retry immediately at the new leader
             return;
@@ -134,7 +154,10 @@ internal sealed partial class PublishLoop
             TopicLayout layout = await partition.Route.RefreshAsync().ConfigureAwait(false);
             if (!layout.Has(partition.Index))
             {
-                gone = new GoQueueException(ErrorCode.UnknownPartition, $"topic '{partition.Topic}' no longer has a partition {partition.Index}");
+                gone = new GoQueueException(
+                    ErrorCode.UnknownPartition,
+                    $"topic '{partition.Topic}' no longer has a partition {partition.Index}"
+                );
             }
         }
         catch (GoQueueException rejection) when (rejection.Code is ErrorCode.UnknownTopic or ErrorCode.PermissionDenied)

@@ -91,7 +91,10 @@ internal sealed partial class PublishLoop
             window.Join(transaction.Identity);
             if (window.HasGap)
             {
-                brokenBy ??= new GoQueueException(ErrorCode.OutOfOrderSequence, "part of the transaction was not stored; the transaction can only be aborted");
+                brokenBy ??= new GoQueueException(
+                    ErrorCode.OutOfOrderSequence,
+                    "part of the transaction was not stored; the transaction can only be aborted"
+                );
                 signal.Set();
                 return true;
             }

@@ -17,14 +17,15 @@ internal sealed partial class PublishLoop
     }
 
     /// <summary>Schedules the batches that were held open. Thread-safe.</summary>
-    public void SendDrafts() => Post(() =>
-    {
-        TakeNewPartitions();
-        foreach (PartitionQueue partition in partitions)
+    public void SendDrafts() =>
+        Post(() =>
         {
-            Schedule(partition);
-        }
-    });
+            TakeNewPartitions();
+            foreach (PartitionQueue partition in partitions)
+            {
+                Schedule(partition);
+            }
+        });
 
     private void EndBrokenTransaction()
     {

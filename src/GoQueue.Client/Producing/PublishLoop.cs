@@ -36,7 +36,12 @@ internal sealed partial class PublishLoop
         this.context = context;
         this.bufferFreed = roomFreed;
         clock = context.Clock;
-        timer = clock.Time.CreateTimer(static signal => ((AsyncSignal)signal!).Set(), signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer = clock.Time.CreateTimer(
+            static signal => ((AsyncSignal)signal!).Set(),
+            signal,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         running = Task.Run(RunAsync);
     }
 
@@ -72,16 +77,17 @@ internal sealed partial class PublishLoop
     }
 
     /// <summary>Sends all buffered batches and registers them with the flush request. Thread-safe.</summary>
-    public void Flush(FlushRequest request) => Post(() =>
-    {
-        TakeNewPartitions();
-        foreach (PartitionQueue partition in partitions)
+    public void Flush(FlushRequest request) =>
+        Post(() =>
         {
-            partition.Flush(request);
-        }
+            TakeNewPartitions();
+            foreach (PartitionQueue partition in partitions)
+            {
+                partition.Flush(request);
+            }
 
-        request.Done();
-    });
+            request.Done();
+        });
 
     /// <summary>Ends the loop; what is not settled by then fails.</summary>
     public async Task StopAsync()

@@ -85,14 +85,20 @@ internal sealed partial class TopicRoute
     /// <summary>Reroutes rejected messages once their new partitions are known. The caller holds <c>gate</c>.</summary>
     private void RerouteAll()
     {
-        while (destination is { } target && misplaced.TryPeek(out ProducerBatch? batch) && batch.KnownPartitions < target.Layout.Partitions.Length)
+        while (
+            destination is { } target
+            && misplaced.TryPeek(out ProducerBatch? batch)
+            && batch.KnownPartitions < target.Layout.Partitions.Length
+        )
         {
             misplaced.Dequeue();
             HashSet<PartitionQueue> takers = [];
             batch.Leave(
                 message =>
                 {
-                    PartitionQueue taker = target.Queues[message.IsPinned ? batch.Partition.Index : PartitionOf(target, message, batch.Partition.Index)];
+                    PartitionQueue taker = target.Queues[
+                        message.IsPinned ? batch.Partition.Index : PartitionOf(target, message, batch.Partition.Index)
+                    ];
                     taker.TakeOver(message, batch.Lane);
                     takers.Add(taker);
                 },
@@ -102,7 +108,8 @@ internal sealed partial class TopicRoute
                     {
                         taker.SendFor(batch.Flush);
                     }
-                });
+                }
+            );
         }
 
         if (misplaced.Count == 0 && placed is { } done)

@@ -103,8 +103,18 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         lock (gate)
         {
-            Expire(waiting, now, destination is null ? $"the metadata of topic '{topic}' did not arrive" : $"no space became available in the {context.Memory.Limit}-byte buffer");
-            Expire(holds.SelectMany(static hold => hold.Sends), now, $"partitions were added to topic '{topic}', and earlier messages of the moved keys did not complete");
+            Expire(
+                waiting,
+                now,
+                destination is null
+                    ? $"the metadata of topic '{topic}' did not arrive"
+                    : $"no space became available in the {context.Memory.Limit}-byte buffer"
+            );
+            Expire(
+                holds.SelectMany(static hold => hold.Sends),
+                now,
+                $"partitions were added to topic '{topic}', and earlier messages of the moved keys did not complete"
+            );
         }
 
         Pump();
@@ -194,7 +204,14 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
     private IEnumerable<WaitingSend> AllWaiting => holds.SelectMany(static hold => hold.Sends).Concat(waiting);
 
     /// <param name="left">The hold that is releasing this send and therefore does not block it.</param>
-    private bool TryAppend(Destination target, in ProducerMessage message, long tag, DeliverySource? source, long size, SplitHold? left = null)
+    private bool TryAppend(
+        Destination target,
+        in ProducerMessage message,
+        long tag,
+        DeliverySource? source,
+        long size,
+        SplitHold? left = null
+    )
     {
         PartitionQueue partition = Choose(target, message);
         if ((partition.Hold is { IsClosed: true } hold && hold != left) || !context.Memory.TryReserve(size))
@@ -202,7 +219,14 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             return false;
         }
 
-        GoQueueException? rejection = partition.TryAppend(message, target.Layout.Partitions.Length, target.Layout.MaxMessageBytes, tag, source, size);
+        GoQueueException? rejection = partition.TryAppend(
+            message,
+            target.Layout.Partitions.Length,
+            target.Layout.MaxMessageBytes,
+            tag,
+            source,
+            size
+        );
         if (rejection is null)
         {
             return true;
@@ -229,10 +253,14 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         {
             return target.Queues.TryGetValue(wanted, out PartitionQueue? queue)
                 ? queue
-                : throw new GoQueueException(ErrorCode.UnknownPartition, $"topic '{topic}' has no partition {wanted}; its partition count is {target.Layout.Partitions.Length}");
+                : throw new GoQueueException(
+                    ErrorCode.UnknownPartition,
+                    $"topic '{topic}' has no partition {wanted}; its partition count is {target.Layout.Partitions.Length}"
+                );
         }
 
-        int partition = message.Key is { } key ? target.Layout.PartitionOf(key.Span)
+        int partition =
+            message.Key is { } key ? target.Layout.PartitionOf(key.Span)
             : id is not null ? target.Layout.PartitionOf(Encoding.UTF8.GetBytes(id))
             : target.Layout.Partitions[Volatile.Read(ref sticky) % target.Layout.Partitions.Length];
         return target.Queues[partition];
@@ -247,7 +275,10 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         try
         {
-            return send.TryAdmit((in ProducerMessage message, long tag, DeliverySource? source, long size) => TryAppend(target, message, tag, source, size, left));
+            return send.TryAdmit(
+                (in ProducerMessage message, long tag, DeliverySource? source, long size) =>
+                    TryAppend(target, message, tag, source, size, left)
+            );
         }
         catch (GoQueueException rejection)
         {
@@ -280,7 +311,12 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
     {
         foreach (WaitingSend send in sends.Where(send => now >= send.Deadline))
         {
-            send.Fail(new GoQueueException(ErrorCode.Timeout, $"{reason} within {context.Options.MaxBlock.TotalSeconds} s; the message was not sent"));
+            send.Fail(
+                new GoQueueException(
+                    ErrorCode.Timeout,
+                    $"{reason} within {context.Options.MaxBlock.TotalSeconds} s; the message was not sent"
+                )
+            );
         }
     }
 
@@ -317,7 +353,14 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             {
                 if (failure is not GoQueueException { IsRetriable: true })
                 {
-                    Fail(failure as GoQueueException ?? new GoQueueException(ErrorCode.Internal, $"fetching the metadata of topic '{topic}' failed: {failure.Message}", failure));
+                    Fail(
+                        failure as GoQueueException
+                            ?? new GoQueueException(
+                                ErrorCode.Internal,
+                                $"fetching the metadata of topic '{topic}' failed: {failure.Message}",
+                                failure
+                            )
+                    );
                     return;
                 }
 

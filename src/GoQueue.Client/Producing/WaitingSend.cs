@@ -33,7 +33,8 @@ internal sealed class WaitingSend(ProducerMessage message, long tag, DeliverySou
         {
             registration = cancellationToken.UnsafeRegister(
                 static (send, token) => ((WaitingSend)send!).End(new OperationCanceledException(token)),
-                this);
+                this
+            );
             if (IsOver)
             {
                 registration.Dispose();

@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -28,23 +28,42 @@ public sealed class GoQueueSchedules
     /// <param name="rule">The interval or cron expression.</param>
     /// <param name="message">The message to publish at each occurrence.</param>
     /// <param name="cancellationToken">Cancels the wait. The schedule may still be created.</param>
-    public async Task<ScheduleDescription> CreateAsync(string topic, string name, ScheduleRule rule, ProducerMessage message, CancellationToken cancellationToken = default)
+    public async Task<ScheduleDescription> CreateAsync(
+        string topic,
+        string name,
+        ScheduleRule rule,
+        ProducerMessage message,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(rule);
-        SchedulesCreateRequest request = new() { Topic = topic, Name = name, Rule = rule.ToWire(), Message = WireMessage.Of(message) };
+        SchedulesCreateRequest request = new()
+        {
+            Topic = topic,
+            Name = name,
+            Rule = rule.ToWire(),
+            Message = WireMessage.Of(message),
+        };
         if (message.Partition is { } partition)
         {
             request.Partition = partition;
         }
 
-        return ScheduleDescription.Of((await CallAsync("Create", request, SchedulesCreateResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule);
+        return ScheduleDescription.Of(
+            (await CallAsync("Create", request, SchedulesCreateResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule
+        );
     }
 
     /// <summary>Lists the schedules of a topic, ordered by name, without their messages.</summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ScheduleDescription>> ListAsync(string topic, CancellationToken cancellationToken = default) =>
-        [.. (await CallAsync("List", new SchedulesListRequest { Topic = topic }, SchedulesListResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedules.Select(ScheduleDescription.Of)];
+        [
+            .. (
+                await CallAsync("List", new SchedulesListRequest { Topic = topic }, SchedulesListResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Schedules.Select(ScheduleDescription.Of),
+        ];
 
     /// <summary>Returns a schedule with its message.</summary>
     /// <param name="topic">The topic name.</param>
@@ -58,17 +77,35 @@ public sealed class GoQueueSchedules
     /// <param name="name">The schedule name.</param>
     /// <param name="count">The number of run times, at most 1000.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<DateTimeOffset>> NextAsync(string topic, string name, int count = 10, CancellationToken cancellationToken = default) =>
-        Times((await GetAsync(topic, name, count, cancellationToken).ConfigureAwait(false)).RunsMs);
+    public async Task<IReadOnlyList<DateTimeOffset>> NextAsync(
+        string topic,
+        string name,
+        int count = 10,
+        CancellationToken cancellationToken = default
+    ) => Times((await GetAsync(topic, name, count, cancellationToken).ConfigureAwait(false)).RunsMs);
 
     /// <summary>Returns the run times of an interval or cron expression without creating a schedule.</summary>
     /// <param name="rule">The interval or cron expression.</param>
     /// <param name="count">The number of run times, at most 1000.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<DateTimeOffset>> PreviewAsync(ScheduleRule rule, int count = 10, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<DateTimeOffset>> PreviewAsync(
+        ScheduleRule rule,
+        int count = 10,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return Times((await CallAsync("Preview", new SchedulesPreviewRequest { Rule = rule.ToWire(), MaxRuns = count }, SchedulesPreviewResponse.Parser, cancellationToken).ConfigureAwait(false)).RunsMs);
+        return Times(
+            (
+                await CallAsync(
+                        "Preview",
+                        new SchedulesPreviewRequest { Rule = rule.ToWire(), MaxRuns = count },
+                        SchedulesPreviewResponse.Parser,
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false)
+            ).RunsMs
+        );
     }
 
     /// <summary>
@@ -81,7 +118,13 @@ public sealed class GoQueueSchedules
     {
         try
         {
-            await CallAsync("Delete", new SchedulesDeleteRequest { Topic = topic, Name = name }, SchedulesDeleteResponse.Parser, cancellationToken).ConfigureAwait(false);
+            await CallAsync(
+                    "Delete",
+                    new SchedulesDeleteRequest { Topic = topic, Name = name },
+                    SchedulesDeleteResponse.Parser,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             return true;
         }
         catch (GoQueueException gone) when (gone.Code == Core.ErrorCode.UnknownSchedule)
@@ -100,9 +143,24 @@ public sealed class GoQueueSchedules
         CallAsync("Delete", request, SchedulesDeleteResponse.Parser, cancellationToken);
 
     private Task<SchedulesGetResponse> GetAsync(string topic, string name, int count, CancellationToken cancellationToken) =>
-        CallAsync("Get", new SchedulesGetRequest { Topic = topic, Name = name, MaxRuns = count }, SchedulesGetResponse.Parser, cancellationToken);
+        CallAsync(
+            "Get",
+            new SchedulesGetRequest
+            {
+                Topic = topic,
+                Name = name,
+                MaxRuns = count,
+            },
+            SchedulesGetResponse.Parser,
+            cancellationToken
+        );
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable: true, cancellationToken);
 
     private static DateTimeOffset[] Times(IEnumerable<long> millis) => [.. millis.Select(DateTimeOffset.FromUnixTimeMilliseconds)];

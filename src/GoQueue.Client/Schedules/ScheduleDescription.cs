@@ -7,19 +7,28 @@ namespace GoQueue.Client;
 /// <param name="Rule">The interval or cron expression.</param>
 /// <param name="NextRun">When the next message is due.</param>
 /// <param name="Message">The message to publish. Null in lists.</param>
-public sealed record ScheduleDescription(string Topic, string Name, int Partition, ScheduleRule Rule, DateTimeOffset NextRun, ProducerMessage? Message)
+public sealed record ScheduleDescription(
+    string Topic,
+    string Name,
+    int Partition,
+    ScheduleRule Rule,
+    DateTimeOffset NextRun,
+    ProducerMessage? Message
+)
 {
     /// <summary>The user who created the schedule, or the client address if authentication is off. Null if unknown.</summary>
     public string? Producer { get; init; }
 
-    internal static ScheduleDescription Of(Contracts.V1.Schedule schedule) => new(
-        schedule.Topic,
-        schedule.Name,
-        schedule.Partition,
-        ScheduleRule.Of(schedule.Rule),
-        DateTimeOffset.FromUnixTimeMilliseconds(schedule.NextRunMs),
-        schedule.Message is { } message ? WireMessage.Read(message) : null)
-    {
-        Producer = schedule.Producer.Length > 0 ? schedule.Producer : null,
-    };
+    internal static ScheduleDescription Of(Contracts.V1.Schedule schedule) =>
+        new(
+            schedule.Topic,
+            schedule.Name,
+            schedule.Partition,
+            ScheduleRule.Of(schedule.Rule),
+            DateTimeOffset.FromUnixTimeMilliseconds(schedule.NextRunMs),
+            schedule.Message is { } message ? WireMessage.Read(message) : null
+        )
+        {
+            Producer = schedule.Producer.Length > 0 ? schedule.Producer : null,
+        };
 }

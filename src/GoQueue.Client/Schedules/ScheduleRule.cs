@@ -3,9 +3,7 @@ namespace GoQueue.Client;
 /// <summary>When a schedule publishes its message: <see cref="OfInterval"/> or <see cref="OfCron"/>.</summary>
 public sealed record ScheduleRule
 {
-    private ScheduleRule()
-    {
-    }
+    private ScheduleRule() { }
 
     /// <summary>The interval between messages. Null for a cron schedule.</summary>
     public TimeSpan? Every { get; private init; }
@@ -39,18 +37,20 @@ public sealed record ScheduleRule
     /// <param name="timeZone">The IANA time zone name.</param>
     public static ScheduleRule OfCron(string cron, string timeZone = "UTC") => new() { Cron = cron, TimeZone = timeZone };
 
-    internal Contracts.V1.ScheduleRule ToWire() => new()
-    {
-        EveryMs = (long)(Every ?? default).TotalMilliseconds,
-        Cron = Cron ?? string.Empty,
-        LegacyCron = IsLegacyCron,
-        TimeZone = TimeZone ?? string.Empty,
-        StartAtMs = Math.Max(0, StartAt?.ToUnixTimeMilliseconds() ?? 0),
-    };
+    internal Contracts.V1.ScheduleRule ToWire() =>
+        new()
+        {
+            EveryMs = (long)(Every ?? default).TotalMilliseconds,
+            Cron = Cron ?? string.Empty,
+            LegacyCron = IsLegacyCron,
+            TimeZone = TimeZone ?? string.Empty,
+            StartAtMs = Math.Max(0, StartAt?.ToUnixTimeMilliseconds() ?? 0),
+        };
 
-    internal static ScheduleRule Of(Contracts.V1.ScheduleRule rule) => (rule.Cron.Length > 0 ? OfCron(rule.Cron, rule.TimeZone) : OfInterval(TimeSpan.FromMilliseconds(rule.EveryMs))) with
-    {
-        IsLegacyCron = rule.HasLegacyCron ? rule.LegacyCron : rule.Cron.Length > 0,
-        StartAt = rule.StartAtMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(rule.StartAtMs),
-    };
+    internal static ScheduleRule Of(Contracts.V1.ScheduleRule rule) =>
+        (rule.Cron.Length > 0 ? OfCron(rule.Cron, rule.TimeZone) : OfInterval(TimeSpan.FromMilliseconds(rule.EveryMs))) with
+        {
+            IsLegacyCron = rule.HasLegacyCron ? rule.LegacyCron : rule.Cron.Length > 0,
+            StartAt = rule.StartAtMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(rule.StartAtMs),
+        };
 }

@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -30,10 +30,24 @@ public sealed class GoQueueSchemas
     /// <param name="text">The schema.</param>
     /// <param name="references">The schemas that this schema references.</param>
     /// <param name="cancellationToken">Cancels the wait. The schema may still be registered.</param>
-    public async Task<SchemaDescription> RegisterAsync(string subject, SchemaType type, string text, IReadOnlyList<SchemaReference>? references = null, CancellationToken cancellationToken = default)
+    public async Task<SchemaDescription> RegisterAsync(
+        string subject,
+        SchemaType type,
+        string text,
+        IReadOnlyList<SchemaReference>? references = null,
+        CancellationToken cancellationToken = default
+    )
     {
-        SchemasRegisterRequest request = new() { Subject = subject, Language = (SchemaLanguage)type, Text = text, References = { Links(references) } };
-        return SchemaDescription.Of((await CallAsync("Register", request, SchemasRegisterResponse.Parser, cancellationToken).ConfigureAwait(false)).Schema);
+        SchemasRegisterRequest request = new()
+        {
+            Subject = subject,
+            Language = (SchemaLanguage)type,
+            Text = text,
+            References = { Links(references) },
+        };
+        return SchemaDescription.Of(
+            (await CallAsync("Register", request, SchemasRegisterResponse.Parser, cancellationToken).ConfigureAwait(false)).Schema
+        );
     }
 
     /// <summary>
@@ -44,9 +58,21 @@ public sealed class GoQueueSchemas
     /// <param name="text">The schema.</param>
     /// <param name="references">The schemas that this schema references.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<string>> CheckAsync(string subject, SchemaType type, string text, IReadOnlyList<SchemaReference>? references = null, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<string>> CheckAsync(
+        string subject,
+        SchemaType type,
+        string text,
+        IReadOnlyList<SchemaReference>? references = null,
+        CancellationToken cancellationToken = default
+    )
     {
-        SchemasCheckRequest request = new() { Subject = subject, Language = (SchemaLanguage)type, Text = text, References = { Links(references) } };
+        SchemasCheckRequest request = new()
+        {
+            Subject = subject,
+            Language = (SchemaLanguage)type,
+            Text = text,
+            References = { Links(references) },
+        };
         return [.. (await CallAsync("Check", request, SchemasCheckResponse.Parser, cancellationToken).ConfigureAwait(false)).Problems];
     }
 
@@ -54,32 +80,67 @@ public sealed class GoQueueSchemas
     /// <param name="id">The schema id, as carried by a message.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<SchemaDescription> GetAsync(int id, CancellationToken cancellationToken = default) =>
-        SchemaDescription.Of((await CallAsync("Get", new SchemasGetRequest { Id = id }, SchemasGetResponse.Parser, cancellationToken).ConfigureAwait(false)).Schema);
+        SchemaDescription.Of(
+            (
+                await CallAsync("Get", new SchemasGetRequest { Id = id }, SchemasGetResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Schema
+        );
 
     /// <summary>Returns a version of a subject. Error codes: UnknownSubject, UnknownSchemaVersion.</summary>
     /// <param name="subject">The subject.</param>
     /// <param name="version">The version, or null for the latest.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<SchemaDescription> GetAsync(string subject, int? version = null, CancellationToken cancellationToken = default) => SchemaDescription.Of(
-        (await CallAsync("Get", new SchemasGetRequest { Subject = subject, Version = version ?? 0 }, SchemasGetResponse.Parser, cancellationToken).ConfigureAwait(false)).Schema);
+    public async Task<SchemaDescription> GetAsync(string subject, int? version = null, CancellationToken cancellationToken = default) =>
+        SchemaDescription.Of(
+            (
+                await CallAsync(
+                        "Get",
+                        new SchemasGetRequest { Subject = subject, Version = version ?? 0 },
+                        SchemasGetResponse.Parser,
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false)
+            ).Schema
+        );
 
     /// <summary>Returns a schema by id, with all the schemas that it references directly or indirectly.</summary>
     /// <param name="id">The schema id, as carried by a message.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<(SchemaDescription Schema, IReadOnlyList<SchemaDescription> References)> GetWithReferencesAsync(int id, CancellationToken cancellationToken = default)
+    public async Task<(SchemaDescription Schema, IReadOnlyList<SchemaDescription> References)> GetWithReferencesAsync(
+        int id,
+        CancellationToken cancellationToken = default
+    )
     {
-        SchemasGetResponse response = await CallAsync("Get", new SchemasGetRequest { Id = id, WithReferences = true }, SchemasGetResponse.Parser, cancellationToken).ConfigureAwait(false);
+        SchemasGetResponse response = await CallAsync(
+                "Get",
+                new SchemasGetRequest { Id = id, WithReferences = true },
+                SchemasGetResponse.Parser,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return (SchemaDescription.Of(response.Schema), [.. response.References.Select(SchemaDescription.Of)]);
     }
 
     /// <summary>Lists subjects, ordered by name.</summary>
     /// <param name="prefix">Lists only subjects whose names start with this prefix.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<SchemaSubjectDescription>> ListAsync(string prefix = "", CancellationToken cancellationToken = default) =>
-    [
-        .. (await CallAsync("List", new SchemasListRequest { Prefix = prefix }, SchemasListResponse.Parser, cancellationToken).ConfigureAwait(false)).Subjects
-            .Select(static one => new SchemaSubjectDescription(one.Subject, [.. one.Versions], one.LatestId, (SchemaType)one.Language, (CompatibilityLevel)one.Compatibility)),
-    ];
+    public async Task<IReadOnlyList<SchemaSubjectDescription>> ListAsync(
+        string prefix = "",
+        CancellationToken cancellationToken = default
+    ) =>
+        [
+            .. (
+                await CallAsync("List", new SchemasListRequest { Prefix = prefix }, SchemasListResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Subjects.Select(static one => new SchemaSubjectDescription(
+                one.Subject,
+                [.. one.Versions],
+                one.LatestId,
+                (SchemaType)one.Language,
+                (CompatibilityLevel)one.Compatibility
+            )),
+        ];
 
     /// <summary>
     /// Deletes versions and returns their numbers. After a soft delete, producers can no longer look the versions up, but consumers can
@@ -91,10 +152,27 @@ public sealed class GoQueueSchemas
     /// True to permanently delete versions that are already soft-deleted. Their messages can then no longer be decoded.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait. The versions may still be deleted.</param>
-    public async Task<IReadOnlyList<int>> DeleteAsync(string subject, int? version = null, bool isPermanent = false, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<int>> DeleteAsync(
+        string subject,
+        int? version = null,
+        bool isPermanent = false,
+        CancellationToken cancellationToken = default
+    )
     {
-        SchemasDeleteRequest request = new() { Subject = subject, Version = version ?? 0, Permanently = isPermanent };
-        return [.. (await caller.CallAsync(Service + "Delete", request, SchemasDeleteResponse.Parser, isRepeatable: false, cancellationToken).ConfigureAwait(false)).Versions];
+        SchemasDeleteRequest request = new()
+        {
+            Subject = subject,
+            Version = version ?? 0,
+            Permanently = isPermanent,
+        };
+        return
+        [
+            .. (
+                await caller
+                    .CallAsync(Service + "Delete", request, SchemasDeleteResponse.Parser, isRepeatable: false, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Versions,
+        ];
     }
 
     /// <summary>
@@ -110,11 +188,13 @@ public sealed class GoQueueSchemas
     /// <param name="subject">The subject, or null to set the default for all subjects without their own level.</param>
     /// <param name="level">The level, or null to remove the subject's own level.</param>
     /// <param name="cancellationToken">Cancels the wait. The level may still be set.</param>
-    public Task SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken cancellationToken = default) => CallAsync(
-        "SetCompatibility",
-        new SchemasSetCompatibilityRequest { Subject = subject ?? string.Empty, Compatibility = (SchemaCompatibility)(level ?? 0) },
-        SchemasSetCompatibilityResponse.Parser,
-        cancellationToken);
+    public Task SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken cancellationToken = default) =>
+        CallAsync(
+            "SetCompatibility",
+            new SchemasSetCompatibilityRequest { Subject = subject ?? string.Empty, Compatibility = (SchemaCompatibility)(level ?? 0) },
+            SchemasSetCompatibilityResponse.Parser,
+            cancellationToken
+        );
 
     /// <summary>
     /// Sets the compatibility level of a subject. A dry run returns a plan and changes nothing. A request with a plan id applies exactly
@@ -122,8 +202,10 @@ public sealed class GoQueueSchemas
     /// </summary>
     /// <param name="request">The level, with an optional dry-run flag or plan id.</param>
     /// <param name="cancellationToken">Cancels the wait. The level may still be set.</param>
-    public Task<SchemasSetCompatibilityResponse> SetCompatibilityAsync(SchemasSetCompatibilityRequest request, CancellationToken cancellationToken = default) =>
-        CallAsync("SetCompatibility", request, SchemasSetCompatibilityResponse.Parser, cancellationToken);
+    public Task<SchemasSetCompatibilityResponse> SetCompatibilityAsync(
+        SchemasSetCompatibilityRequest request,
+        CancellationToken cancellationToken = default
+    ) => CallAsync("SetCompatibility", request, SchemasSetCompatibilityResponse.Parser, cancellationToken);
 
     /// <summary>
     /// Imports subjects from another registry. The schemas keep their ids and versions, so existing messages can still be decoded. Error
@@ -148,7 +230,12 @@ public sealed class GoQueueSchemas
             {
                 SchemasRegisterRequest request = new()
                 {
-                    Subject = schema.Subject, Language = (SchemaLanguage)schema.Type, Text = schema.Text, References = { Links(schema.References) }, Id = schema.Id, Version = schema.Version,
+                    Subject = schema.Subject,
+                    Language = (SchemaLanguage)schema.Type,
+                    Text = schema.Text,
+                    References = { Links(schema.References) },
+                    Id = schema.Id,
+                    Version = schema.Version,
                 };
                 await CallAsync("Register", request, SchemasRegisterResponse.Parser, cancellationToken).ConfigureAwait(false);
             }
@@ -163,11 +250,26 @@ public sealed class GoQueueSchemas
     }
 
     private Task<SchemasSetModeResponse> SetModeAsync(string subject, SchemaMode mode, CancellationToken cancellationToken) =>
-        CallAsync("SetMode", new SchemasSetModeRequest { Subject = subject, Mode = mode }, SchemasSetModeResponse.Parser, cancellationToken);
+        CallAsync(
+            "SetMode",
+            new SchemasSetModeRequest { Subject = subject, Mode = mode },
+            SchemasSetModeResponse.Parser,
+            cancellationToken
+        );
 
     private static IEnumerable<SchemaLink> Links(IReadOnlyList<SchemaReference>? references) =>
-        (references ?? []).Select(static one => new SchemaLink { Name = one.Name, Subject = one.Subject, Version = one.Version });
+        (references ?? []).Select(static one => new SchemaLink
+        {
+            Name = one.Name,
+            Subject = one.Subject,
+            Version = one.Version,
+        });
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable: true, cancellationToken);
 }

@@ -10,18 +10,36 @@ internal static class MessageMetrics
 {
     private static readonly Meter Meter = new(GoQueueTelemetry.MeterName);
 
-    private static readonly InstrumentAdvice<double> Seconds = new() { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10] };
+    private static readonly InstrumentAdvice<double> Seconds = new()
+    {
+        HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
+    };
 
-    private static readonly Histogram<double> OperationDuration =
-        Meter.CreateHistogram("messaging.client.operation.duration", "s", "Duration of messaging operation initiated by a producer or consumer client.", advice: Seconds);
+    private static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
+        "messaging.client.operation.duration",
+        "s",
+        "Duration of messaging operation initiated by a producer or consumer client.",
+        advice: Seconds
+    );
 
-    private static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram("messaging.process.duration", "s", "Duration of processing operation.", advice: Seconds);
+    private static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram(
+        "messaging.process.duration",
+        "s",
+        "Duration of processing operation.",
+        advice: Seconds
+    );
 
-    private static readonly Counter<long> SentMessages =
-        Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}", "Number of messages producer attempted to send to the broker.");
+    private static readonly Counter<long> SentMessages = Meter.CreateCounter<long>(
+        "messaging.client.sent.messages",
+        "{message}",
+        "Number of messages producer attempted to send to the broker."
+    );
 
-    private static readonly Counter<long> ConsumedMessages =
-        Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}", "Number of messages that were delivered to the application.");
+    private static readonly Counter<long> ConsumedMessages = Meter.CreateCounter<long>(
+        "messaging.client.consumed.messages",
+        "{message}",
+        "Number of messages that were delivered to the application."
+    );
 
     /// <summary>A batch was settled.</summary>
     public static void Sent(string topic, int messages, TimeSpan took, GoQueueException? error)
@@ -56,7 +74,12 @@ internal static class MessageMetrics
 
     private static TagList TagsOf(string operation, string topic, string? group, Exception? error)
     {
-        TagList tags = new() { { "messaging.system", "goqueue" }, { "messaging.operation.name", operation }, { "messaging.destination.name", topic } };
+        TagList tags = new()
+        {
+            { "messaging.system", "goqueue" },
+            { "messaging.operation.name", operation },
+            { "messaging.destination.name", topic },
+        };
         if (group is not null)
         {
             tags.Add("messaging.consumer.group.name", group);

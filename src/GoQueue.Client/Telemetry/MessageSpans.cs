@@ -37,7 +37,12 @@ internal static class MessageSpans
     {
         ActivityContext? made = ContextOf(message.Headers.Span);
         Activity? span = Source.StartActivity(
-            $"{operation} {topic}", made is null ? ActivityKind.Producer : ActivityKind.Client, parentContext: default, TagsOf(operation, operation, topic), made is { } creator ? [new ActivityLink(creator)] : null);
+            $"{operation} {topic}",
+            made is null ? ActivityKind.Producer : ActivityKind.Client,
+            parentContext: default,
+            TagsOf(operation, operation, topic),
+            made is { } creator ? [new ActivityLink(creator)] : null
+        );
         if (span is null || made is not null || span.IdFormat != ActivityIdFormat.W3C)
         {
             return span;
@@ -45,7 +50,9 @@ internal static class MessageSpans
 
         // drops invalid trace headers
         List<RecordHeader> headers = [.. message.Headers.ToArray().Where(static header => header.Key is not (TraceParent or TraceState))];
-        headers.Add(RecordHeader.OfText(TraceParent, $"00-{span.TraceId.ToHexString()}-{span.SpanId.ToHexString()}-{(span.Recorded ? "01" : "00")}"));
+        headers.Add(
+            RecordHeader.OfText(TraceParent, $"00-{span.TraceId.ToHexString()}-{span.SpanId.ToHexString()}-{(span.Recorded ? "01" : "00")}")
+        );
         if (!string.IsNullOrEmpty(span.TraceStateString))
         {
             headers.Add(RecordHeader.OfText(TraceState, span.TraceStateString));
@@ -80,7 +87,8 @@ internal static class MessageSpans
     public static async Task<IReadOnlyList<DelayedReport>> SendDelayedAsync(
         string topic,
         IReadOnlyList<ProducerMessage> messages,
-        Func<IReadOnlyList<ProducerMessage>, Task<IReadOnlyList<DelayedReport>>> send)
+        Func<IReadOnlyList<ProducerMessage>, Task<IReadOnlyList<DelayedReport>>> send
+    )
     {
         if (!AreWanted)
         {
@@ -117,13 +125,15 @@ internal static class MessageSpans
         }
     }
 
-    public static void Sent(this Activity? span, int partition, long offset) => span?
-        .SetTag("messaging.destination.partition.id", partition.ToString(CultureInfo.InvariantCulture))
-        .SetTag("messaging.goqueue.message.offset", offset);
+    public static void Sent(this Activity? span, int partition, long offset) =>
+        span
+            ?.SetTag("messaging.destination.partition.id", partition.ToString(CultureInfo.InvariantCulture))
+            .SetTag("messaging.goqueue.message.offset", offset);
 
-    public static void Failed(this Activity? span, Exception failure) => span?
-        .SetTag("error.type", failure is GoQueueException refused ? refused.Code.ToString() : failure.GetType().FullName)
-        .SetStatus(ActivityStatusCode.Error, failure.Message);
+    public static void Failed(this Activity? span, Exception failure) =>
+        span
+            ?.SetTag("error.type", failure is GoQueueException refused ? refused.Code.ToString() : failure.GetType().FullName)
+            .SetStatus(ActivityStatusCode.Error, failure.Message);
 
     /// <summary>
     /// Starts a processing span with the message's baggage. It links to the producer's span, because processing may happen much later and
@@ -142,10 +152,13 @@ internal static class MessageSpans
                 new("messaging.goqueue.message.offset", message.Offset),
                 new("messaging.goqueue.attempt", message.Attempt),
             ],
-            message.TraceContext is { } creator ? [new ActivityLink(creator)] : null);
+            message.TraceContext is { } creator ? [new ActivityLink(creator)] : null
+        );
         if (span is not null && message.Headers.FirstOrDefault(static header => header.Key == Baggage) is { Value.IsEmpty: false } carried)
         {
-            foreach ((string key, string? value) in Propagator.ExtractBaggage(Encoding.UTF8.GetString(carried.Value.Span), ReadBaggage) ?? [])
+            foreach (
+                (string key, string? value) in Propagator.ExtractBaggage(Encoding.UTF8.GetString(carried.Value.Span), ReadBaggage) ?? []
+            )
             {
                 span.AddBaggage(key, value);
             }
@@ -161,9 +174,18 @@ internal static class MessageSpans
             $"poll {topic}",
             ActivityKind.Client,
             parentContext: default,
-            [.. TagsOf("poll", "receive", topic), new("messaging.consumer.group.name", group), new("messaging.batch.message_count", messages.Count)],
-            messages.Select(static message => message.TraceContext).OfType<ActivityContext>().Take(MaxLinks).Select(static creator => new ActivityLink(creator)),
-            started);
+            [
+                .. TagsOf("poll", "receive", topic),
+                new("messaging.consumer.group.name", group),
+                new("messaging.batch.message_count", messages.Count),
+            ],
+            messages
+                .Select(static message => message.TraceContext)
+                .OfType<ActivityContext>()
+                .Take(MaxLinks)
+                .Select(static creator => new ActivityLink(creator)),
+            started
+        );
     }
 
     /// <summary>Null without a traceparent, or with one that is to be ignored.</summary>
@@ -176,7 +198,10 @@ internal static class MessageSpans
         {
             if (header.Key == TraceParent)
             {
-                flags = Core.Records.TraceContext.TryParse(header.Value.Span, out parent) && parent.IsSampled ? ActivityTraceFlags.Recorded : ActivityTraceFlags.None;
+                flags =
+                    Core.Records.TraceContext.TryParse(header.Value.Span, out parent) && parent.IsSampled
+                        ? ActivityTraceFlags.Recorded
+                        : ActivityTraceFlags.None;
             }
             else if (header.Key == TraceState)
             {
@@ -184,12 +209,25 @@ internal static class MessageSpans
             }
         }
 
-        return parent.SpanId == 0 ? null
-            : new ActivityContext(ActivityTraceId.CreateFromString(parent.TraceIdText), ActivitySpanId.CreateFromString(parent.SpanId.ToString("x16", CultureInfo.InvariantCulture)), flags, state, isRemote: true);
+        return parent.SpanId == 0
+            ? null
+            : new ActivityContext(
+                ActivityTraceId.CreateFromString(parent.TraceIdText),
+                ActivitySpanId.CreateFromString(parent.SpanId.ToString("x16", CultureInfo.InvariantCulture)),
+                flags,
+                state,
+                isRemote: true
+            );
     }
 
-    private static void ReadBaggage(object? carrier, string name, out string? value, out IEnumerable<string>? values) => (value, values) = (name == Baggage ? (string?)carrier : null, null);
+    private static void ReadBaggage(object? carrier, string name, out string? value, out IEnumerable<string>? values) =>
+        (value, values) = (name == Baggage ? (string?)carrier : null, null);
 
     private static KeyValuePair<string, object?>[] TagsOf(string name, string type, string topic) =>
-        [new("messaging.system", "goqueue"), new("messaging.operation.name", name), new("messaging.operation.type", type), new("messaging.destination.name", topic)];
+        [
+            new("messaging.system", "goqueue"),
+            new("messaging.operation.name", name),
+            new("messaging.operation.type", type),
+            new("messaging.destination.name", topic),
+        ];
 }

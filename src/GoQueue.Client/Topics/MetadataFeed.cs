@@ -61,7 +61,7 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
     /// <summary>Never throws. Ends when nothing is watched any more.</summary>
     private async Task RunAsync()
     {
-        for (int failures = 0; ;)
+        for (int failures = 0; ; )
         {
             using CancellationTokenSource query = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
             string[] topics;
@@ -91,7 +91,8 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
                 failures++; // try the next node; back off once all have failed
                 if (failures >= caller.Nodes.Count)
                 {
-                    await Task.Delay(Backoff.After(failures, options), options.Time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await Task.Delay(Backoff.After(failures, options), options.Time, stopping.Token)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
             finally
@@ -110,15 +111,27 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
         // themselves.
         TopicLayout[] layouts = [.. topics.Select(catalog.Find).OfType<TopicLayout>()];
         long seen = layouts.Length == 0 ? long.MaxValue : Math.Max(1, layouts.Min(layout => layout.MetadataVersion));
-        GetMetadataRequest request = new() { KnownVersion = seen, WaitMs = (int)Wait.TotalMilliseconds, Topics = { layouts.Select(layout => layout.Name) } };
-        GetMetadataResponse said = await caller.CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        GetMetadataRequest request = new()
+        {
+            KnownVersion = seen,
+            WaitMs = (int)Wait.TotalMilliseconds,
+            Topics = { layouts.Select(layout => layout.Name) },
+        };
+        GetMetadataResponse said = await caller
+            .CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
         caller.Nodes.Learn(said.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
         foreach (Topic topic in said.Topics)
         {
             catalog.Adopt(topic, said.Version);
         }
 
-        foreach (string unchanged in layouts.Select(layout => layout.Name).Except(said.Topics.Select(topic => topic.Name)).Except(said.UnknownTopics))
+        foreach (
+            string unchanged in layouts
+                .Select(layout => layout.Name)
+                .Except(said.Topics.Select(topic => topic.Name))
+                .Except(said.UnknownTopics)
+        )
         {
             catalog.Confirm(unchanged, said.Version);
         }

@@ -59,7 +59,13 @@ internal sealed class TopicCatalog : IAsyncDisposable
     public Uri? NearestOf(TopicLayout layout, int partition, string rack)
     {
         string leader = layout.LeaderOf(partition).Node;
-        string[] near = [.. layout.InSyncOf(partition).Where(node => caller.Nodes.RackOf(node) == rack && caller.Nodes.Find(node) is not null).Order(StringComparer.Ordinal)];
+        string[] near =
+        [
+            .. layout
+                .InSyncOf(partition)
+                .Where(node => caller.Nodes.RackOf(node) == rack && caller.Nodes.Find(node) is not null)
+                .Order(StringComparer.Ordinal),
+        ];
         return near.Length == 0 ? null : caller.Nodes.Find(near.Contains(leader) ? leader : near[partition % near.Length]);
     }
 
@@ -72,7 +78,9 @@ internal sealed class TopicCatalog : IAsyncDisposable
         caller.Nodes.Learn(leader.Node, leader.Endpoint);
         lock (gate)
         {
-            return known.TryGetValue(topic, out TopicLayout? layout) && layout.Has(partition) && leader.Epoch > layout.LeaderOf(partition).Epoch
+            return known.TryGetValue(topic, out TopicLayout? layout)
+                && layout.Has(partition)
+                && leader.Epoch > layout.LeaderOf(partition).Epoch
                 && Keep(layout.With(partition, new PartitionLeader(leader.Node, leader.Epoch)));
         }
     }
@@ -115,12 +123,17 @@ internal sealed class TopicCatalog : IAsyncDisposable
         try
         {
             GetMetadataRequest request = new() { Topics = { topic } };
-            GetMetadataResponse said = await caller.CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, CancellationToken.None).ConfigureAwait(false);
+            GetMetadataResponse said = await caller
+                .CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, CancellationToken.None)
+                .ConfigureAwait(false);
             caller.Nodes.Learn(said.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
             if (said.Topics.Count == 0)
             {
                 throw said.DeniedTopics.Count > 0
-                    ? new GoQueueException(ErrorCode.PermissionDenied, $"this client is not authorized to access topic '{topic}', which may or may not exist")
+                    ? new GoQueueException(
+                        ErrorCode.PermissionDenied,
+                        $"this client is not authorized to access topic '{topic}', which may or may not exist"
+                    )
                     : new GoQueueException(ErrorCode.UnknownTopic, $"no topic is named '{topic}'");
             }
 

@@ -122,10 +122,12 @@ internal sealed class TopicLayout
     /// Returns the partition that owned this partition's keys in an earlier layout. With modulo partitioning, all partitions share one
     /// origin.
     /// </summary>
-    public int OriginOf(int partition, TopicLayout before) => UsesMurmur2 ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
+    public int OriginOf(int partition, TopicLayout before) =>
+        UsesMurmur2 ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
 
     /// <summary>Returns a copy with an updated version and fetch time.</summary>
-    public TopicLayout Confirmed(long metadataVersion, long fetchedAt) => new(this, Math.Max(MetadataVersion, metadataVersion), fetchedAt, leaders);
+    public TopicLayout Confirmed(long metadataVersion, long fetchedAt) =>
+        new(this, Math.Max(MetadataVersion, metadataVersion), fetchedAt, leaders);
 
     /// <summary>Returns a copy with a new leader for one partition.</summary>
     public TopicLayout With(int partition, PartitionLeader leader) =>

@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -27,7 +27,13 @@ public sealed class GoQueueTraces
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<TraceReport> GetAsync(string traceId, CancellationToken cancellationToken = default)
     {
-        TracesGetResponse found = await CallAsync("Get", new TracesGetRequest { TraceId = traceId }, TracesGetResponse.Parser, cancellationToken).ConfigureAwait(false);
+        TracesGetResponse found = await CallAsync(
+                "Get",
+                new TracesGetRequest { TraceId = traceId },
+                TracesGetResponse.Parser,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return new TraceReport([.. found.Messages.Select(RecordedMessage.Of)], [.. found.SilentNodes]);
     }
 
@@ -39,7 +45,22 @@ public sealed class GoQueueTraces
     /// <param name="offset">Offset of the message.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<RecordedMessage?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default) =>
-        (await SearchAsync(new TraceSearch { Topic = topic, Partition = partition, Offset = offset, Limit = 1 }, cancellationToken).ConfigureAwait(false)).Messages is [var only, ..] ? only : null;
+        (
+            await SearchAsync(
+                    new TraceSearch
+                    {
+                        Topic = topic,
+                        Partition = partition,
+                        Offset = offset,
+                        Limit = 1,
+                    },
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        ).Messages
+            is [var only, ..]
+            ? only
+            : null;
 
     /// <summary>Searches message traces, newest first.</summary>
     /// <param name="search">The filters, all of which must match.</param>
@@ -67,18 +88,34 @@ public sealed class GoQueueTraces
             request.Offset = offset;
         }
 
-        TracesSearchResponse found = await CallAsync("Search", request, TracesSearchResponse.Parser, cancellationToken).ConfigureAwait(false);
+        TracesSearchResponse found = await CallAsync("Search", request, TracesSearchResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
         return new TraceReport([.. found.Messages.Select(RecordedMessage.Of)], [.. found.SilentNodes]);
     }
 
     /// <summary>Reports how many trace events each node has recorded and dropped.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TraceStatistics>> DescribeAsync(CancellationToken cancellationToken = default) =>
-    [
-        .. (await CallAsync("Describe", new TracesDescribeRequest(), TracesDescribeResponse.Parser, cancellationToken).ConfigureAwait(false)).Nodes.Select(static node =>
-            new TraceStatistics(node.Node, node.IsKnown, node.Bytes, node.MaxBytes, node.Recorded, node.Dropped, node.OldestMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(node.OldestMs))),
-    ];
+        [
+            .. (
+                await CallAsync("Describe", new TracesDescribeRequest(), TracesDescribeResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Nodes.Select(static node => new TraceStatistics(
+                node.Node,
+                node.IsKnown,
+                node.Bytes,
+                node.MaxBytes,
+                node.Recorded,
+                node.Dropped,
+                node.OldestMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(node.OldestMs)
+            )),
+        ];
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable: true, cancellationToken);
 }

@@ -7,7 +7,14 @@ namespace GoQueue.Client;
 /// <param name="Offset">The original offset.</param>
 /// <param name="Status">The status after the last event.</param>
 /// <param name="Steps">The trace events in time order. Never empty.</param>
-public sealed record RecordedMessage(string TraceId, string Topic, int Partition, long Offset, MessageStatus Status, IReadOnlyList<RecordedStep> Steps)
+public sealed record RecordedMessage(
+    string TraceId,
+    string Topic,
+    int Partition,
+    long Offset,
+    MessageStatus Status,
+    IReadOnlyList<RecordedStep> Steps
+)
 {
     /// <summary>The traceparent that the producer set. Null if it is missing or invalid under W3C Trace Context.</summary>
     public string? TraceParent { get; init; }
@@ -19,7 +26,14 @@ public sealed record RecordedMessage(string TraceId, string Topic, int Partition
     public TimeSpan Duration => Steps[^1].Time - Steps[0].Time;
 
     internal static RecordedMessage Of(Contracts.V1.MessageTrace wire) =>
-        new(wire.TraceId, wire.Topic, wire.Partition, wire.Offset, (MessageStatus)(wire.Status - 1), [.. wire.Events.Select(RecordedStep.Of)])
+        new(
+            wire.TraceId,
+            wire.Topic,
+            wire.Partition,
+            wire.Offset,
+            (MessageStatus)(wire.Status - 1),
+            [.. wire.Events.Select(RecordedStep.Of)]
+        )
         {
             TraceParent = wire.HasTraceparent ? wire.Traceparent : null,
             Key = wire.HasKey ? wire.Key : null,

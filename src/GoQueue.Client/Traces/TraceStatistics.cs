@@ -8,4 +8,12 @@ namespace GoQueue.Client;
 /// <param name="Recorded">Events written since the node started.</param>
 /// <param name="Dropped">Events dropped since the node started, because the write queue was full or a disk write failed.</param>
 /// <param name="Oldest">The time of the oldest retained event, or null if there is none.</param>
-public sealed record TraceStatistics(string Node, bool IsKnown, long Bytes, long MaxBytes, long Recorded, long Dropped, DateTimeOffset? Oldest);
+public sealed record TraceStatistics(
+    string Node,
+    bool IsKnown,
+    long Bytes,
+    long MaxBytes,
+    long Recorded,
+    long Dropped,
+    DateTimeOffset? Oldest
+);

@@ -9,4 +9,9 @@ namespace GoQueue.Client.Transactions;
 /// <param name="Partitions">
 /// The partitions that briefly stay registered for the transaction. Empty unless the client announced that it follows immediately.
 /// </param>
-internal sealed record CachedNextTransaction(Transaction Transaction, int TimeoutMillis, long Ended, IReadOnlyCollection<PartitionName> Partitions);
+internal sealed record CachedNextTransaction(
+    Transaction Transaction,
+    int TimeoutMillis,
+    long Ended,
+    IReadOnlyCollection<PartitionName> Partitions
+);

@@ -1,11 +1,11 @@
+using Google.Protobuf;
 using GoQueue.Client.Errors;
 using GoQueue.Client.Groups;
-using GoQueue.Client.Transactions;
 using GoQueue.Client.Telemetry;
+using GoQueue.Client.Transactions;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client;
@@ -29,7 +29,14 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     private TransactionalProducer? producer;
     private bool isEnded;
 
-    internal GoQueueTransaction(GoQueueTransactions transactions, ClusterCaller caller, GoQueueClientOptions options, Transaction transaction, int timeoutMillis, UsedPartitions used)
+    internal GoQueueTransaction(
+        GoQueueTransactions transactions,
+        ClusterCaller caller,
+        GoQueueClientOptions options,
+        Transaction transaction,
+        int timeoutMillis,
+        UsedPartitions used
+    )
     {
         this.transactions = transactions;
         this.caller = caller;
@@ -53,14 +60,20 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// <param name="topic">An existing topic.</param>
     /// <param name="messages">Each partition stores its messages in this order, whatever their priorities.</param>
     /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
-    public Task<IReadOnlyList<DeliveryReport>> PublishAsync(string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken = default) =>
-        messages.Count == 0 ? Task.FromResult<IReadOnlyList<DeliveryReport>>([]) : DoAsync(async () =>
-        {
-            producer ??= transactions.TakeProducer(transaction); // guarded by gate
-            IReadOnlyList<DeliveryReport> stored = await producer.SendAsync(topic, messages, cancellationToken).ConfigureAwait(false);
-            used.Add(stored);
-            return stored;
-        });
+    public Task<IReadOnlyList<DeliveryReport>> PublishAsync(
+        string topic,
+        IReadOnlyList<ProducerMessage> messages,
+        CancellationToken cancellationToken = default
+    ) =>
+        messages.Count == 0
+            ? Task.FromResult<IReadOnlyList<DeliveryReport>>([])
+            : DoAsync(async () =>
+            {
+                producer ??= transactions.TakeProducer(transaction); // guarded by gate
+                IReadOnlyList<DeliveryReport> stored = await producer.SendAsync(topic, messages, cancellationToken).ConfigureAwait(false);
+                used.Add(stored);
+                return stored;
+            });
 
     /// <summary>
     /// Publishes a delayed message if the transaction commits. If the commit happens after the delivery time, the message is delivered
@@ -70,7 +83,12 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// <param name="message">The message.</param>
     /// <param name="deliverAt">The earliest delivery time.</param>
     /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
-    public Task<DelayedReport> PublishDelayedAsync(string topic, ProducerMessage message, DateTimeOffset deliverAt, CancellationToken cancellationToken = default)
+    public Task<DelayedReport> PublishDelayedAsync(
+        string topic,
+        ProducerMessage message,
+        DateTimeOffset deliverAt,
+        CancellationToken cancellationToken = default
+    )
     {
         return DoAsync(async () => (await MessageSpans.SendDelayedAsync(topic, [message], SendAsync).ConfigureAwait(false))[0]);
 
@@ -81,14 +99,24 @@ public sealed class GoQueueTransaction : IAsyncDisposable
                 Message = WireMessage.Of(traced[0]),
                 DeliverAtMs = Math.Max(0, deliverAt.ToUnixTimeMilliseconds()),
             };
-            DelayedPublishRequest request = new() { Topic = topic, Transaction = transaction, Messages = { delayed } };
+            DelayedPublishRequest request = new()
+            {
+                Topic = topic,
+                Transaction = transaction,
+                Messages = { delayed },
+            };
             if (message.Partition is { } asked)
             {
                 request.Partition = asked;
             }
 
             DelayedPublishResponse response = await CallAsync(
-                "/goqueue.v1.Delayed/Publish", request, DelayedPublishResponse.Parser, cancellationToken).ConfigureAwait(false);
+                    "/goqueue.v1.Delayed/Publish",
+                    request,
+                    DelayedPublishResponse.Parser,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             PublishResult result = response.Results[0];
             used.Add(new PartitionName(topic, result.Partition));
             return [new DelayedReport(topic, result.Partition, result.Offset)];
@@ -100,7 +128,13 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task CancelDelayedAsync(DelayedReport delayed, CancellationToken cancellationToken = default)
     {
-        DelayedCancelRequest request = new() { Topic = delayed.Topic, Partition = delayed.Partition, Offset = delayed.Offset, Transaction = transaction };
+        DelayedCancelRequest request = new()
+        {
+            Topic = delayed.Topic,
+            Partition = delayed.Partition,
+            Offset = delayed.Offset,
+            Transaction = transaction,
+        };
         return DoAsync(() => CallAsync("/goqueue.v1.Delayed/Cancel", request, DelayedCancelResponse.Parser, cancellationToken));
     }
 
@@ -111,19 +145,39 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// </summary>
     /// <param name="messages">At most 10000 messages.</param>
     /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
-    public Task AckAsync(IReadOnlyCollection<GroupMessage> messages, CancellationToken cancellationToken = default) => messages.Count == 0 ? Task.CompletedTask : DoAsync(async () =>
-    {
-        GroupMessage[] inOrder = [.. messages.OrderBy(static one => one.Lease.TopicId, StringComparer.Ordinal).ThenBy(static one => one.Partition).ThenBy(static one => one.Offset)];
-        if (Array.Find(inOrder, static one => !one.Lease.TryClose(one.Offset)) is { } gone)
-        {
-            throw new GoQueueException(ErrorCode.UnknownReceipt, $"the message at offset {gone.Offset} of partition {gone.Lease.Partition.Name} was already settled, or its partition was reassigned");
-        }
+    public Task AckAsync(IReadOnlyCollection<GroupMessage> messages, CancellationToken cancellationToken = default) =>
+        messages.Count == 0
+            ? Task.CompletedTask
+            : DoAsync(async () =>
+            {
+                GroupMessage[] inOrder =
+                [
+                    .. messages
+                        .OrderBy(static one => one.Lease.TopicId, StringComparer.Ordinal)
+                        .ThenBy(static one => one.Partition)
+                        .ThenBy(static one => one.Offset),
+                ];
+                if (Array.Find(inOrder, static one => !one.Lease.TryClose(one.Offset)) is { } gone)
+                {
+                    throw new GoQueueException(
+                        ErrorCode.UnknownReceipt,
+                        $"the message at offset {gone.Offset} of partition {gone.Lease.Partition.Name} was already settled, or its partition was reassigned"
+                    );
+                }
 
-        Array.ForEach(inOrder, message => used.Add(message.Lease.Partition.Name));
-        GroupsAckRequest request = new() { Group = inOrder[0].Lease.Batcher.Group, Transaction = transaction, Leases = { SettleRequest.Leases(Parts(inOrder)) } };
-        GroupsAckResponse response = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken).ConfigureAwait(false);
-        return response.Results.FirstOrDefault(static result => result.Error != 0) is { } refused ? throw Refused((int)refused.Error, refused.Detail) : response;
-    });
+                Array.ForEach(inOrder, message => used.Add(message.Lease.Partition.Name));
+                GroupsAckRequest request = new()
+                {
+                    Group = inOrder[0].Lease.Batcher.Group,
+                    Transaction = transaction,
+                    Leases = { SettleRequest.Leases(Parts(inOrder)) },
+                };
+                GroupsAckResponse response = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false);
+                return response.Results.FirstOrDefault(static result => result.Error != 0) is { } refused
+                    ? throw Refused((int)refused.Error, refused.Detail)
+                    : response;
+            });
 
     /// <summary>Commits an offset for a group that has no members, if the transaction commits.</summary>
     /// <param name="group">The group name.</param>
@@ -133,7 +187,20 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait. The transaction can then only be aborted.</param>
     public Task CommitOffsetAsync(string group, string topic, int partition, long offset, CancellationToken cancellationToken = default)
     {
-        GroupsCommitRequest request = new() { Group = group, Transaction = transaction, Offsets = { new CommittedOffset { Topic = topic, Partition = partition, Offset = offset } } };
+        GroupsCommitRequest request = new()
+        {
+            Group = group,
+            Transaction = transaction,
+            Offsets =
+            {
+                new CommittedOffset
+                {
+                    Topic = topic,
+                    Partition = partition,
+                    Offset = offset,
+                },
+            },
+        };
         return DoAsync(() => CallAsync("/goqueue.v1.Groups/Commit", request, GroupsCommitResponse.Parser, cancellationToken));
     }
 
@@ -150,7 +217,9 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         await GiveBackProducerAsync().ConfigureAwait(false);
         if (failure is { } first)
         {
-            await transactions.EndAsync(transaction, timeoutMillis, used.Kept(), isCommit: false, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await transactions
+                .EndAsync(transaction, timeoutMillis, used.Kept(), isCommit: false, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(first);
         }
 
@@ -180,7 +249,12 @@ public sealed class GoQueueTransaction : IAsyncDisposable
     }
 
     /// <summary>Retries a call only if it certainly had no effect, because a duplicate operation would be committed twice.</summary>
-    private async Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private async Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse>
     {
         long started = options.Time.GetTimestamp();
@@ -204,7 +278,9 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         {
             if (isEnded)
             {
-                throw new InvalidOperationException($"transaction {transaction.ProducerId}/{transaction.Epoch} of {TransactionalId} has already ended; begin a new one");
+                throw new InvalidOperationException(
+                    $"transaction {transaction.ProducerId}/{transaction.Epoch} of {TransactionalId} has already ended; begin a new one"
+                );
             }
 
             Task<T> running = TrackFailureAsync(work);
@@ -264,7 +340,10 @@ public sealed class GoQueueTransaction : IAsyncDisposable
         return [.. parts];
     }
 
-    private static bool HadNoEffect(GoQueueException failure) => failure.IsRetriable && !ErrorCodes.IsOutcomeUnknown(failure.Code) && (failure.Code != ErrorCode.Unreachable || GrpcChannel.NeverConnected(failure));
+    private static bool HadNoEffect(GoQueueException failure) =>
+        failure.IsRetriable
+        && !ErrorCodes.IsOutcomeUnknown(failure.Code)
+        && (failure.Code != ErrorCode.Unreachable || GrpcChannel.NeverConnected(failure));
 
     private static GoQueueException Refused(int code, string detail)
     {

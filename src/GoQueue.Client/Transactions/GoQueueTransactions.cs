@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using GoQueue.Client.Transactions;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 
 namespace GoQueue.Client;
 
@@ -49,24 +49,51 @@ public sealed class GoQueueTransactions
     /// The broker aborts the transaction if it stays open longer than this. 1 s to 15 minutes; null means one minute.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<GoQueueTransaction> BeginAsync(string transactionalId, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
+    public async Task<GoQueueTransaction> BeginAsync(
+        string transactionalId,
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    )
     {
         int timeoutMillis = (int)Math.Clamp(timeout?.TotalMilliseconds ?? 0, 0, int.MaxValue);
-        if (next.TryRemove(transactionalId, out CachedNextTransaction? known) && known.TimeoutMillis == timeoutMillis && options.Time.GetElapsedTime(known.Ended) is var since && (known.Partitions.Count == 0 || since < NextWait))
+        if (
+            next.TryRemove(transactionalId, out CachedNextTransaction? known)
+            && known.TimeoutMillis == timeoutMillis
+            && options.Time.GetElapsedTime(known.Ended) is var since
+            && (known.Partitions.Count == 0 || since < NextWait)
+        )
         {
-            return new GoQueueTransaction(this, caller, options, known.Transaction, timeoutMillis, new UsedPartitions(known.Partitions, isSeries: since < SeriesGap));
+            return new GoQueueTransaction(
+                this,
+                caller,
+                options,
+                known.Transaction,
+                timeoutMillis,
+                new UsedPartitions(known.Partitions, isSeries: since < SeriesGap)
+            );
         }
 
         TransactionsBeginRequest request = new() { TransactionalId = transactionalId, TimeoutMs = timeoutMillis };
-        TransactionsBeginResponse begun = await RetryAsync("Begin", request, TransactionsBeginResponse.Parser, cancellationToken).ConfigureAwait(false);
-        Transaction transaction = new() { TransactionalId = begun.TransactionalId, ProducerId = begun.ProducerId, Epoch = begun.Epoch };
+        TransactionsBeginResponse begun = await RetryAsync("Begin", request, TransactionsBeginResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
+        Transaction transaction = new()
+        {
+            TransactionalId = begun.TransactionalId,
+            ProducerId = begun.ProducerId,
+            Epoch = begun.Epoch,
+        };
         return new GoQueueTransaction(this, caller, options, transaction, timeoutMillis, new UsedPartitions([], isSeries: false));
     }
 
     /// <summary>Lists the transactions that are open or completing, oldest first.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<OpenTransaction>> ListAsync(CancellationToken cancellationToken = default) =>
-        [.. (await CallAsync("List", new TransactionsListRequest(), TransactionsListResponse.Parser, cancellationToken).ConfigureAwait(false)).Transactions.Select(static one => new OpenTransaction(one))];
+        [
+            .. (
+                await CallAsync("List", new TransactionsListRequest(), TransactionsListResponse.Parser, cancellationToken)
+                    .ConfigureAwait(false)
+            ).Transactions.Select(static one => new OpenTransaction(one)),
+        ];
 
     /// <summary>
     /// Describes a transactional id, including the offsets up to which its partitions are readable. Error codes: UnknownTransaction.
@@ -76,7 +103,9 @@ public sealed class GoQueueTransactions
     public async Task<OpenTransaction> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default)
     {
         TransactionsDescribeRequest request = new() { TransactionalId = transactionalId };
-        return new OpenTransaction((await CallAsync("Describe", request, TransactionsDescribeResponse.Parser, cancellationToken).ConfigureAwait(false)).Transaction);
+        return new OpenTransaction(
+            (await CallAsync("Describe", request, TransactionsDescribeResponse.Parser, cancellationToken).ConfigureAwait(false)).Transaction
+        );
     }
 
     /// <summary>
@@ -86,7 +115,12 @@ public sealed class GoQueueTransactions
     /// <param name="transactionalId">The transactional id, which is case-sensitive.</param>
     /// <param name="cancellationToken">Cancels the wait. The transaction may still be aborted.</param>
     public Task AbortAsync(string transactionalId, CancellationToken cancellationToken = default) =>
-        CallAsync("Cancel", new TransactionsCancelRequest { TransactionalId = transactionalId }, TransactionsCancelResponse.Parser, cancellationToken);
+        CallAsync(
+            "Cancel",
+            new TransactionsCancelRequest { TransactionalId = transactionalId },
+            TransactionsCancelResponse.Parser,
+            cancellationToken
+        );
 
     /// <summary>
     /// Aborts another client's open transaction. A dry run returns a plan and changes nothing. A request with a plan id applies exactly
@@ -100,7 +134,9 @@ public sealed class GoQueueTransactions
     /// <summary>Rents a producer for this transaction's messages.</summary>
     internal TransactionalProducer TakeProducer(Transaction transaction)
     {
-        TransactionalProducer producer = idle.TryTake(out TransactionalProducer? used) ? used : new TransactionalProducer(createProducer, options);
+        TransactionalProducer producer = idle.TryTake(out TransactionalProducer? used)
+            ? used
+            : new TransactionalProducer(createProducer, options);
         producer.Enter(transaction.ProducerId, transaction.Epoch);
         return producer;
     }
@@ -132,17 +168,44 @@ public sealed class GoQueueTransactions
     /// <param name="kept">The partitions to keep registered for a transaction that follows immediately.</param>
     /// <param name="isCommit">True to commit, false to abort.</param>
     /// <param name="cancellationToken">Stops waiting.</param>
-    internal async Task EndAsync(Transaction transaction, int timeoutMillis, IReadOnlyCollection<PartitionName> kept, bool isCommit, CancellationToken cancellationToken)
+    internal async Task EndAsync(
+        Transaction transaction,
+        int timeoutMillis,
+        IReadOnlyCollection<PartitionName> kept,
+        bool isCommit,
+        CancellationToken cancellationToken
+    )
     {
         bool goesOn = kept.Count > 0;
         Transaction following = isCommit
-            ? (await RetryAsync("Commit", new TransactionsCommitRequest { Transaction = transaction, GoesOn = goesOn }, TransactionsCommitResponse.Parser, cancellationToken).ConfigureAwait(false)).Next
-            : (await RetryAsync("Abort", new TransactionsAbortRequest { Transaction = transaction, GoesOn = goesOn }, TransactionsAbortResponse.Parser, cancellationToken).ConfigureAwait(false)).Next;
+            ? (
+                await RetryAsync(
+                        "Commit",
+                        new TransactionsCommitRequest { Transaction = transaction, GoesOn = goesOn },
+                        TransactionsCommitResponse.Parser,
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false)
+            ).Next
+            : (
+                await RetryAsync(
+                        "Abort",
+                        new TransactionsAbortRequest { Transaction = transaction, GoesOn = goesOn },
+                        TransactionsAbortResponse.Parser,
+                        cancellationToken
+                    )
+                    .ConfigureAwait(false)
+            ).Next;
         next[transaction.TransactionalId] = new CachedNextTransaction(following, timeoutMillis, options.Time.GetTimestamp(), kept);
     }
 
     /// <summary>Retries an idempotent call.</summary>
-    private async Task<TResponse> RetryAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private async Task<TResponse> RetryAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse>
     {
         long started = options.Time.GetTimestamp();
@@ -159,6 +222,11 @@ public sealed class GoQueueTransactions
         }
     }
 
-    private Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    private Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable: true, cancellationToken);
 }

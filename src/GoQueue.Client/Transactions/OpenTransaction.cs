@@ -37,8 +37,15 @@ public sealed class OpenTransaction
         Timeout = TimeSpan.FromMilliseconds(wire.TimeoutMs);
         ClientHost = wire.ClientHost;
         LastUsed = DateTimeOffset.FromUnixTimeMilliseconds(wire.LastUsedMs);
-        Partitions = [.. wire.Partitions.Select(static one => new TransactionPartitionState(
-            one.Topic, one.Partition, one.HasReadableTo ? one.ReadableTo : null, one.HasMessagesBehind ? one.MessagesBehind : null))];
+        Partitions =
+        [
+            .. wire.Partitions.Select(static one => new TransactionPartitionState(
+                one.Topic,
+                one.Partition,
+                one.HasReadableTo ? one.ReadableTo : null,
+                one.HasMessagesBehind ? one.MessagesBehind : null
+            )),
+        ];
     }
 
     /// <summary>The transactional id, which identifies the producer.</summary>

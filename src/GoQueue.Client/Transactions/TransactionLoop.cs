@@ -8,7 +8,13 @@ namespace GoQueue.Client.Transactions;
 /// messages are isolated.
 /// </summary>
 internal sealed class TransactionLoop(
-    GroupContext context, MessageSource source, GoQueueTransactions transactions, string transactionalId, int maxMessages, Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler)
+    GroupContext context,
+    MessageSource source,
+    GoQueueTransactions transactions,
+    string transactionalId,
+    int maxMessages,
+    Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler
+)
 {
     private int failures;
 
@@ -58,10 +64,15 @@ internal sealed class TransactionLoop(
             throw fenced; // Another instance uses this transactional id; retrying would make them fence each other forever.
         }
 
-        if (problem is GoQueueException { IsRetriable: true } || stop.IsCancellationRequested || batch.Exists(static message => message.IsTakenAway))
+        if (
+            problem is GoQueueException { IsRetriable: true }
+            || stop.IsCancellationRequested
+            || batch.Exists(static message => message.IsTakenAway)
+        )
         {
             GiveBack(batch); // not caused by the messages
-            await Task.Delay(Backoff.After(++failures, context.Client), context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Backoff.After(++failures, context.Client), context.Client.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return;
         }
 
@@ -93,7 +104,9 @@ internal sealed class TransactionLoop(
             {
                 await handler(batch, transaction, CancellationToken.None).ConfigureAwait(false);
                 // fails if any lease was lost
-                await transaction.AckAsync([.. batch.Where(static message => !message.IsSettled || message.IsTakenAway)]).ConfigureAwait(false);
+                await transaction
+                    .AckAsync([.. batch.Where(static message => !message.IsSettled || message.IsTakenAway)])
+                    .ConfigureAwait(false);
                 await transaction.CommitAsync().ConfigureAwait(false);
                 return null;
             }

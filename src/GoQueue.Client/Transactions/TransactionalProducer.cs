@@ -19,23 +19,41 @@ internal sealed class TransactionalProducer : IAsyncDisposable
     public TransactionalProducer(Func<ProducerOptions, GoQueueProducer> create, GoQueueClientOptions client)
     {
         TimeSpan timeout = TimeSpan.FromTicks(Math.Min(client.RequestTimeout.Ticks * 2, TimeSpan.TicksPerDay));
-        producer = create(new ProducerOptions { Linger = TimeSpan.Zero, OnDelivery = Delivered, DeliveryTimeout = timeout, MaxBlock = timeout, CloseTimeout = TimeSpan.FromSeconds(1) });
+        producer = create(
+            new ProducerOptions
+            {
+                Linger = TimeSpan.Zero,
+                OnDelivery = Delivered,
+                DeliveryTimeout = timeout,
+                MaxBlock = timeout,
+                CloseTimeout = TimeSpan.FromSeconds(1),
+            }
+        );
     }
 
-    public void Enter(long producerId, int epoch) => producer.Enter(new ProducerTransaction(new ProducerIdentity(producerId, (short)epoch)));
+    public void Enter(long producerId, int epoch) =>
+        producer.Enter(new ProducerTransaction(new ProducerIdentity(producerId, (short)epoch)));
 
     /// <summary>Fails the transaction's pending messages, so that none remain.</summary>
     public async Task LeaveAsync()
     {
         if (!inFlight.IsEmpty)
         {
-            await producer.LeaveTransactionAsync(new GoQueueException(ErrorCode.TransactionEnded, "the transaction ended before the message was acknowledged")).ConfigureAwait(false);
+            await producer
+                .LeaveTransactionAsync(
+                    new GoQueueException(ErrorCode.TransactionEnded, "the transaction ended before the message was acknowledged")
+                )
+                .ConfigureAwait(false);
             inFlight.Clear(); // calls whose messages were not all accepted
         }
     }
 
     /// <summary>Completes when all are stored; fails with the first failure.</summary>
-    public async Task<IReadOnlyList<DeliveryReport>> SendAsync(string topic, IReadOnlyList<ProducerMessage> messages, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<DeliveryReport>> SendAsync(
+        string topic,
+        IReadOnlyList<ProducerMessage> messages,
+        CancellationToken cancellationToken
+    )
     {
         PublishedMessages sent = new(messages.Count);
         int number = Interlocked.Increment(ref lastNumber);
@@ -75,7 +93,14 @@ internal sealed class TransactionalProducer : IAsyncDisposable
                 inFlight.TryGetValue(number, out sent);
             }
 
-            DeliveryReport report = new(delivery.Topic, delivery.Partition, delivery.BaseOffset < 0 ? -1 : delivery.BaseOffset + i, delivery.Timestamp, delivery.Replicas, delivery.Flushed);
+            DeliveryReport report = new(
+                delivery.Topic,
+                delivery.Partition,
+                delivery.BaseOffset < 0 ? -1 : delivery.BaseOffset + i,
+                delivery.Timestamp,
+                delivery.Replicas,
+                delivery.Flushed
+            );
             if (duplicate < delivery.Duplicates.Length && delivery.Duplicates[duplicate].Index == i)
             {
                 DuplicateMessage first = delivery.Duplicates[duplicate++];

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using GoQueue.Core;
 using Google.Protobuf;
+using GoQueue.Core;
 
 namespace GoQueue.Client.Transport;
 
@@ -21,7 +21,12 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
     /// <param name="cancellationToken">Stops waiting.</param>
     /// <exception cref="GoQueueException">The call was rejected, timed out or reached no node.</exception>
     public async Task<TResponse> CallAsync<TResponse>(
-        string method, IMessage request, MessageParser<TResponse> parser, bool isRepeatable, CancellationToken cancellationToken)
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        bool isRepeatable,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse>
     {
         for (int tries = 1; ; tries++)
@@ -36,7 +41,9 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
             catch (GoQueueException failure) when (failure.Code is ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.Timeout)
             {
                 nodes.Failed(address);
-                bool isHarmless = isRepeatable ? failure.Code != ErrorCode.Timeout : failure.Code == ErrorCode.ShuttingDown || GrpcChannel.NeverConnected(failure);
+                bool isHarmless = isRepeatable
+                    ? failure.Code != ErrorCode.Timeout
+                    : failure.Code == ErrorCode.ShuttingDown || GrpcChannel.NeverConnected(failure);
                 if (!isHarmless || tries >= nodes.Count)
                 {
                     throw;
@@ -46,7 +53,13 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
     }
 
     /// <summary>Sends a call to one address, without failover.</summary>
-    public Task<TResponse> CallAtAsync<TResponse>(Uri address, string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    public Task<TResponse> CallAtAsync<TResponse>(
+        Uri address,
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> => ChannelTo(address).CallAsync(method, request, parser, cancellationToken);
 
     public void Dispose()

@@ -66,7 +66,11 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         {
             if (entry.ById.GetValueOrDefault(node) != address)
             {
-                entry = entry with { ById = new Dictionary<string, Uri>(entry.ById, StringComparer.Ordinal) { [node] = address }, InLine = [.. entry.InLine.Union([address])] };
+                entry = entry with
+                {
+                    ById = new Dictionary<string, Uri>(entry.ById, StringComparer.Ordinal) { [node] = address },
+                    InLine = [.. entry.InLine.Union([address])],
+                };
             }
         }
 
@@ -122,7 +126,11 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         lock (gate)
         {
             int failures = 1 + (circuits.FirstOrDefault(one => one.Address == address)?.Failures ?? 0);
-            circuits = [.. circuits.Where(one => one.Address != address), new Circuit(address, failures, After(Backoff.After(failures, options)))];
+            circuits =
+            [
+                .. circuits.Where(one => one.Address != address),
+                new Circuit(address, failures, After(Backoff.After(failures, options))),
+            ];
             Uri[] line = entry.InLine;
             if (line.Length > 1 && line.Contains(address))
             {
@@ -136,7 +144,8 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
         endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address : null;
 
     private static bool AreSame<T>(Dictionary<string, T> one, Dictionary<string, T> other)
-        where T : class => one.Count == other.Count && one.All(pair => other.TryGetValue(pair.Key, out T? value) && value.Equals(pair.Value));
+        where T : class =>
+        one.Count == other.Count && one.All(pair => other.TryGetValue(pair.Key, out T? value) && value.Equals(pair.Value));
 
     private long After(TimeSpan pause) => options.Time.GetTimestamp() + (long)(pause.TotalSeconds * options.Time.TimestampFrequency);
 

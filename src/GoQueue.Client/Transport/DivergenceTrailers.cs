@@ -8,7 +8,8 @@ internal static class DivergenceTrailers
 {
     /// <summary>Reads the divergence of a call that failed with LogTruncated; null if absent.</summary>
     public static Divergence? Read(HttpHeaders headers) =>
-        long.TryParse(Value(headers, "goqueue-diverging-offset"), out long offset) && int.TryParse(Value(headers, "goqueue-diverging-epoch"), out int epoch)
+        long.TryParse(Value(headers, "goqueue-diverging-offset"), out long offset)
+        && int.TryParse(Value(headers, "goqueue-diverging-epoch"), out int epoch)
             ? new Divergence(epoch, offset)
             : null;
 

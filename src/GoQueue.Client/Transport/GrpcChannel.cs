@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using Google.Protobuf;
 using GoQueue.Client.Consuming;
 using GoQueue.Client.Transport.Http2;
 using GoQueue.Client.Transport.Tls;
 using GoQueue.Core;
-using Google.Protobuf;
 
 namespace GoQueue.Client.Transport;
 
@@ -63,7 +63,12 @@ internal sealed class GrpcChannel : IDisposable
 
     /// <summary>Makes a unary call within the request timeout.</summary>
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
-    public Task<TResponse> CallAsync<TResponse>(string method, IMessage request, MessageParser<TResponse> parser, CancellationToken cancellationToken)
+    public Task<TResponse> CallAsync<TResponse>(
+        string method,
+        IMessage request,
+        MessageParser<TResponse> parser,
+        CancellationToken cancellationToken
+    )
         where TResponse : IMessage<TResponse> =>
         CallAsync(method, request, response => parser.ParseFrom(response.Span), options.RequestTimeout, cancellationToken);
 
@@ -71,7 +76,13 @@ internal sealed class GrpcChannel : IDisposable
     /// Makes a unary call and parses the response in place. <paramref name="read"/> must take its own reference to keep the buffer.
     /// </summary>
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
-    public async Task<T> CallAsync<T>(string method, IMessage request, Func<SharedBuffer, T> read, TimeSpan longest, CancellationToken cancellationToken)
+    public async Task<T> CallAsync<T>(
+        string method,
+        IMessage request,
+        Func<SharedBuffer, T> read,
+        TimeSpan longest,
+        CancellationToken cancellationToken
+    )
     {
         string? credential = CurrentCredential();
         try
@@ -102,7 +113,12 @@ internal sealed class GrpcChannel : IDisposable
         code == ErrorCode.Unauthenticated && CurrentCredential() is { } current && current != used;
 
     private async Task<T> CallOnceAsync<T>(
-        string method, IMessage request, Func<SharedBuffer, T> read, TimeSpan longest, CancellationToken cancellationToken)
+        string method,
+        IMessage request,
+        Func<SharedBuffer, T> read,
+        TimeSpan longest,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource timeout = new(longest, options.Time);
         using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -117,14 +133,20 @@ internal sealed class GrpcChannel : IDisposable
                 using MessageStream messages = new(body, MaxResponseBytes);
                 using SharedBuffer? reply = await messages.ReadAsync(both.Token).ConfigureAwait(false);
                 await ReadToEndAsync(messages, response, both.Token).ConfigureAwait(false);
-                return reply is not null ? read(reply) : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without a response");
+                return reply is not null
+                    ? read(reply)
+                    : throw new GoQueueException(ErrorCode.Internal, $"{method} succeeded without a response");
             }
         }
         catch (Exception failure) when (failure is not GoQueueException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw timeout.IsCancellationRequested
-                ? new GoQueueException(ErrorCode.Timeout, $"{method} at {address.Authority} did not finish within {longest.TotalSeconds} s", failure)
+                ? new GoQueueException(
+                    ErrorCode.Timeout,
+                    $"{method} at {address.Authority} did not finish within {longest.TotalSeconds} s",
+                    failure
+                )
                 : Translate(failure);
         }
     }
@@ -140,7 +162,12 @@ internal sealed class GrpcChannel : IDisposable
     /// <param name="maxMessageBytes">The size limit of a response; a larger one fails the call.</param>
     /// <param name="cancellationToken">Cancels the call, even after it has opened.</param>
     /// <exception cref="GoQueueException">The call was rejected immediately or could not connect.</exception>
-    public async Task<IResponseStream> OpenStreamAsync(string method, IMessage request, int maxMessageBytes, CancellationToken cancellationToken)
+    public async Task<IResponseStream> OpenStreamAsync(
+        string method,
+        IMessage request,
+        int maxMessageBytes,
+        CancellationToken cancellationToken
+    )
     {
         if (!UsesBuiltInHttp2)
         {
@@ -151,7 +178,9 @@ internal sealed class GrpcChannel : IDisposable
         Http2ResponseStream? stream = null;
         try
         {
-            stream = await streams.OpenAsync(ServicePath + method, Framed(request), maxMessageBytes, cancellationToken).ConfigureAwait(false);
+            stream = await streams
+                .OpenAsync(ServicePath + method, Framed(request), maxMessageBytes, cancellationToken)
+                .ConfigureAwait(false);
             Check(address, stream.Response);
             return stream;
         }
@@ -173,7 +202,9 @@ internal sealed class GrpcChannel : IDisposable
     /// <param name="take">Processes a response in place. Must return quickly.</param>
     /// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
     public IDuplexCall NewDuplexCall(string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) =>
-        UsesBuiltInHttp2 ? streams.NewDuplexCall(ServicePath + method, maxAnswerBytes, take, wake) : new HttpDuplexCall(this, method, maxAnswerBytes, take, wake);
+        UsesBuiltInHttp2
+            ? streams.NewDuplexCall(ServicePath + method, maxAnswerBytes, take, wake)
+            : new HttpDuplexCall(this, method, maxAnswerBytes, take, wake);
 
     /// <summary>
     /// Opens a call with a streamed response and completes when the headers arrive. The caller disposes the response, which ends the call.
@@ -196,18 +227,27 @@ internal sealed class GrpcChannel : IDisposable
 
     /// <summary>Returns whether the call certainly reached no node.</summary>
     public static bool NeverConnected(GoQueueException failure) =>
-        failure.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
+        failure.InnerException
+            is HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.ConnectionError
+                    or HttpRequestError.NameResolutionError
+                    or HttpRequestError.SecureConnectionError
+            };
 
     /// <summary>Returns the leader hint of a fully read response, if any.</summary>
-    public static LeaderHint? LeaderAfter(HttpResponseMessage response) => LeaderHint.Read(response.TrailingHeaders) ?? LeaderHint.Read(response.Headers);
+    public static LeaderHint? LeaderAfter(HttpResponseMessage response) =>
+        LeaderHint.Read(response.TrailingHeaders) ?? LeaderHint.Read(response.Headers);
 
     /// <summary>Returns the log divergence reported in a fully read response, if any.</summary>
-    public static Divergence? DivergenceAfter(HttpResponseMessage response) => DivergenceTrailers.Read(response.TrailingHeaders) ?? DivergenceTrailers.Read(response.Headers);
+    public static Divergence? DivergenceAfter(HttpResponseMessage response) =>
+        DivergenceTrailers.Read(response.TrailingHeaders) ?? DivergenceTrailers.Read(response.Headers);
 
     /// <summary>Returns the status of a fully read response.</summary>
     public static Error EndOf(HttpResponseMessage response) =>
-        GrpcStatusReader.Read(response.TrailingHeaders) ?? GrpcStatusReader.Read(response.Headers)
-            ?? new Error(ErrorCode.Unreachable, "the connection closed before the call returned a status");
+        GrpcStatusReader.Read(response.TrailingHeaders)
+        ?? GrpcStatusReader.Read(response.Headers)
+        ?? new Error(ErrorCode.Unreachable, "the connection closed before the call returned a status");
 
     /// <summary>A request with one message and nothing after it.</summary>
     public static HttpContent FramedContent(IMessage request)
@@ -230,7 +270,11 @@ internal sealed class GrpcChannel : IDisposable
 
         if (failure is not (HttpRequestException or IOException or HttpProtocolException or OperationCanceledException))
         {
-            return new GoQueueException(ErrorCode.Internal, $"a call to {address?.Authority ?? "a node"} failed: {failure.Message}", failure);
+            return new GoQueueException(
+                ErrorCode.Internal,
+                $"a call to {address?.Authority ?? "a node"} failed: {failure.Message}",
+                failure
+            );
         }
 
         Exception innermost = failure;
@@ -248,10 +292,18 @@ internal sealed class GrpcChannel : IDisposable
 
         if (isAboutTls)
         {
-            return new GoQueueException(ErrorCode.Unreachable, $"{address?.Authority} did not respond with TLS: use http://{address?.Authority} if the node has TLS disabled ({innermost.Message.TrimEnd('.')})", failure);
+            return new GoQueueException(
+                ErrorCode.Unreachable,
+                $"{address?.Authority} did not respond with TLS: use http://{address?.Authority} if the node has TLS disabled ({innermost.Message.TrimEnd('.')})",
+                failure
+            );
         }
 
-        return new GoQueueException(ErrorCode.Unreachable, $"no response from {address?.Authority ?? "any node"}: {innermost.Message}", failure);
+        return new GoQueueException(
+            ErrorCode.Unreachable,
+            $"no response from {address?.Authority ?? "any node"}: {innermost.Message}",
+            failure
+        );
     }
 
     public void Dispose()
@@ -264,15 +316,23 @@ internal sealed class GrpcChannel : IDisposable
     /// <exception cref="GoQueueException">The response is not gRPC or reports an error.</exception>
     public static HttpResponseMessage Check(Uri address, HttpResponseMessage response)
     {
-        if (response.StatusCode != HttpStatusCode.OK || response.Content.Headers.ContentType?.MediaType?.StartsWith("application/grpc", StringComparison.Ordinal) != true)
+        if (
+            response.StatusCode != HttpStatusCode.OK
+            || response.Content.Headers.ContentType?.MediaType?.StartsWith("application/grpc", StringComparison.Ordinal) != true
+        )
         {
             throw new GoQueueException(
                 ErrorCode.Unreachable,
-                $"{address.Authority} returned HTTP {(int)response.StatusCode} with content type '{response.Content.Headers.ContentType}', which is not gRPC");
+                $"{address.Authority} returned HTTP {(int)response.StatusCode} with content type '{response.Content.Headers.ContentType}', which is not gRPC"
+            );
         }
 
         return GrpcStatusReader.Read(response.Headers) is { Code: not ErrorCode.None } rejection
-            ? throw new GoQueueException(rejection.Code, rejection.Detail) { Leader = LeaderHint.Read(response.Headers), Divergence = DivergenceTrailers.Read(response.Headers) }
+            ? throw new GoQueueException(rejection.Code, rejection.Detail)
+            {
+                Leader = LeaderHint.Read(response.Headers),
+                Divergence = DivergenceTrailers.Read(response.Headers),
+            }
             : response;
     }
 

@@ -20,12 +20,18 @@ internal static class GrpcFrame
     {
         if (prefix[0] != 0)
         {
-            throw new GoQueueException(ErrorCode.MalformedRequest, "the server compressed a message although the client does not accept compression");
+            throw new GoQueueException(
+                ErrorCode.MalformedRequest,
+                "the server compressed a message although the client does not accept compression"
+            );
         }
 
         uint length = BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
         return length <= maxMessageBytes
             ? (int)length
-            : throw new GoQueueException(ErrorCode.MessageTooLarge, $"the server sent a message of {length} bytes; the limit is {maxMessageBytes}");
+            : throw new GoQueueException(
+                ErrorCode.MessageTooLarge,
+                $"the server sent a message of {length} bytes; the limit is {maxMessageBytes}"
+            );
     }
 }

@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
+using Google.Protobuf;
 using GoQueue.Client.Errors;
 using GoQueue.Contracts.Rpc;
 using GoQueue.Core;
-using Google.Protobuf;
 
 namespace GoQueue.Client.Transport;
 

@@ -17,11 +17,17 @@ internal sealed class HttpClientResponseStream : IResponseStream
 
     public HttpResponseMessage Response { get; }
 
-    public static async Task<HttpClientResponseStream> OverAsync(HttpResponseMessage response, int maxMessageBytes, CancellationToken cancellationToken) =>
-        new(response, await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), maxMessageBytes);
+    public static async Task<HttpClientResponseStream> OverAsync(
+        HttpResponseMessage response,
+        int maxMessageBytes,
+        CancellationToken cancellationToken
+    ) => new(response, await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), maxMessageBytes);
 
-    public ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask> admit, Action<int> dismiss, CancellationToken cancellationToken) =>
-        messages.ReadAsync(admit, dismiss, cancellationToken);
+    public ValueTask<SharedBuffer?> ReadAsync(
+        Func<int, CancellationToken, ValueTask> admit,
+        Action<int> dismiss,
+        CancellationToken cancellationToken
+    ) => messages.ReadAsync(admit, dismiss, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

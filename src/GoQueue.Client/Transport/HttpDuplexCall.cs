@@ -6,7 +6,8 @@ namespace GoQueue.Client.Transport;
 /// <param name="maxAnswerBytes">The size limit of a response; a larger one fails the call.</param>
 /// <param name="take">Processes a response in place.</param>
 /// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
-internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) : IDuplexCall
+internal sealed class HttpDuplexCall(GrpcChannel channel, string method, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake)
+    : IDuplexCall
 {
     private readonly DuplexContent content = new();
     private volatile Stream? request;

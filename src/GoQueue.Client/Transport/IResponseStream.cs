@@ -12,5 +12,9 @@ internal interface IResponseStream : IAsyncDisposable
     /// <param name="admit">Awaited once the message size is known.</param>
     /// <param name="dismiss">Invoked with the same size if the admitted message cannot be read.</param>
     /// <param name="cancellationToken">The token with which the call was opened.</param>
-    ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask> admit, Action<int> dismiss, CancellationToken cancellationToken);
+    ValueTask<SharedBuffer?> ReadAsync(
+        Func<int, CancellationToken, ValueTask> admit,
+        Action<int> dismiss,
+        CancellationToken cancellationToken
+    );
 }

@@ -26,7 +26,11 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
     /// Reads the next message, awaiting <paramref name="admit"/> with its size before allocating. If the read then fails, invokes
     /// <paramref name="dismiss"/> with the same size.
     /// </summary>
-    public async ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask>? admit, Action<int>? dismiss, CancellationToken cancellationToken)
+    public async ValueTask<SharedBuffer?> ReadAsync(
+        Func<int, CancellationToken, ValueTask>? admit,
+        Action<int>? dismiss,
+        CancellationToken cancellationToken
+    )
     {
         if (!await FillAsync(GrpcFrame.PrefixBytes, cancellationToken).ConfigureAwait(false))
         {
@@ -144,5 +148,6 @@ internal sealed class MessageStream(Stream body, int maxMessageBytes) : IDisposa
     }
 
     /// <summary>The connection ended within a message.</summary>
-    public static GoQueueException Cut(Exception? cause) => new(ErrorCode.Unreachable, "the connection closed in the middle of a message", cause);
+    public static GoQueueException Cut(Exception? cause) =>
+        new(ErrorCode.Unreachable, "the connection closed in the middle of a message", cause);
 }

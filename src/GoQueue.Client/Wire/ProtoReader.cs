@@ -98,5 +98,6 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> message)
         throw Malformed("a varint has more than ten bytes");
     }
 
-    private static GoQueueException Malformed(string problem) => new(ErrorCode.MalformedRequest, $"the server's message cannot be read: {problem}");
+    private static GoQueueException Malformed(string problem) =>
+        new(ErrorCode.MalformedRequest, $"the server's message cannot be read: {problem}");
 }

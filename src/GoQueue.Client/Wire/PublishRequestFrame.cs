@@ -7,7 +7,13 @@ namespace GoQueue.Client.Wire;
 /// Writes <c>goqueue.v1.PublishStreamRequest</c>, gRPC prefix included, straight from a built batch: correlation_id 1, topic 2, partition
 /// 3, acks 4, batch 5, known_partitions 6. The generated class would copy the batch into a ByteString first.
 /// </summary>
-internal readonly struct PublishRequestFrame(ulong correlation, ReadOnlyMemory<byte> topic, int partition, ProducerAcks acks, int knownPartitions)
+internal readonly struct PublishRequestFrame(
+    ulong correlation,
+    ReadOnlyMemory<byte> topic,
+    int partition,
+    ProducerAcks acks,
+    int knownPartitions
+)
 {
     /// <summary>Bytes of everything but the batch, at most.</summary>
     private const int MaxHeadBytes = GrpcFrame.PrefixBytes + (6 * 11);

@@ -72,7 +72,13 @@ internal readonly struct PublishResponseFrame
                     break;
                 case 8:
                     Contracts.V1.RepeatedMessage repeat = Contracts.V1.RepeatedMessage.Parser.ParseFrom(reader.Bytes());
-                    (duplicates ??= []).Add(new DuplicateMessage(repeat.Index, repeat.Offset, DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, repeat.TimestampMs))));
+                    (duplicates ??= []).Add(
+                        new DuplicateMessage(
+                            repeat.Index,
+                            repeat.Offset,
+                            DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, repeat.TimestampMs))
+                        )
+                    );
                     break;
                 default:
                     reader.Skip();

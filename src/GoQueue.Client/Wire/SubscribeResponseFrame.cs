@@ -4,7 +4,13 @@ namespace GoQueue.Client.Wire;
 /// The fields of <c>goqueue.v1.SubscribeResponse</c>, with the record batches as a range of the receive buffer: batches 1, next_offset 3,
 /// high_watermark 4, log_start_offset 5.
 /// </summary>
-internal readonly record struct SubscribeResponseFrame(int BatchesStart, int BatchesLength, long NextOffset, long HighWatermark, long LogStartOffset)
+internal readonly record struct SubscribeResponseFrame(
+    int BatchesStart,
+    int BatchesLength,
+    long NextOffset,
+    long HighWatermark,
+    long LogStartOffset
+)
 {
     public static SubscribeResponseFrame Parse(ReadOnlySpan<byte> message)
     {

@@ -8,9 +8,7 @@ namespace GoQueue.Consensus.Core;
 /// </summary>
 internal abstract record MembershipChange
 {
-    private MembershipChange()
-    {
-    }
+    private MembershipChange() { }
 
     public sealed record AddLearner(QuorumMember Member) : MembershipChange;
 

@@ -38,13 +38,14 @@ internal sealed class RaftConfiguration
     public bool IsSoleVoter(MemberId id) => Voters.Count == 1 && IsVoter(id);
 
     /// <summary>Returns the configuration after the change, or an error. Returns this instance if the change has no effect.</summary>
-    public Result<RaftConfiguration> With(MembershipChange change) => change switch
-    {
-        MembershipChange.AddLearner add => WithLearner(add.Member),
-        MembershipChange.Promote promote => WithVoter(promote.Node, promote.Incarnation),
-        MembershipChange.Remove remove => Without(remove.Node, remove.Incarnation),
-        _ => throw new InvariantViolationException($"membership change {change.GetType().Name} has no rule"),
-    };
+    public Result<RaftConfiguration> With(MembershipChange change) =>
+        change switch
+        {
+            MembershipChange.AddLearner add => WithLearner(add.Member),
+            MembershipChange.Promote promote => WithVoter(promote.Node, promote.Incarnation),
+            MembershipChange.Remove remove => Without(remove.Node, remove.Incarnation),
+            _ => throw new InvariantViolationException($"membership change {change.GetType().Name} has no rule"),
+        };
 
     public void Write(IBufferWriter<byte> to)
     {
@@ -72,7 +73,9 @@ internal sealed class RaftConfiguration
     {
         IReadOnlyList<QuorumMember> voters = from.ReadMembers(Genesis.MaxVoters);
         IReadOnlyList<QuorumMember> learners = from.ReadMembers(Genesis.MaxMembers);
-        bool isSound = !from.IsBroken && voters.Count > 0
+        bool isSound =
+            !from.IsBroken
+            && voters.Count > 0
             && voters.Concat(learners).All(member => MemberRules.Validate(member) is null)
             && voters.Concat(learners).Select(member => member.Node).Distinct().Count() == voters.Count + learners.Count;
         if (!isSound)
@@ -112,9 +115,11 @@ internal sealed class RaftConfiguration
     }
 
     /// <summary>Returns the configuration with a new address for a member, which keeps its incarnation and role.</summary>
-    private RaftConfiguration Readdressed(QuorumMember moved) => new(
-        Voters.Select(member => member.Node == moved.Node ? moved : member),
-        Learners.Select(member => member.Node == moved.Node ? moved : member));
+    private RaftConfiguration Readdressed(QuorumMember moved) =>
+        new(
+            Voters.Select(member => member.Node == moved.Node ? moved : member),
+            Learners.Select(member => member.Node == moved.Node ? moved : member)
+        );
 
     private Result<RaftConfiguration> WithVoter(NodeId node, Guid incarnation)
     {

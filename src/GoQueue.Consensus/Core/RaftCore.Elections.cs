@@ -24,7 +24,9 @@ internal sealed partial class RaftCore
     /// second case it may have the only log that the others can vote for, so excluding it could prevent any election (Raft thesis, section
     /// 4.2.2).
     /// </summary>
-    private bool MayCampaign => mayVote && installing is null
+    private bool MayCampaign =>
+        mayVote
+        && installing is null
         && (Configuration.IsVoter(Self) || (configurations[^1].Index > Commit && ConfigurationAt(Commit).IsVoter(Self)));
 
     private int VotesNeeded => Configuration.Majority - (Has(RaftFaults.LeadWithoutMajority) ? 1 : 0);
@@ -187,7 +189,8 @@ internal sealed partial class RaftCore
         Configuration.Voters.Count(voter => votes.TryGetValue(MemberId.Of(voter), out bool vote) && vote == granted);
 
     /// <summary>Compares a candidate's log with this one by last term, then by length (Raft paper, section 5.4.1).</summary>
-    private bool IsUpToDate(long lastIndex, long lastTerm) => lastTerm > Log.LastTerm || (lastTerm == Log.LastTerm && lastIndex >= Log.LastIndex);
+    private bool IsUpToDate(long lastIndex, long lastTerm) =>
+        lastTerm > Log.LastTerm || (lastTerm == Log.LastTerm && lastIndex >= Log.LastIndex);
 
     /// <summary>True if a known leader made contact within the minimum election timeout and its connection has not broken since.</summary>
     private bool HasLiveLeader =>

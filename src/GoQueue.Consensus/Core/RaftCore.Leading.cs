@@ -20,7 +20,8 @@ internal sealed partial class RaftCore
 
     private TimeSpan LeaderDeadline =>
         // No peer needs heartbeats, and wake-ups are most of an idle node's work.
-        peers.Count == 0 ? heartbeatDue + options.ElectionTimeoutMax
+        peers.Count == 0
+            ? heartbeatDue + options.ElectionTimeoutMax
         : transfer is { } handOver && handOver.Until < heartbeatDue ? handOver.Until
         : heartbeatDue;
 
@@ -30,10 +31,11 @@ internal sealed partial class RaftCore
     public bool HasCommittedInTerm => Role == RaftRole.Leader && (Commit >= termStart || Configuration.IsSoleVoter(Self));
 
     /// <summary>The error with which proposals are currently rejected; null if they are accepted.</summary>
-    public Error? ProposalError => Role != RaftRole.Leader
-        ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
-        : transfer is not null ? new Error(ErrorCode.MetadataUnavailable,
-            "a leadership transfer of the metadata quorum is in progress; retry") : null;
+    public Error? ProposalError =>
+        Role != RaftRole.Leader ? new Error(ErrorCode.NotController, $"node {Self} is not the leader of the metadata quorum")
+        : transfer is not null
+            ? new Error(ErrorCode.MetadataUnavailable, "a leadership transfer of the metadata quorum is in progress; retry")
+        : null;
 
     /// <summary>
     /// Returns a member's replication progress. Null if this node is not the leader, or if the id is its own or not a member's.
@@ -86,7 +88,12 @@ internal sealed partial class RaftCore
                 continue;
             }
 
-            MemberProgress added = new(member, isVoter) { LastContact = now, LastMovement = now, AcknowledgedRound = 0 };
+            MemberProgress added = new(member, isVoter)
+            {
+                LastContact = now,
+                LastMovement = now,
+                AcknowledgedRound = 0,
+            };
             added.BecomeProbe(Log.LastIndex + 1);
             peers.Add(added);
         }
@@ -168,7 +175,8 @@ internal sealed partial class RaftCore
             bool isBlocked = peer.State switch
             {
                 ProgressState.Probe => peer.IsProbeSent,
-                ProgressState.Replicate => peer.InflightCount >= options.MaxInflightAppends || peer.InflightBytes >= options.MaxInflightBytes,
+                ProgressState.Replicate => peer.InflightCount >= options.MaxInflightAppends
+                    || peer.InflightBytes >= options.MaxInflightBytes,
                 _ => true,
             };
             if (isBlocked)
@@ -261,7 +269,8 @@ internal sealed partial class RaftCore
             return;
         }
 
-        bool isStale = peer.State == ProgressState.Replicate ? rejected.PreviousIndex <= peer.Match : rejected.PreviousIndex != peer.Next - 1;
+        bool isStale =
+            peer.State == ProgressState.Replicate ? rejected.PreviousIndex <= peer.Match : rejected.PreviousIndex != peer.Next - 1;
         if (isStale)
         {
             return;
@@ -331,7 +340,9 @@ internal sealed partial class RaftCore
         matches = matches[..voters];
         matches.Sort();
         long decided = matches[voters - Counting.Majority];
-        bool isOfTerm = decided > Commit && (Log.TermAt(decided) == Term || Configuration.IsSoleVoter(Self) || Has(RaftFaults.CommitOlderTermByCounting));
+        bool isOfTerm =
+            decided > Commit
+            && (Log.TermAt(decided) == Term || Configuration.IsSoleVoter(Self) || Has(RaftFaults.CommitOlderTermByCounting));
         if (!isOfTerm)
         {
             return;

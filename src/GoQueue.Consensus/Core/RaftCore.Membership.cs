@@ -43,11 +43,17 @@ internal sealed partial class RaftCore
             return new Error(ErrorCode.MetadataUnavailable, "the leader has not committed an entry in its term yet; retry");
         }
 
-        if (change is MembershipChange.Promote promote && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer && !IsCaughtUp(peer))
+        if (
+            change is MembershipChange.Promote promote
+            && ProgressOf(new MemberId(promote.Node, promote.Incarnation)) is { } peer
+            && !IsCaughtUp(peer)
+        )
         {
-            return new Error(ErrorCode.PreconditionFailed,
+            return new Error(
+                ErrorCode.PreconditionFailed,
                 $"node {promote.Node} has replicated the log up to entry {peer.Match} of {Log.LastIndex}; it can become a voter when "
-                + "it has caught up");
+                    + "it has caught up"
+            );
         }
 
         return null;
@@ -105,7 +111,11 @@ internal sealed partial class RaftCore
 
     private void OnTransfer(MemberId target)
     {
-        if (Role != RaftRole.Leader || peers.Find(peer => peer.Id == target) is not { IsVoter: true, IsCounted: true } heir || transfer?.Target == target)
+        if (
+            Role != RaftRole.Leader
+            || peers.Find(peer => peer.Id == target) is not { IsVoter: true, IsCounted: true } heir
+            || transfer?.Target == target
+        )
         {
             return;
         }

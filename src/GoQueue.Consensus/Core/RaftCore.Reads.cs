@@ -21,7 +21,10 @@ internal sealed partial class RaftCore
     /// The end of the leader lease, measured from the last heartbeat that a majority acknowledged. No other member leads before this time,
     /// unless a connection broke (see <see cref="RaftOptions.LeaseReads"/>). A sole voter's lease never expires.
     /// </summary>
-    public TimeSpan LeaseUntil => Role != RaftRole.Leader ? TimeSpan.MinValue : Configuration.IsSoleVoter(Self) ? TimeSpan.MaxValue : leaseUntil;
+    public TimeSpan LeaseUntil =>
+        Role != RaftRole.Leader ? TimeSpan.MinValue
+        : Configuration.IsSoleVoter(Self) ? TimeSpan.MaxValue
+        : leaseUntil;
 
     /// <summary>Starts a new heartbeat round with all members.</summary>
     private void SendHeartbeats()

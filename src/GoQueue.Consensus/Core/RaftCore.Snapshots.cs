@@ -41,8 +41,19 @@ internal sealed partial class RaftCore
         int length = (int)Math.Min(options.SnapshotChunkBytes, snapshot.Bytes.Length - peer.SnapshotPosition);
         ReadOnlyMemory<byte> data = snapshot.Bytes.Slice((int)peer.SnapshotPosition, length);
         peer.LastMovement = now;
-        Send(peer.Id, new RaftMessage.SnapshotChunk(
-            Term, snapshot.Index, snapshot.Term, snapshot.Bytes.Length, snapshot.Checksum, peer.SnapshotPosition, Crc32C.Compute(data.Span), data));
+        Send(
+            peer.Id,
+            new RaftMessage.SnapshotChunk(
+                Term,
+                snapshot.Index,
+                snapshot.Term,
+                snapshot.Bytes.Length,
+                snapshot.Checksum,
+                peer.SnapshotPosition,
+                Crc32C.Compute(data.Span),
+                data
+            )
+        );
     }
 
     private void OnSnapshotAck(MemberId from, RaftMessage.SnapshotAck ack)
@@ -109,7 +120,12 @@ internal sealed partial class RaftCore
             assembling = new Assembly(chunk);
         }
 
-        if (assembling?.IsOf(chunk) == true && chunk.Position == assembling.Length && chunk.Data.Length > 0 && assembling.TryAdd(chunk.Data.Span))
+        if (
+            assembling?.IsOf(chunk) == true
+            && chunk.Position == assembling.Length
+            && chunk.Data.Length > 0
+            && assembling.TryAdd(chunk.Data.Span)
+        )
         {
             if (assembling.IsComplete)
             {
@@ -189,7 +205,13 @@ internal sealed partial class RaftCore
         public RaftSnapshot? Verify()
         {
             byte[] whole = bytes.ToArray();
-            return Crc32C.Compute(whole) == checksum && RaftSnapshot.TryParse(whole) is { } parsed && parsed.Index == Index && parsed.Term == term ? parsed : null;
+            return
+                Crc32C.Compute(whole) == checksum
+                && RaftSnapshot.TryParse(whole) is { } parsed
+                && parsed.Index == Index
+                && parsed.Term == term
+                ? parsed
+                : null;
         }
     }
 }

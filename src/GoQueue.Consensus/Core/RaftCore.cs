@@ -86,7 +86,8 @@ internal sealed partial class RaftCore : IRaftCore
     public RaftConfiguration Configuration => configurations[^1].Configuration;
 
     /// <summary>Returns the configuration in effect at <paramref name="index"/>, which must not be below the log's base index.</summary>
-    public RaftConfiguration ConfigurationAt(long index) => configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
+    public RaftConfiguration ConfigurationAt(long index) =>
+        configurations.FindLast(entry => entry.Index <= index).Configuration ?? configurations[0].Configuration;
 
     /// <summary>Processes one input and appends the resulting effects to the list.</summary>
     /// <param name="at">The time on the host loop's monotonic clock.</param>

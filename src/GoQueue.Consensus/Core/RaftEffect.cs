@@ -6,9 +6,7 @@ namespace GoQueue.Consensus.Core;
 /// </summary>
 internal abstract record RaftEffect
 {
-    private RaftEffect()
-    {
-    }
+    private RaftEffect() { }
 
     /// <param name="IsFlushed">Always true, except with the deliberate bug <c>VoteWithoutFlushing</c>.</param>
     public sealed record SaveHardState(HardState State, bool IsFlushed) : RaftEffect;

@@ -3,9 +3,7 @@ namespace GoQueue.Consensus.Core;
 /// <summary>An event for the Raft core; a closed hierarchy.</summary>
 internal abstract record RaftInput
 {
-    private RaftInput()
-    {
-    }
+    private RaftInput() { }
 
     /// <summary>The deadline has passed. Early or repeated firing is harmless.</summary>
     public sealed record TimerFired : RaftInput

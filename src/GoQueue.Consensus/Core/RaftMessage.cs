@@ -17,7 +17,8 @@ internal abstract record RaftMessage(long Term)
 
     public sealed record VoteReply(long Term, bool IsGranted) : RaftMessage(Term);
 
-    public sealed record Append(long Term, long PreviousIndex, long PreviousTerm, long Commit, IReadOnlyList<RaftEntry> Entries) : RaftMessage(Term);
+    public sealed record Append(long Term, long PreviousIndex, long PreviousTerm, long Commit, IReadOnlyList<RaftEntry> Entries)
+        : RaftMessage(Term);
 
     /// <summary>The follower's log matches the leader's and is flushed up to <paramref name="Match"/>.</summary>
     /// <param name="IsCounted">
@@ -39,8 +40,16 @@ internal abstract record RaftMessage(long Term)
     /// <param name="TotalBytes">The size of the whole snapshot.</param>
     /// <param name="TotalChecksum">CRC-32C of the whole snapshot.</param>
     /// <param name="Checksum">CRC-32C of <paramref name="Data"/>.</param>
-    public sealed record SnapshotChunk(long Term, long Index, long IndexTerm, long TotalBytes, uint TotalChecksum, long Position, uint Checksum, ReadOnlyMemory<byte> Data)
-        : RaftMessage(Term);
+    public sealed record SnapshotChunk(
+        long Term,
+        long Index,
+        long IndexTerm,
+        long TotalBytes,
+        uint TotalChecksum,
+        long Position,
+        uint Checksum,
+        ReadOnlyMemory<byte> Data
+    ) : RaftMessage(Term);
 
     /// <summary>Reports how much of a snapshot the member has received.</summary>
     /// <param name="Match">0 while the snapshot is incomplete; afterwards as in <see cref="AppendAccepted"/>.</param>

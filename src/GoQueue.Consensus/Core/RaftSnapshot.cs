@@ -66,8 +66,14 @@ internal sealed class RaftSnapshot
     public static RaftSnapshot? TryParse(ReadOnlyMemory<byte> bytes)
     {
         ReadOnlySpan<byte> span = bytes.Span;
-        if (span.Length < HeaderSize || span[0] != 'G' || span[1] != 'Q' || span[2] != Version || span[3] != Kind
-            || BinaryPrimitives.ReadUInt32BigEndian(span[ChecksumAt..]) != Crc32C.Compute(span[HeaderSize..]))
+        if (
+            span.Length < HeaderSize
+            || span[0] != 'G'
+            || span[1] != 'Q'
+            || span[2] != Version
+            || span[3] != Kind
+            || BinaryPrimitives.ReadUInt32BigEndian(span[ChecksumAt..]) != Crc32C.Compute(span[HeaderSize..])
+        )
         {
             return null;
         }

@@ -29,7 +29,12 @@ internal static class MemberFields
 
     /// <summary>Reads a member without validating it against <see cref="MemberRules"/>.</summary>
     public static QuorumMember ReadMember(this ref FieldReader from) =>
-        new(new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)), from.ReadGuid(), from.ReadName(MemberRules.MaxHostLength), from.ReadInt32());
+        new(
+            new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)),
+            from.ReadGuid(),
+            from.ReadName(MemberRules.MaxHostLength),
+            from.ReadInt32()
+        );
 
     public static IReadOnlyList<QuorumMember> ReadMembers(this ref FieldReader from, int maxCount)
     {

@@ -119,29 +119,36 @@ internal static class RaftMessageCodec
             MessageType.Heartbeat => new RaftMessage.Heartbeat(term, from.ReadNumber(), from.ReadNumber()),
             MessageType.HeartbeatAnswer => new RaftMessage.HeartbeatAck(term, from.ReadNumber(), from.ReadBoolean()),
             MessageType.SnapshotChunk => ReadChunk(term, ref from),
-            MessageType.SnapshotAnswer => new RaftMessage.SnapshotAck(term, from.ReadNumber(), from.ReadNumber(), from.ReadNumber(), from.ReadBoolean()),
+            MessageType.SnapshotAnswer => new RaftMessage.SnapshotAck(
+                term,
+                from.ReadNumber(),
+                from.ReadNumber(),
+                from.ReadNumber(),
+                from.ReadBoolean()
+            ),
             MessageType.TimeoutNow => new RaftMessage.TimeoutNow(term),
             _ => null,
         };
         return from.IsAtEnd ? message : null;
     }
 
-    private static MessageType TypeOf(RaftMessage message) => message switch
-    {
-        RaftMessage.PreVote => MessageType.PreVote,
-        RaftMessage.PreVoteReply => MessageType.PreVoteAnswer,
-        RaftMessage.Vote => MessageType.Vote,
-        RaftMessage.VoteReply => MessageType.VoteAnswer,
-        RaftMessage.Append => MessageType.Append,
-        RaftMessage.AppendAccepted => MessageType.AppendAccepted,
-        RaftMessage.AppendRejected => MessageType.AppendRejected,
-        RaftMessage.Heartbeat => MessageType.Heartbeat,
-        RaftMessage.HeartbeatAck => MessageType.HeartbeatAnswer,
-        RaftMessage.SnapshotChunk => MessageType.SnapshotChunk,
-        RaftMessage.SnapshotAck => MessageType.SnapshotAnswer,
-        RaftMessage.TimeoutNow => MessageType.TimeoutNow,
-        _ => throw new InvariantViolationException($"message {message.GetType().Name} has no number"),
-    };
+    private static MessageType TypeOf(RaftMessage message) =>
+        message switch
+        {
+            RaftMessage.PreVote => MessageType.PreVote,
+            RaftMessage.PreVoteReply => MessageType.PreVoteAnswer,
+            RaftMessage.Vote => MessageType.Vote,
+            RaftMessage.VoteReply => MessageType.VoteAnswer,
+            RaftMessage.Append => MessageType.Append,
+            RaftMessage.AppendAccepted => MessageType.AppendAccepted,
+            RaftMessage.AppendRejected => MessageType.AppendRejected,
+            RaftMessage.Heartbeat => MessageType.Heartbeat,
+            RaftMessage.HeartbeatAck => MessageType.HeartbeatAnswer,
+            RaftMessage.SnapshotChunk => MessageType.SnapshotChunk,
+            RaftMessage.SnapshotAck => MessageType.SnapshotAnswer,
+            RaftMessage.TimeoutNow => MessageType.TimeoutNow,
+            _ => throw new InvariantViolationException($"message {message.GetType().Name} has no number"),
+        };
 
     private static void WriteAppend(RaftMessage.Append append, IBufferWriter<byte> bytes)
     {
@@ -190,13 +197,15 @@ internal static class RaftMessageCodec
         bytes.WriteBlob(chunk.Data.Span);
     }
 
-    private static RaftMessage.SnapshotChunk ReadChunk(long term, ref FieldReader from) => new(
-        term,
-        from.ReadNumber(),
-        from.ReadNumber(),
-        from.ReadNumber(),
-        unchecked((uint)from.ReadInt32()),
-        from.ReadNumber(),
-        unchecked((uint)from.ReadInt32()),
-        from.ReadBlob(MaxChunkBytes).ToArray());
+    private static RaftMessage.SnapshotChunk ReadChunk(long term, ref FieldReader from) =>
+        new(
+            term,
+            from.ReadNumber(),
+            from.ReadNumber(),
+            from.ReadNumber(),
+            unchecked((uint)from.ReadInt32()),
+            from.ReadNumber(),
+            unchecked((uint)from.ReadInt32()),
+            from.ReadBlob(MaxChunkBytes).ToArray()
+        );
 }

@@ -133,7 +133,12 @@ public sealed class ClusterFormation
             {
                 // Announce the decision so that other nodes need not poll for it.
                 await TaskWaiting.AllAsync(ExchangeWithAll(cancellationToken));
-                Log.Formed(environment.Logger, record.Genesis.ClusterId, record.Stage, string.Join(", ", record.Genesis.Voters.Select(member => member.Node)));
+                Log.Formed(
+                    environment.Logger,
+                    record.Genesis.ClusterId,
+                    record.Stage,
+                    string.Join(", ", record.Genesis.Voters.Select(member => member.Node))
+                );
                 return record;
             }
 
@@ -186,7 +191,14 @@ public sealed class ClusterFormation
         Guid? diskBefore = IncarnationOf(node);
         try
         {
-            Result<SharedBuffer> response = await environment.Transport.CallAsync(node, PeerMessageKind.FormationView, PeerChannel.Control, view, RequestTimeout, cancellationToken);
+            Result<SharedBuffer> response = await environment.Transport.CallAsync(
+                node,
+                PeerMessageKind.FormationView,
+                PeerChannel.Control,
+                view,
+                RequestTimeout,
+                cancellationToken
+            );
             EndExchange(node); // Clear the outstanding request first, so that any resulting change is also sent to that node.
             if (response.IsOk)
             {
@@ -228,16 +240,19 @@ public sealed class ClusterFormation
 
         if (theirs.Node != message.From || theirs.Incarnation != message.Incarnation)
         {
-            return ValueTask.FromResult<Result<PeerReply>>(new Error(ErrorCode.MalformedRequest,
-                $"node {message.From} identified itself as node {theirs.Node}"));
+            return ValueTask.FromResult<Result<PeerReply>>(
+                new Error(ErrorCode.MalformedRequest, $"node {message.From} identified itself as node {theirs.Node}")
+            );
         }
 
         Observe(theirs);
         lock (gate)
         {
-            return ValueTask.FromResult<Result<PeerReply>>(broken is null
-                ? new PeerReply(machine.View.Encode())
-                : new Error(ErrorCode.StorageFailure, $"node {options.Self} cannot persist the proposal"));
+            return ValueTask.FromResult<Result<PeerReply>>(
+                broken is null
+                    ? new PeerReply(machine.View.Encode())
+                    : new Error(ErrorCode.StorageFailure, $"node {options.Self} cannot persist the proposal")
+            );
         }
     }
 

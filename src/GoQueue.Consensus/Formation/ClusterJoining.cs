@@ -26,22 +26,39 @@ public static class ClusterJoining
 
     /// <summary>Starts serving join requests.</summary>
     public static void Serve(IPeerTransport transport, IMetadataQuorum quorum, ILogger log) =>
-        transport.OnCall(PeerMessageKind.FormationGenesis, (message, cancellationToken) => HandleJoinAsync(transport, quorum, log, message, cancellationToken));
+        transport.OnCall(PeerMessageKind.FormationGenesis, (message, cancellationToken) =>
+            HandleJoinAsync(transport, quorum, log, message, cancellationToken)
+        );
 
     /// <summary>
     /// Retries until the cluster accepts this incarnation. This node's Raft log must be open, because replication starts immediately.
     /// </summary>
     /// <param name="contacts">Returns the nodes to ask. Called for every round of attempts.</param>
-    public static async Task JoinAsync(IPeerTransport transport, QuorumMember self, Func<IReadOnlyList<NodeId>> contacts, TimeProvider time, ILogger log, CancellationToken cancellationToken)
+    public static async Task JoinAsync(
+        IPeerTransport transport,
+        QuorumMember self,
+        Func<IReadOnlyList<NodeId>> contacts,
+        TimeProvider time,
+        ILogger log,
+        CancellationToken cancellationToken
+    )
     {
         string said = string.Empty;
         while (true)
         {
             foreach (NodeId contact in contacts())
             {
-                Result<SharedBuffer> response = contact == self.Node
-                    ? new Error(ErrorCode.Unreachable, "this node")
-                    : await transport.CallAsync(contact, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(self, isPassedOn: false), RequestTimeout, cancellationToken);
+                Result<SharedBuffer> response =
+                    contact == self.Node
+                        ? new Error(ErrorCode.Unreachable, "this node")
+                        : await transport.CallAsync(
+                            contact,
+                            PeerMessageKind.FormationGenesis,
+                            PeerChannel.Request,
+                            Encode(self, isPassedOn: false),
+                            RequestTimeout,
+                            cancellationToken
+                        );
                 if (response.IsOk)
                 {
                     response.Value.Release();
@@ -60,7 +77,13 @@ public static class ClusterJoining
         }
     }
 
-    private static async ValueTask<Result<PeerReply>> HandleJoinAsync(IPeerTransport transport, IMetadataQuorum quorum, ILogger log, PeerMessage message, CancellationToken cancellationToken)
+    private static async ValueTask<Result<PeerReply>> HandleJoinAsync(
+        IPeerTransport transport,
+        IMetadataQuorum quorum,
+        ILogger log,
+        PeerMessage message,
+        CancellationToken cancellationToken
+    )
     {
         if (!Decode(message.Payload.Span).TryGet(out (QuorumMember Member, bool IsPassedOn) asked, out Error damaged))
         {
@@ -75,31 +98,49 @@ public static class ClusterJoining
         QuorumStatus status = quorum.Status;
         if (status.IsLeader)
         {
-            return await AddAsync(quorum, status, asked.Member, log, cancellationToken) is { } rejection ? rejection : new PeerReply(SharedBuffer.Rent(0));
+            return await AddAsync(quorum, status, asked.Member, log, cancellationToken) is { } rejection
+                ? rejection
+                : new PeerReply(SharedBuffer.Rent(0));
         }
 
         if (asked.IsPassedOn || status.Leader is not { } leader || leader == transport.Self)
         {
-            return new Error(ErrorCode.MetadataUnavailable,
-                $"node {transport.Self} is not the leader of the metadata quorum and knows no leader");
+            return new Error(
+                ErrorCode.MetadataUnavailable,
+                $"node {transport.Self} is not the leader of the metadata quorum and knows no leader"
+            );
         }
 
         Result<SharedBuffer> response = await transport.CallAsync(
-            leader, PeerMessageKind.FormationGenesis, PeerChannel.Request, Encode(asked.Member, isPassedOn: true), RequestTimeout, cancellationToken);
+            leader,
+            PeerMessageKind.FormationGenesis,
+            PeerChannel.Request,
+            Encode(asked.Member, isPassedOn: true),
+            RequestTimeout,
+            cancellationToken
+        );
         return response.IsOk ? new PeerReply(response.Value) : response.Error;
     }
 
     /// <summary>Adds a learner. First removes a previous incarnation with the same node id, or fails if that one is still alive.</summary>
-    private static async Task<Error?> AddAsync(IMetadataQuorum quorum, QuorumStatus status, QuorumMember member, ILogger log, CancellationToken cancellationToken)
+    private static async Task<Error?> AddAsync(
+        IMetadataQuorum quorum,
+        QuorumStatus status,
+        QuorumMember member,
+        ILogger log,
+        CancellationToken cancellationToken
+    )
     {
         QuorumMemberStatus? before = status.Members.FirstOrDefault(other => other.Member.Node == member.Node);
         if (before is not null && before.Member.Incarnation != member.Incarnation)
         {
             if (before.SinceLastContact < LivenessWindow)
             {
-                return new Error(ErrorCode.PreconditionFailed,
+                return new Error(
+                    ErrorCode.PreconditionFailed,
                     $"node {member.Node} is running with incarnation {before.Member.Incarnation}, but the joining node has "
-                        + $"{member.Incarnation}: check for two nodes with the same id, or retry shortly");
+                        + $"{member.Incarnation}: check for two nodes with the same id, or retry shortly"
+                );
             }
 
             Log.ReplacingDisk(log, member.Node, before.Member.Incarnation, member.Incarnation);

@@ -39,7 +39,9 @@ public sealed class FormationFile(ILogDirectory directory)
         int length = file.Read(0, bytes);
         return Decode(bytes.AsSpan(0, length)).TryGet(out FormationRecord? record, out Error problem)
             ? record
-            : throw new MetadataLogUnusableException($"{directory.Path}/{Name} cannot be read: {problem.Detail}. Nothing was changed. Restore the file from a copy, or start with an empty data directory");
+            : throw new MetadataLogUnusableException(
+                $"{directory.Path}/{Name} cannot be read: {problem.Detail}. Nothing was changed. Restore the file from a copy, or start with an empty data directory"
+            );
     }
 
     /// <summary>Returns when the record is durable.</summary>
@@ -79,8 +81,10 @@ public sealed class FormationFile(ILogDirectory directory)
 
         if (bytes[2] > Format)
         {
-            return new Error(ErrorCode.CorruptLog,
-                $"it has format version {bytes[2]} and this program supports up to {Format}: it was written by a newer version");
+            return new Error(
+                ErrorCode.CorruptLog,
+                $"it has format version {bytes[2]} and this program supports up to {Format}: it was written by a newer version"
+            );
         }
 
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes[Crc..]) != Crc32C.Compute(bytes[HeaderSize..]))

@@ -41,7 +41,8 @@ public sealed partial class FormationMachine
 
             if (StillHolds(waiting.Genesis, set))
             {
-                waitingFor = $"waiting for nodes to accept: {string.Join(", ", Members(waiting.Genesis).Where(member => !HasAccepted(member, waiting)).Select(member => member.Node))}";
+                waitingFor =
+                    $"waiting for nodes to accept: {string.Join(", ", Members(waiting.Genesis).Where(member => !HasAccepted(member, waiting)).Select(member => member.Node))}";
                 return;
             }
         }
@@ -65,7 +66,12 @@ public sealed partial class FormationMachine
             return;
         }
 
-        Record = new FormationRecord(FormationStage.Accepted, new FormationProposal(options.Self, options.Incarnation, attempt, id), genesis, attempt);
+        Record = new FormationRecord(
+            FormationStage.Accepted,
+            new FormationProposal(options.Self, options.Incarnation, attempt, id),
+            genesis,
+            attempt
+        );
         if (set.Count == 1)
         {
             Record = Record with { Stage = FormationStage.Formed };
@@ -75,15 +81,20 @@ public sealed partial class FormationMachine
     private bool EveryMemberAccepted(FormationRecord held) => Members(held.Genesis).All(member => HasAccepted(member, held));
 
     private bool HasAccepted(QuorumMember member, FormationRecord held) =>
-        member.Node == options.Self ||
-        (others.TryGetValue(member.Node, out Seen seen) && seen.View.Incarnation == member.Incarnation &&
-            seen.View.Record is { Stage: FormationStage.Accepted } theirs && theirs.Proposal.Id == held.Proposal.Id);
+        member.Node == options.Self
+        || (
+            others.TryGetValue(member.Node, out Seen seen)
+            && seen.View.Incarnation == member.Incarnation
+            && seen.View.Record is { Stage: FormationStage.Accepted } theirs
+            && theirs.Proposal.Id == held.Proposal.Id
+        );
 
     /// <summary>
     /// Returns true if the genesis names exactly the current set of nodes. An additional node also forces a new proposal: it may be
     /// coordinating an overlapping one, which would deadlock, and it yields once this node's proposal includes it.
     /// </summary>
-    private static bool StillHolds(Genesis genesis, List<QuorumMember> set) => set.Count == Members(genesis).Count() && Members(genesis).All(set.Contains);
+    private static bool StillHolds(Genesis genesis, List<QuorumMember> set) =>
+        set.Count == Members(genesis).Count() && Members(genesis).All(set.Contains);
 
     /// <summary>Returns the available nodes sorted by id. If some are missing, reports them in <c>Problem</c> and returns null.</summary>
     private List<QuorumMember>? CompleteSet(TimeSpan now)
@@ -115,8 +126,13 @@ public sealed partial class FormationMachine
         }
         else if (there.Count < options.ExpectedNodes || !there.ContainsKey(options.Self))
         {
-            waitingFor = $"{there.Count} of {options.ExpectedNodes} expected nodes are available: {string.Join(", ", there.Keys)}" +
-                (there.ContainsKey(options.Self) ? string.Empty : "; this node has not found its own address yet; configure an advertised address");
+            waitingFor =
+                $"{there.Count} of {options.ExpectedNodes} expected nodes are available: {string.Join(", ", there.Keys)}"
+                + (
+                    there.ContainsKey(options.Self)
+                        ? string.Empty
+                        : "; this node has not found its own address yet; configure an advertised address"
+                );
             return null;
         }
 

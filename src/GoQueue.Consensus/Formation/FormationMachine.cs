@@ -54,7 +54,10 @@ public sealed partial class FormationMachine
     public FormationView View => new(options.Self, options.Incarnation, options.Host, options.Port, OwnAttempts, Record);
 
     /// <summary>The reason why formation is blocked, for logging. Empty if it is progressing or decided.</summary>
-    public string Problem => Record is { IsDecided: true } ? objection : objection.Length > 0 ? objection : waitingFor;
+    public string Problem =>
+        Record is { IsDecided: true } ? objection
+        : objection.Length > 0 ? objection
+        : waitingFor;
 
     /// <summary>If set, the reason why this node cannot join the cluster that it found. The node must stop.</summary>
     public string? Fatal { get; private set; }
@@ -168,11 +171,18 @@ public sealed partial class FormationMachine
 
     /// <summary>Returns true if the proposal accepted here, if any, can never be decided.</summary>
     private bool MayLeaveFor(FormationView decided) =>
-        Record is null or { Stage: FormationStage.Released } || IsMine(Record.Proposal) || IsMember(Record.Genesis, new MemberOf(decided.Node, decided.Incarnation));
+        Record is null or { Stage: FormationStage.Released }
+        || IsMine(Record.Proposal)
+        || IsMember(Record.Genesis, new MemberOf(decided.Node, decided.Incarnation));
 
     private void ReleaseIfMovedOn(FormationView view, FormationRecord theirs)
     {
-        if (Record is { Stage: FormationStage.Accepted } && IsBy(Record.Proposal, view) && view.OwnAttempts >= Record.Proposal.Attempt && theirs.Proposal.Id != Record.Proposal.Id)
+        if (
+            Record is { Stage: FormationStage.Accepted }
+            && IsBy(Record.Proposal, view)
+            && view.OwnAttempts >= Record.Proposal.Attempt
+            && theirs.Proposal.Id != Record.Proposal.Id
+        )
         {
             Record = Record with { Stage = FormationStage.Released };
         }
@@ -243,11 +253,13 @@ public sealed partial class FormationMachine
 
     private bool IsMine(FormationProposal proposal) => proposal.Coordinator == options.Self && proposal.Incarnation == options.Incarnation;
 
-    private static bool IsBy(FormationProposal proposal, FormationView view) => proposal.Coordinator == view.Node && proposal.Incarnation == view.Incarnation;
+    private static bool IsBy(FormationProposal proposal, FormationView view) =>
+        proposal.Coordinator == view.Node && proposal.Incarnation == view.Incarnation;
 
     private static IEnumerable<QuorumMember> Members(Genesis genesis) => genesis.Voters.Concat(genesis.Learners);
 
-    private static bool IsMember(Genesis genesis, MemberOf who) => Members(genesis).Any(member => member.Node == who.Node && member.Incarnation == who.Incarnation);
+    private static bool IsMember(Genesis genesis, MemberOf who) =>
+        Members(genesis).Any(member => member.Node == who.Node && member.Incarnation == who.Incarnation);
 
     private readonly record struct MemberOf(NodeId Node, Guid Incarnation);
 

@@ -54,9 +54,19 @@ public sealed record FormationRecord(FormationStage Stage, FormationProposal Pro
     {
         FormationStage stage = (FormationStage)from.ReadByte();
         long ownAttempts = from.ReadNumber();
-        FormationProposal proposal = new(new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)), from.ReadGuid(), from.ReadNumber(), from.ReadGuid());
+        FormationProposal proposal = new(
+            new NodeId(from.ReadName(MemberRules.MaxNodeIdLength)),
+            from.ReadGuid(),
+            from.ReadNumber(),
+            from.ReadGuid()
+        );
         Result<Genesis> genesis = Genesis.Read(from.ReadBlob(MaxGenesisBytes));
-        if (from.IsBroken || !genesis.IsOk || stage is < FormationStage.Accepted or > FormationStage.Joined || proposal.Coordinator.Value.Length == 0)
+        if (
+            from.IsBroken
+            || !genesis.IsOk
+            || stage is < FormationStage.Accepted or > FormationStage.Joined
+            || proposal.Coordinator.Value.Length == 0
+        )
         {
             from.Break();
             return null;

@@ -42,12 +42,18 @@ internal readonly record struct CommandEnvelope(Guid Client, long Boot, long Seq
     {
         FieldReader from = new(payload);
         CommandEnvelope envelope = new(from.ReadGuid(), from.ReadNumber(), from.ReadNumber(), from.ReadNumber());
-        bool isSound = !from.IsBroken && envelope.Sequence > 0 && envelope.Floor <= envelope.Sequence && envelope.Sequence - envelope.Floor <= ClientSession.MaxOpen;
+        bool isSound =
+            !from.IsBroken
+            && envelope.Sequence > 0
+            && envelope.Floor <= envelope.Sequence
+            && envelope.Sequence - envelope.Floor <= ClientSession.MaxOpen;
         if (!isSound)
         {
             return new Error(ErrorCode.CorruptLog, $"a proposed command of {payload.Length} bytes does not name its proposer and number");
         }
 
-        return MetadataCommandCodec.Decode(from.ReadRest()).TryGet(out MetadataCommand? command, out Error error) ? (envelope, command) : error;
+        return MetadataCommandCodec.Decode(from.ReadRest()).TryGet(out MetadataCommand? command, out Error error)
+            ? (envelope, command)
+            : error;
     }
 }

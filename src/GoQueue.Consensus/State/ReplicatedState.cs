@@ -33,7 +33,8 @@ internal sealed class ReplicatedState
 
     /// <summary>Returns true if the proposal has already been applied.</summary>
     public bool IsApplied(Guid client, long boot, long sequence) =>
-        sessions.TryGetValue(client, out ClientSession? session) && (session.Boot > boot || (session.Boot == boot && session.Contains(sequence)));
+        sessions.TryGetValue(client, out ClientSession? session)
+        && (session.Boot > boot || (session.Boot == boot && session.Contains(sequence)));
 
     /// <summary>Advances the applied index over an entry without a command.</summary>
     public void Skip(long index) => Advance(index);
@@ -150,6 +151,6 @@ internal sealed class ReplicatedState
         }
     }
 
-    private static Error Corrupt() => new(ErrorCode.CorruptLog,
-        "the snapshot of the metadata log cannot be used: its table of proposals is corrupt");
+    private static Error Corrupt() =>
+        new(ErrorCode.CorruptLog, "the snapshot of the metadata log cannot be used: its table of proposals is corrupt");
 }

@@ -26,8 +26,12 @@ internal static class EntryRecord
     public static bool TryRead(ReadOnlySpan<byte> value, long index, long term, out RaftEntry entry)
     {
         entry = default;
-        if (value.Length < HeaderSize || value[0] != Format
-            || BinaryPrimitives.ReadInt64BigEndian(value[2..]) != term || BinaryPrimitives.ReadInt64BigEndian(value[10..]) != index)
+        if (
+            value.Length < HeaderSize
+            || value[0] != Format
+            || BinaryPrimitives.ReadInt64BigEndian(value[2..]) != term
+            || BinaryPrimitives.ReadInt64BigEndian(value[10..]) != index
+        )
         {
             return false;
         }

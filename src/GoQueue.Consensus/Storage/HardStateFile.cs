@@ -163,8 +163,13 @@ internal sealed class HardStateFile : IDisposable
     {
         sequence = 0;
         state = default;
-        if (slot.Length < SlotSize || slot[0] != 'G' || slot[1] != 'Q' || slot[3] != Kind
-            || BinaryPrimitives.ReadUInt32BigEndian(slot[ChecksumAt..]) != Checksum(slot))
+        if (
+            slot.Length < SlotSize
+            || slot[0] != 'G'
+            || slot[1] != 'Q'
+            || slot[3] != Kind
+            || BinaryPrimitives.ReadUInt32BigEndian(slot[ChecksumAt..]) != Checksum(slot)
+        )
         {
             return false;
         }
@@ -191,7 +196,13 @@ internal sealed class HardStateFile : IDisposable
         long term = BinaryPrimitives.ReadInt64BigEndian(slot[TermAt..]);
         long commit = BinaryPrimitives.ReadInt64BigEndian(slot[CommitAt..]);
         long boot = BinaryPrimitives.ReadInt64BigEndian(slot[BootAt..]);
-        state = new StoredHardState(new HardState(term, vote), commit, boot, BinaryPrimitives.ReadUInt32BigEndian(slot[ClusterAt..]), slot[VoteLostAt] == 1);
+        state = new StoredHardState(
+            new HardState(term, vote),
+            commit,
+            boot,
+            BinaryPrimitives.ReadUInt32BigEndian(slot[ClusterAt..]),
+            slot[VoteLostAt] == 1
+        );
         return sequence > 0 && term >= 0 && commit >= 0 && boot >= 0 && slot[HasVoteAt] <= 1 && slot[VoteLostAt] <= 1;
     }
 
@@ -202,5 +213,6 @@ internal sealed class HardStateFile : IDisposable
         file.Write((long)index * SlotStride, slot);
     }
 
-    private static uint Checksum(ReadOnlySpan<byte> slot) => Crc32C.Append(Crc32C.Compute(slot[..ChecksumAt]), slot[(ChecksumAt + 4)..SlotSize]);
+    private static uint Checksum(ReadOnlySpan<byte> slot) =>
+        Crc32C.Append(Crc32C.Compute(slot[..ChecksumAt]), slot[(ChecksumAt + 4)..SlotSize]);
 }

@@ -27,7 +27,8 @@ internal static class LegacyFormatGuard
         {
             throw new MetadataLogUnusableException(
                 $"the metadata in {directory.Path} has a pre-release format that is no longer supported; nothing was changed. Move "
-                    + "the data directory away and start with an empty one.");
+                    + "the data directory away and start with an empty one."
+            );
         }
     }
 
@@ -44,7 +45,10 @@ internal static class LegacyFormatGuard
         slot[1] = (byte)'Q';
         slot[2] = NewerVersion;
         slot[3] = CheckpointKind;
-        BinaryPrimitives.WriteUInt32BigEndian(slot.AsSpan(ChecksumAt), Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, ChecksumAt)), slot.AsSpan(ChecksumAt + 4)));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            slot.AsSpan(ChecksumAt),
+            Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, ChecksumAt)), slot.AsSpan(ChecksumAt + 4))
+        );
         string temporary = FileName + ".tmp";
         directory.Delete(temporary);
         using (ILogFile file = directory.Create(temporary))

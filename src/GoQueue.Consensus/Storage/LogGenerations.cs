@@ -28,7 +28,15 @@ internal static class LogGenerations
     }
 
     public static PartitionLog Open(ILogDirectory directory, Guid incarnation, PartitionLogOptions options, long behind, UnixMillis now) =>
-        PartitionLog.Open(directory.Subdirectory(NumberedName.Of(Prefix, behind)), LogIdentity.OfMetadata(incarnation), options with { FirstOffset = new Offset(behind) }, now);
+        PartitionLog.Open(
+            directory.Subdirectory(NumberedName.Of(Prefix, behind)),
+            LogIdentity.OfMetadata(incarnation),
+            options with
+            {
+                FirstOffset = new Offset(behind),
+            },
+            now
+        );
 
     /// <summary>Durably creates an empty log that starts after the given index. First deletes any remains of an earlier attempt.</summary>
     public static PartitionLog Create(ILogDirectory directory, Guid incarnation, PartitionLogOptions options, long behind, UnixMillis now)

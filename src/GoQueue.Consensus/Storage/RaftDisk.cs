@@ -23,7 +23,14 @@ internal sealed class RaftDisk : IDisposable
     private long boot;
     private long? pendingTruncation; // The start of a truncation deferred by a full disk. Entries from here on are logically removed.
 
-    public RaftDisk(ILogDirectory directory, Guid incarnation, RaftOptions options, HardStateFile hardState, in StoredHardState stored, PartitionLog log)
+    public RaftDisk(
+        ILogDirectory directory,
+        Guid incarnation,
+        RaftOptions options,
+        HardStateFile hardState,
+        in StoredHardState stored,
+        PartitionLog log
+    )
     {
         this.directory = directory;
         this.incarnation = incarnation;

@@ -42,7 +42,14 @@ internal sealed class RaftRecovery
     /// <exception cref="MetadataLogUnusableException">The stored metadata is unusable.</exception>
     /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
-    public static RecoveredRaft Open(ILogDirectory directory, Genesis genesis, RaftOptions options, MemberId self, UnixMillis now, ILogger logger)
+    public static RecoveredRaft Open(
+        ILogDirectory directory,
+        Genesis genesis,
+        RaftOptions options,
+        MemberId self,
+        UnixMillis now,
+        ILogger logger
+    )
     {
         options.Check();
         Invariant.Check(genesis.Validate() is null, "a genesis is validated before a member starts under it");
@@ -62,7 +69,8 @@ internal sealed class RaftRecovery
             if (hardState is not null && stored.Cluster != Cluster)
             {
                 throw Unusable(
-                    $"it belongs to a cluster other than {genesis.ClusterId}; start this node with its own directory or an empty one");
+                    $"it belongs to a cluster other than {genesis.ClusterId}; start this node with its own directory or an empty one"
+                );
             }
 
             if (hardState is null && isEmpty)
@@ -240,7 +248,8 @@ internal sealed class RaftRecovery
         {
             throw Unusable(
                 $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; remove this node from the cluster and "
-                + "add it again with an empty directory");
+                    + "add it again with an empty directory"
+            );
         }
     }
 
@@ -250,7 +259,8 @@ internal sealed class RaftRecovery
         {
             throw Unusable(
                 $"the newest valid snapshot ends at entry {snapshot.Index}, but the log starts after entry {log.StartOffset.Value}: "
-                + "entries are missing");
+                    + "entries are missing"
+            );
         }
 
         if (log.StartOffset.Value == snapshot.Index)
@@ -326,9 +336,11 @@ internal sealed class RaftRecovery
                     continue;
                 }
 
-                throw Unusable(EntryRecord.IsNewer(record.Value)
-                    ? $"entry {index} was written by a newer goqueue-server; start that version or a later one"
-                    : $"entry {index} of term {term} is corrupt");
+                throw Unusable(
+                    EntryRecord.IsNewer(record.Value)
+                        ? $"entry {index} was written by a newer goqueue-server; start that version or a later one"
+                        : $"entry {index} of term {term} is corrupt"
+                );
             }
         }
     }
@@ -344,7 +356,11 @@ internal sealed class RaftRecovery
         long last = 0;
         foreach (RaftEntry entry in entries)
         {
-            if (entry.Kind == RaftEntryKind.Command && CommandEnvelope.TryReadHead(entry.Payload.Span) is { } head && head.Client == self.Incarnation)
+            if (
+                entry.Kind == RaftEntryKind.Command
+                && CommandEnvelope.TryReadHead(entry.Payload.Span) is { } head
+                && head.Client == self.Incarnation
+            )
             {
                 last = Math.Max(last, head.Boot);
             }

@@ -114,7 +114,8 @@ internal static class NumberedName
     public static bool TryParse(string name, string prefix, out long number)
     {
         number = 0;
-        return name.Length == prefix.Length + Digits && name.StartsWith(prefix, StringComparison.Ordinal)
+        return name.Length == prefix.Length + Digits
+            && name.StartsWith(prefix, StringComparison.Ordinal)
             && long.TryParse(name.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
 }

@@ -121,7 +121,11 @@ public static class MessageJson
                 break;
             case Enum:
                 int number32 = Convert.ToInt32(value, CultureInfo.InvariantCulture);
-                json.WriteStringValue(field.EnumType.FindValueByNumber(number32) is { } known ? NameOf(known) : number32.ToString(CultureInfo.InvariantCulture));
+                json.WriteStringValue(
+                    field.EnumType.FindValueByNumber(number32) is { } known
+                        ? NameOf(known)
+                        : number32.ToString(CultureInfo.InvariantCulture)
+                );
                 break;
             default:
                 throw new NotSupportedException($"field {field.FullName} of type {field.FieldType} has no JSON form");
@@ -165,13 +169,21 @@ public static class MessageJson
                 Expect(element, JsonValueKind.String, path, "a string");
                 return element.GetString()!;
             case FieldType.Bool:
-                return element.ValueKind is JsonValueKind.True or JsonValueKind.False ? element.GetBoolean() : throw Wrong(path, "true or false");
+                return element.ValueKind is JsonValueKind.True or JsonValueKind.False
+                    ? element.GetBoolean()
+                    : throw Wrong(path, "true or false");
             case FieldType.Int32:
-                return element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out int number) ? number : throw Wrong(path, "a whole number of 32 bits");
+                return element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out int number)
+                    ? number
+                    : throw Wrong(path, "a whole number of 32 bits");
             case FieldType.Int64:
-                return element.ValueKind == JsonValueKind.Number && element.TryGetInt64(out long big) ? big : throw Wrong(path, "a whole number of 64 bits");
+                return element.ValueKind == JsonValueKind.Number && element.TryGetInt64(out long big)
+                    ? big
+                    : throw Wrong(path, "a whole number of 64 bits");
             case FieldType.Double:
-                return element.ValueKind == JsonValueKind.Number && element.TryGetDouble(out double real) && double.IsFinite(real) ? real : throw Wrong(path, "a number");
+                return element.ValueKind == JsonValueKind.Number && element.TryGetDouble(out double real) && double.IsFinite(real)
+                    ? real
+                    : throw Wrong(path, "a number");
             case FieldType.Message:
                 IMessage nested = (IMessage)Activator.CreateInstance(field.MessageType.ClrType)!;
                 ReadInto(nested, element, path);

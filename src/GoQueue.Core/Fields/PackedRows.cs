@@ -42,7 +42,10 @@ public static class PackedRows
             int from = start;
             for (; from <= rows.Length - sizeof(ulong); from += width, at += length)
             {
-                BinaryPrimitives.WriteUInt64LittleEndian(to.Slice(at, sizeof(ulong)), BinaryPrimitives.ReadUInt64LittleEndian(rows.Slice(from, sizeof(ulong))));
+                BinaryPrimitives.WriteUInt64LittleEndian(
+                    to.Slice(at, sizeof(ulong)),
+                    BinaryPrimitives.ReadUInt64LittleEndian(rows.Slice(from, sizeof(ulong)))
+                );
             }
 
             if (from < rows.Length)
@@ -70,7 +73,12 @@ public static class PackedRows
 
         ulong kept = BinaryPrimitives.ReadUInt64BigEndian(packed[1..]);
         ReadOnlySpan<byte> columns = packed[(HeadBytes + width)..];
-        if (kept == 0 || BitOperations.Log2(kept) >= width || columns.Length % BitOperations.PopCount(kept) != 0 || columns.Length > Array.MaxLength / MaxWidth)
+        if (
+            kept == 0
+            || BitOperations.Log2(kept) >= width
+            || columns.Length % BitOperations.PopCount(kept) != 0
+            || columns.Length > Array.MaxLength / MaxWidth
+        )
         {
             return null;
         }

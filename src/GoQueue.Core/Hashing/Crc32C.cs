@@ -27,7 +27,9 @@ public static class Crc32C
     /// <summary>
     /// The multipliers that shift the two halves of a 128-bit value by <see cref="FoldBytes"/> towards the end of the input.
     /// </summary>
-    private static readonly Vector512<ulong> PastFold = Vector512.Create(Vector128.Create(PowerOfX((FoldBytes * 8) + 31), PowerOfX((FoldBytes * 8) - 33)));
+    private static readonly Vector512<ulong> PastFold = Vector512.Create(
+        Vector128.Create(PowerOfX((FoldBytes * 8) + 31), PowerOfX((FoldBytes * 8) - 33))
+    );
 
     /// <summary>Lookup tables, one per checksum byte, that advance a checksum over <see cref="LaneBytes"/> zero bytes.</summary>
     private static readonly uint[] PastLane = BuildPastLane();
@@ -68,7 +70,12 @@ public static class Crc32C
     /// <summary>Folds each 256-byte block into the next, which preserves the checksum, until only the last block remains.</summary>
     private static uint AppendFolded(uint crc, ReadOnlySpan<Vector512<ulong>> data)
     {
-        (Vector512<ulong> a, Vector512<ulong> b, Vector512<ulong> c, Vector512<ulong> d) = (data[0] ^ Vector512.CreateScalar((ulong)crc), data[1], data[2], data[3]);
+        (Vector512<ulong> a, Vector512<ulong> b, Vector512<ulong> c, Vector512<ulong> d) = (
+            data[0] ^ Vector512.CreateScalar((ulong)crc),
+            data[1],
+            data[2],
+            data[3]
+        );
         Vector512<ulong> by = PastFold;
         for (data = data[4..]; data.Length >= 4; data = data[4..])
         {
@@ -88,7 +95,8 @@ public static class Crc32C
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector512<ulong> Fold(Vector512<ulong> sum, Vector512<ulong> by) => Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x00) ^ Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x11);
+    private static Vector512<ulong> Fold(Vector512<ulong> sum, Vector512<ulong> by) =>
+        Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x00) ^ Pclmulqdq.V512.CarrylessMultiply(sum, by, 0x11);
 
     /// <summary>Returns x to the given power, modulo the CRC polynomial and bit-reflected.</summary>
     private static ulong PowerOfX(int exponent)

@@ -77,13 +77,15 @@ public static class Murmur3
 
     /// <summary>Reads up to eight bytes as a zero-padded little-endian word. Overlapping reads avoid a loop and a copy.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong ReadWord(ReadOnlySpan<byte> bytes) => bytes.Length switch
-    {
-        >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes),
-        >= 4 => BinaryPrimitives.ReadUInt32LittleEndian(bytes) | ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) << (8 * (bytes.Length - 4))),
-        > 0 => bytes[0] | ((ulong)bytes[bytes.Length / 2] << (8 * (bytes.Length / 2))) | ((ulong)bytes[^1] << (8 * (bytes.Length - 1))),
-        _ => 0,
-    };
+    private static ulong ReadWord(ReadOnlySpan<byte> bytes) =>
+        bytes.Length switch
+        {
+            >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes),
+            >= 4 => BinaryPrimitives.ReadUInt32LittleEndian(bytes)
+                | ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) << (8 * (bytes.Length - 4))),
+            > 0 => bytes[0] | ((ulong)bytes[bytes.Length / 2] << (8 * (bytes.Length / 2))) | ((ulong)bytes[^1] << (8 * (bytes.Length - 1))),
+            _ => 0,
+        };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong MixLow(ulong word) => BitOperations.RotateLeft(word * Wide1, 31) * Wide2;

@@ -70,7 +70,9 @@ public sealed class NodeList : IReadOnlyList<NodeId>, IEquatable<NodeList>
     public NodeList Where(Func<NodeId, bool> fits)
     {
         NodeId[] kept = Array.FindAll(nodes, node => fits(node));
-        return kept.Length == nodes.Length ? this : kept.Length == 0 ? Empty : new NodeList(kept);
+        return kept.Length == nodes.Length ? this
+            : kept.Length == 0 ? Empty
+            : new NodeList(kept);
     }
 
     public IEnumerator<NodeId> GetEnumerator() => ((IEnumerable<NodeId>)nodes).GetEnumerator();

@@ -24,6 +24,7 @@ public sealed class BufferPool(int maxIdleBytes)
     private const int LargeObjectBytes = 85_000;
 
     private readonly Lock gate = new();
+
     // LIFO, because the most recently used array may still be in the CPU cache.
     private readonly Stack<byte[]>[] idle = [.. Enumerable.Range(0, ClassOf(maxIdleBytes / 2)).Select(static _ => new Stack<byte[]>())];
     private readonly long[] lastWanted = new long[ClassOf(maxIdleBytes / 2)]; // The sequence number of the last rent in each size class.
@@ -115,5 +116,6 @@ public sealed class BufferPool(int maxIdleBytes)
         return ((shift - 5) * SizesPerDoubling) + ((length - 1) >> shift) + 1;
     }
 
-    private static int LengthOf(int sizeClass) => (SizesPerDoubling + (sizeClass % SizesPerDoubling)) << (4 + (sizeClass / SizesPerDoubling));
+    private static int LengthOf(int sizeClass) =>
+        (SizesPerDoubling + (sizeClass % SizesPerDoubling)) << (4 + (sizeClass / SizesPerDoubling));
 }

@@ -20,8 +20,10 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     private long others;
 
     /// <summary>The error returned when the budget is exhausted.</summary>
-    public static readonly Error Refusal = new(ErrorCode.Overloaded,
-        "the node's memory budget for requests is exhausted; the request had no effect");
+    public static readonly Error Refusal = new(
+        ErrorCode.Overloaded,
+        "the node's memory budget for requests is exhausted; the request had no effect"
+    );
 
     /// <summary>A budget without a limit, for hosts that limit memory themselves.</summary>
     public static MemoryBudget Unlimited { get; } = new(long.MaxValue, static () => 0);
@@ -43,7 +45,8 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// Creates a budget of half the memory available to the runtime, which is the machine's memory or a lower container or runtime limit.
     /// The other half is left for other objects, the buffer pool's idle arrays and garbage collector overhead.
     /// </summary>
-    public static MemoryBudget OfThisProcess() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, static () => SharedBuffer.HeldBytes);
+    public static MemoryBudget OfThisProcess() =>
+        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, static () => SharedBuffer.HeldBytes);
 
     /// <summary>
     /// Returns whether the budget allows more bytes, after evicting from caches if necessary. If it returns false, respond with

@@ -5,5 +5,6 @@ public static class HostPort
 {
     /// <param name="host">A DNS name or an IP address. An IPv6 address is enclosed in brackets if it has none.</param>
     /// <param name="port">0 to 65535.</param>
-    public static string Text(string host, int port) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
+    public static string Text(string host, int port) =>
+        host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
 }

@@ -39,7 +39,14 @@ public interface IPeerTransport
     /// sent), Timeout (no reply in time; may have been handled) or Internal (the remote handler threw).
     /// </summary>
     /// <exception cref="OperationCanceledException">The call was cancelled. The request may have been handled.</exception>
-    ValueTask<Result<SharedBuffer>> CallAsync(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken);
+    ValueTask<Result<SharedBuffer>> CallAsync(
+        NodeId to,
+        PeerMessageKind kind,
+        PeerChannel channel,
+        SharedBuffer payload,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Registers the single handler for a kind of message. It may be called while links are up; earlier messages of that kind are dropped.

@@ -4,7 +4,9 @@ namespace GoQueue.Core;
 /// <param name="Value">The value, or null for a tombstone.</param>
 public readonly record struct PendingEntry(PendingKey Key, ReadOnlyMemory<byte>? Value)
 {
-    public static readonly Comparer<PendingEntry> ByKey = Comparer<PendingEntry>.Create(static (one, other) => one.Key.CompareTo(other.Key));
+    public static readonly Comparer<PendingEntry> ByKey = Comparer<PendingEntry>.Create(
+        static (one, other) => one.Key.CompareTo(other.Key)
+    );
 
     public bool IsRemoved => Value is null;
 }

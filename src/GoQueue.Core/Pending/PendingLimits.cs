@@ -7,7 +7,11 @@ namespace GoQueue.Core;
 /// Higher limits that apply to older seals because the component has since moved its limit back. Each applies up to its seal. They are
 /// ordered oldest first, so the limits decrease.
 /// </param>
-public sealed class PendingLimits(Func<PendingKey, PendingKey, bool> isGone, PendingKey limit, params (long Seals, PendingKey Limit)[] before)
+public sealed class PendingLimits(
+    Func<PendingKey, PendingKey, bool> isGone,
+    PendingKey limit,
+    params (long Seals, PendingKey Limit)[] before
+)
 {
     /// <summary>Whether different seals have different limits.</summary>
     public bool DifferBySeal => before.Length > 0;

@@ -46,8 +46,10 @@ public sealed class BatchIds : IDisposable
         HasAny |= !hash.IsNone;
         if (Count == MaxRecords)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"a batch of messages with ids is limited to {MaxRecords} messages; send smaller batches");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"a batch of messages with ids is limited to {MaxRecords} messages; send smaller batches"
+            );
         }
 
         if (Count == hashes.Length)

@@ -22,7 +22,8 @@ public static class DelayHeaders
     /// <summary>Returns why a UTF-8 schedule key is invalid, or null if it is valid.</summary>
     public static string? WhyNotScheduleKey(ReadOnlySpan<byte> key) =>
         key.IsEmpty || key.Length > MaxScheduleKeyBytes ? $"a schedule key must have 1 to {MaxScheduleKeyBytes} bytes, not {key.Length}"
-        : key.IndexOfAnyInRange((byte)0, (byte)31) >= 0 || key.Contains((byte)'/') || !Utf8.IsValid(key) ? "a schedule key must be text without / or control characters"
+        : key.IndexOfAnyInRange((byte)0, (byte)31) >= 0 || key.Contains((byte)'/') || !Utf8.IsValid(key)
+            ? "a schedule key must be text without / or control characters"
         : null;
 
     /// <summary>Returns the schedule key of a single-message batch, or an empty array if it has none.</summary>

@@ -14,7 +14,9 @@ public static class FairnessKey
 
     /// <summary>Returns the hash of the record's fairness key. Keys with the same hash share one portion of the deliveries.</summary>
     public static uint Of(in Record record) =>
-        record.Headers.Count > 0 && record.Headers.TryGetLast("goqueue-fairness-key"u8, out RecordHeaderView header) && header.Value.Length > 0
+        record.Headers.Count > 0
+        && record.Headers.TryGetLast("goqueue-fairness-key"u8, out RecordHeaderView header)
+        && header.Value.Length > 0
             ? Math.Max(1, Murmur3.Hash(header.Value))
             : None;
 

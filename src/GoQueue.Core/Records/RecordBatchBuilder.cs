@@ -45,7 +45,8 @@ public sealed class RecordBatchBuilder : IDisposable
         CompressionCodec codec = CompressionCodec.None,
         bool isControl = false,
         bool isTransactional = false,
-        bool hasMessageIds = false)
+        bool hasMessageIds = false
+    )
     {
         Invariant.Check(lane <= PriorityLane.Background, "a batch has one of the five lanes");
         Invariant.Check(codec <= CompressionCodec.Zstd, "a batch has one of the five codecs");
@@ -78,12 +79,18 @@ public sealed class RecordBatchBuilder : IDisposable
         bool valueIsNull,
         ReadOnlySpan<RecordHeader> headers,
         int maxBatchBytes,
-        ReadOnlySpan<byte> messageId = default)
+        ReadOnlySpan<byte> messageId = default
+    )
     {
         Invariant.Check(timestamp.Value >= 0, "a record has a timestamp of 0 or later");
         long timestampDelta = timestamp.Value - (baseTimestamp ?? timestamp.Value);
-        long bodySize = 1L + Varint.SizeOf(timestampDelta) + Varint.SizeOf(Count)
-            + SizeOfNullable(key, keyIsNull) + SizeOfNullable(value, valueIsNull) + SizeOfHeaders(headers, messageId);
+        long bodySize =
+            1L
+            + Varint.SizeOf(timestampDelta)
+            + Varint.SizeOf(Count)
+            + SizeOfNullable(key, keyIsNull)
+            + SizeOfNullable(value, valueIsNull)
+            + SizeOfHeaders(headers, messageId);
         if (bodySize > maxBatchBytes || bytes.Length + bodySize + Varint.SizeOf((int)bodySize) > maxBatchBytes)
         {
             return false;
@@ -109,7 +116,13 @@ public sealed class RecordBatchBuilder : IDisposable
     /// nothing if the batch would become too large.
     /// </summary>
     /// <param name="headerKey">The key of the additional header, or empty for none. The key and the value are UTF-8.</param>
-    public bool TryAppendCopy(UnixMillis timestamp, in Record original, ReadOnlySpan<byte> headerKey, ReadOnlySpan<byte> headerValue, int maxBatchBytes)
+    public bool TryAppendCopy(
+        UnixMillis timestamp,
+        in Record original,
+        ReadOnlySpan<byte> headerKey,
+        ReadOnlySpan<byte> headerValue,
+        int maxBatchBytes
+    )
     {
         long timestampDelta = timestamp.Value - (baseTimestamp ?? timestamp.Value);
         ReadOnlySpan<byte> key = original.EncodedKey;
@@ -117,7 +130,14 @@ public sealed class RecordBatchBuilder : IDisposable
         ReadOnlySpan<byte> headers = original.EncodedHeaders;
         bool hasMore = !headerKey.IsEmpty;
         int headerCount = original.Headers.Count + (hasMore ? 1 : 0);
-        int bodySize = 1 + Varint.SizeOf(timestampDelta) + Varint.SizeOf(Count) + key.Length + value.Length + Varint.SizeOf(headerCount) + headers.Length
+        int bodySize =
+            1
+            + Varint.SizeOf(timestampDelta)
+            + Varint.SizeOf(Count)
+            + key.Length
+            + value.Length
+            + Varint.SizeOf(headerCount)
+            + headers.Length
             + (hasMore ? (int)SizeOfNullable(headerKey, isNull: false) + (int)SizeOfNullable(headerValue, isNull: false) : 0);
         if (bytes.Length + (long)bodySize + Varint.SizeOf(bodySize) > maxBatchBytes)
         {
@@ -173,12 +193,14 @@ public sealed class RecordBatchBuilder : IDisposable
     /// smaller.
     /// </summary>
     /// <param name="producerId">The producer id. With <see cref="ProducerId.None"/>, the epoch and the sequence are -1.</param>
-    public SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: true);
+    public SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence) =>
+        Build(producerId, producerEpoch, baseSequence, keepsRecords: true);
 
     /// <summary>
     /// Like <see cref="Build(ProducerId, short, int)"/>, but avoids a copy. Call <see cref="Reset"/> before using the builder again.
     /// </summary>
-    public SharedBuffer Finish(ProducerId producerId, short producerEpoch, int baseSequence) => Build(producerId, producerEpoch, baseSequence, keepsRecords: false);
+    public SharedBuffer Finish(ProducerId producerId, short producerEpoch, int baseSequence) =>
+        Build(producerId, producerEpoch, baseSequence, keepsRecords: false);
 
     /// <summary>
     /// Builds the batch in the builder's own buffer, uncompressed and without a producer id. The result is valid until the next change. Use
@@ -196,7 +218,10 @@ public sealed class RecordBatchBuilder : IDisposable
     private SharedBuffer Build(ProducerId producerId, short producerEpoch, int baseSequence, bool keepsRecords)
     {
         Invariant.Check(Count > 0, "a batch has a record");
-        SharedBuffer? compressed = codec == CompressionCodec.None ? null : BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, codec, bytes.Span[RecordBatchLayout.HeaderSize..]);
+        SharedBuffer? compressed =
+            codec == CompressionCodec.None
+                ? null
+                : BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, codec, bytes.Span[RecordBatchLayout.HeaderSize..]);
         SharedBuffer batch = compressed ?? (keepsRecords ? SharedBuffer.CopyOf(bytes.Span) : bytes.Take());
         WriteHeader(batch.Span, compressed is null ? CompressionCodec.None : codec, producerId, producerEpoch, baseSequence);
         return batch;
@@ -235,13 +260,16 @@ public sealed class RecordBatchBuilder : IDisposable
         return (short)attributes;
     }
 
-    private static long SizeOfNullable(ReadOnlySpan<byte> field, bool isNull) => isNull ? 1 : Varint.SizeOf(field.Length) + (long)field.Length;
+    private static long SizeOfNullable(ReadOnlySpan<byte> field, bool isNull) =>
+        isNull ? 1 : Varint.SizeOf(field.Length) + (long)field.Length;
 
     private static long SizeOfHeaders(ReadOnlySpan<RecordHeader> headers, ReadOnlySpan<byte> messageId)
     {
         long size = messageId.IsEmpty
             ? Varint.SizeOf(headers.Length)
-            : Varint.SizeOf(headers.Length + 1) + SizeOfNullable(RecordId.HeaderKey, isNull: false) + SizeOfNullable(messageId, isNull: false);
+            : Varint.SizeOf(headers.Length + 1)
+                + SizeOfNullable(RecordId.HeaderKey, isNull: false)
+                + SizeOfNullable(messageId, isNull: false);
         foreach (ref readonly RecordHeader header in headers)
         {
             int keyLength = Encoding.UTF8.GetByteCount(header.Key);

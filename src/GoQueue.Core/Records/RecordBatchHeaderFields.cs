@@ -16,9 +16,7 @@ internal ref struct RecordBatchHeaderFields
     public int BaseSequence;
     public int RecordCount;
 
-    public RecordBatchHeaderFields()
-    {
-    }
+    public RecordBatchHeaderFields() { }
 
     /// <summary>Writes the header in front of the records already in <paramref name="batch"/>, then computes the CRC.</summary>
     public readonly void WriteWithCrc(Span<byte> batch)

@@ -5,19 +5,19 @@ namespace GoQueue.Core.Records;
 /// </summary>
 public static class RecordBatchLayout
 {
-    public const int BaseOffset = 0;            // int64, set by the leader
-    public const int BatchLength = 8;           // int32, bytes after this field
+    public const int BaseOffset = 0; // int64, set by the leader
+    public const int BatchLength = 8; // int32, bytes after this field
     public const int PartitionLeaderEpoch = 12; // int32, set by the leader
-    public const int Magic = 16;                // int8, always 2
-    public const int Crc = 17;                  // uint32, CRC-32C of everything after it
-    public const int Attributes = 21;           // int16
-    public const int LastOffsetDelta = 23;      // int32
-    public const int BaseTimestamp = 27;        // int64, ms
-    public const int MaxTimestamp = 35;         // int64, ms
-    public const int ProducerId = 43;           // int64
-    public const int ProducerEpoch = 51;        // int16
-    public const int BaseSequence = 53;         // int32
-    public const int RecordCount = 57;          // int32
+    public const int Magic = 16; // int8, always 2
+    public const int Crc = 17; // uint32, CRC-32C of everything after it
+    public const int Attributes = 21; // int16
+    public const int LastOffsetDelta = 23; // int32
+    public const int BaseTimestamp = 27; // int64, ms
+    public const int MaxTimestamp = 35; // int64, ms
+    public const int ProducerId = 43; // int64
+    public const int ProducerEpoch = 51; // int16
+    public const int BaseSequence = 53; // int32
+    public const int RecordCount = 57; // int32
     public const int HeaderSize = 61;
 
     /// <summary>Bytes before and including the length field: total size is the length plus this.</summary>

@@ -11,7 +11,12 @@ public static class RecordBatchNotes
     /// <summary>Returns the rewritten batch, or null if it would be too large.</summary>
     /// <param name="notes">The header values, by record index.</param>
     /// <param name="key">The header key. The key and the values are UTF-8.</param>
-    public static SharedBuffer? Add(ReadOnlySpan<byte> batch, IReadOnlyDictionary<int, byte[]> notes, ReadOnlySpan<byte> key, int maxBatchBytes)
+    public static SharedBuffer? Add(
+        ReadOnlySpan<byte> batch,
+        IReadOnlyDictionary<int, byte[]> notes,
+        ReadOnlySpan<byte> key,
+        int maxBatchBytes
+    )
     {
         RecordBatchHeader original = new(batch);
         using RecordBatchBuilder builder = new();
@@ -30,8 +35,14 @@ public static class RecordBatchNotes
         SharedBuffer noted = builder.Build(original.ProducerId, original.ProducerEpoch, original.BaseSequence);
         // This batch replaces the original, so its ids must still be deduplicated.
         short marks = (short)(original.Attributes & RecordBatchLayout.MessageIdsBit);
-        BinaryPrimitives.WriteInt16BigEndian(noted.Span[RecordBatchLayout.Attributes..], (short)(new RecordBatchHeader(noted.Span).Attributes | marks));
-        BinaryPrimitives.WriteUInt32BigEndian(noted.Span[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(noted.Span)));
+        BinaryPrimitives.WriteInt16BigEndian(
+            noted.Span[RecordBatchLayout.Attributes..],
+            (short)(new RecordBatchHeader(noted.Span).Attributes | marks)
+        );
+        BinaryPrimitives.WriteUInt32BigEndian(
+            noted.Span[RecordBatchLayout.Crc..],
+            Crc32C.Compute(RecordBatchHeader.CrcCovered(noted.Span))
+        );
         return noted;
     }
 }

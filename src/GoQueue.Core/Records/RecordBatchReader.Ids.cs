@@ -27,7 +27,12 @@ public readonly ref partial struct RecordBatchReader
 
         public bool MoveNext()
         {
-            while (left > 0 && RecordFrame.ParseInline(rest, out RecordFrame frame) is null && frame.OffsetDelta > previousDelta && frame.OffsetDelta <= header.LastOffsetDelta)
+            while (
+                left > 0
+                && RecordFrame.ParseInline(rest, out RecordFrame frame) is null
+                && frame.OffsetDelta > previousDelta
+                && frame.OffsetDelta <= header.LastOffsetDelta
+            )
             {
                 RecordHeaders headers = new(rest[frame.HeadersStart..frame.Size], frame.HeaderCount);
                 left--;

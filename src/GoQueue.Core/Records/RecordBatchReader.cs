@@ -48,13 +48,15 @@ public readonly ref partial struct RecordBatchReader
     public int RecordBytes => records.Length;
 
     /// <summary>Opens a batch. Error codes: CorruptBatch, UnsupportedBatchVersion, UnsupportedCompression, DecompressionTooLarge.</summary>
-    public static RecordBatchReader Open(ReadOnlySpan<byte> batch, RecordReadLimits limits, out Error? error) => OpenWith(batch, limits, checksRecords: true, out error);
+    public static RecordBatchReader Open(ReadOnlySpan<byte> batch, RecordReadLimits limits, out Error? error) =>
+        OpenWith(batch, limits, checksRecords: true, out error);
 
     /// <summary>
     /// Opens a batch whose records were validated on arrival. The records are parsed only once, during enumeration, which stops at a
     /// malformed record.
     /// </summary>
-    public static RecordBatchReader OpenStored(ReadOnlySpan<byte> batch) => OpenWith(batch, RecordReadLimits.Default, checksRecords: false, out _);
+    public static RecordBatchReader OpenStored(ReadOnlySpan<byte> batch) =>
+        OpenWith(batch, RecordReadLimits.Default, checksRecords: false, out _);
 
     private static RecordBatchReader OpenWith(ReadOnlySpan<byte> batch, RecordReadLimits limits, bool checksRecords, out Error? error)
     {
@@ -155,7 +157,8 @@ public readonly ref partial struct RecordBatchReader
             if (frame.OffsetDelta <= previousDelta || frame.OffsetDelta > header.LastOffsetDelta)
             {
                 return RecordBatchValidator.Corrupt(
-                    $"record {i} has offset delta {frame.OffsetDelta}, expected above {previousDelta} and at most {header.LastOffsetDelta}");
+                    $"record {i} has offset delta {frame.OffsetDelta}, expected above {previousDelta} and at most {header.LastOffsetDelta}"
+                );
             }
 
             previousDelta = frame.OffsetDelta;
@@ -196,7 +199,12 @@ public readonly ref partial struct RecordBatchReader
 
         public bool MoveNext()
         {
-            if (left == 0 || RecordFrame.Parse(rest, out RecordFrame frame) is not null || frame.OffsetDelta <= previousDelta || frame.OffsetDelta > reader.Header.LastOffsetDelta)
+            if (
+                left == 0
+                || RecordFrame.Parse(rest, out RecordFrame frame) is not null
+                || frame.OffsetDelta <= previousDelta
+                || frame.OffsetDelta > reader.Header.LastOffsetDelta
+            )
             {
                 return false;
             }

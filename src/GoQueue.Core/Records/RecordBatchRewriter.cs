@@ -46,9 +46,14 @@ public sealed class RecordBatchRewriter : IDisposable
     public SharedBuffer Build()
     {
         RecordBatchHeader original = new(originalHeader);
-        SharedBuffer? compressed = original.Compression == CompressionCodec.None || Count == 0
-            ? null
-            : BatchCompression.CompressAfter(RecordBatchLayout.HeaderSize, original.Compression, bytes.Span[RecordBatchLayout.HeaderSize..]);
+        SharedBuffer? compressed =
+            original.Compression == CompressionCodec.None || Count == 0
+                ? null
+                : BatchCompression.CompressAfter(
+                    RecordBatchLayout.HeaderSize,
+                    original.Compression,
+                    bytes.Span[RecordBatchLayout.HeaderSize..]
+                );
         SharedBuffer batch = compressed ?? SharedBuffer.CopyOf(bytes.Span);
         int codecBits = compressed is null ? 0 : (int)original.Compression;
         RecordBatchHeaderFields fields = new()

@@ -53,7 +53,8 @@ public static class RecordBatchValidator
     /// to count-1) and timestamps. An uncompressed batch needs no allocation. A compressed batch is decompressed into a pooled buffer, up
     /// to the limit.
     /// </summary>
-    public static Error? ValidateRecords(ReadOnlySpan<byte> batch, RecordReadLimits limits) => ValidateRecords(batch, limits, UnixMillis.None, 0);
+    public static Error? ValidateRecords(ReadOnlySpan<byte> batch, RecordReadLimits limits) =>
+        ValidateRecords(batch, limits, UnixMillis.None, 0);
 
     /// <summary>
     /// Validates the records, and also rejects with InvalidArgument any record whose timestamp differs from <paramref name="now"/> by more
@@ -61,7 +62,13 @@ public static class RecordBatchValidator
     /// </summary>
     /// <param name="now">The current time. None accepts any timestamp.</param>
     /// <param name="ids">Collects the message ids in the same pass. Null if they are not needed.</param>
-    public static Error? ValidateRecords(ReadOnlySpan<byte> batch, RecordReadLimits limits, UnixMillis now, long maxDifferenceMillis, BatchIds? ids = null)
+    public static Error? ValidateRecords(
+        ReadOnlySpan<byte> batch,
+        RecordReadLimits limits,
+        UnixMillis now,
+        long maxDifferenceMillis,
+        BatchIds? ids = null
+    )
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, limits, out Error? error);
         return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids);
@@ -78,7 +85,10 @@ public static class RecordBatchValidator
         RecordBatchHeader header = new(batch);
         if (header.Magic != RecordBatchLayout.CurrentMagic)
         {
-            return new Error(ErrorCode.UnsupportedBatchVersion, $"the batch has magic {header.Magic}, only {RecordBatchLayout.CurrentMagic} is accepted");
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
+                $"the batch has magic {header.Magic}, only {RecordBatchLayout.CurrentMagic} is accepted"
+            );
         }
 
         if (header.TotalSize != batch.Length)
@@ -93,12 +103,17 @@ public static class RecordBatchValidator
     {
         if (header.Compression > CompressionCodec.Zstd)
         {
-            return new Error(ErrorCode.UnsupportedCompression, $"compression codec {(int)header.Compression} is not supported; use none (0), gzip (1), snappy (2), lz4 (3) or zstd (4)");
+            return new Error(
+                ErrorCode.UnsupportedCompression,
+                $"compression codec {(int)header.Compression} is not supported; use none (0), gzip (1), snappy (2), lz4 (3) or zstd (4)"
+            );
         }
 
         if (((ushort)header.Attributes & RecordBatchLayout.ReservedMask) != 0)
         {
-            return Corrupt($"attributes 0x{(ushort)header.Attributes:x4} set bits that must be zero (mask 0x{RecordBatchLayout.ReservedMask:x4})");
+            return Corrupt(
+                $"attributes 0x{(ushort)header.Attributes:x4} set bits that must be zero (mask 0x{RecordBatchLayout.ReservedMask:x4})"
+            );
         }
 
         return header.Lane > PriorityLane.Background
@@ -131,8 +146,10 @@ public static class RecordBatchValidator
 
         if (header.IsTransactional && (accepted & RecordBatchKinds.Transactional) == 0)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                "the batch is transactional (attributes bit 4), but this request does not accept transactions");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                "the batch is transactional (attributes bit 4), but this request does not accept transactions"
+            );
         }
 
         return header.HasLogAppendTime
@@ -149,7 +166,9 @@ public static class RecordBatchValidator
 
         if (header.LastOffsetDelta != header.RecordCount - 1)
         {
-            return Corrupt($"the last offset delta is {header.LastOffsetDelta}, {header.RecordCount} records need {header.RecordCount - 1}");
+            return Corrupt(
+                $"the last offset delta is {header.LastOffsetDelta}, {header.RecordCount} records need {header.RecordCount - 1}"
+            );
         }
 
         return CheckCountFitsSize(header);
@@ -168,7 +187,10 @@ public static class RecordBatchValidator
     {
         if (header.BaseTimestamp.Value < 0 || header.MaxTimestamp.Value < 0)
         {
-            return new Error(ErrorCode.InvalidArgument, $"base and max timestamp are {header.BaseTimestamp} and {header.MaxTimestamp}, both must be 0 or later");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"base and max timestamp are {header.BaseTimestamp} and {header.MaxTimestamp}, both must be 0 or later"
+            );
         }
 
         if (header.ProducerId.Value < ProducerId.None.Value)
@@ -182,7 +204,8 @@ public static class RecordBatchValidator
         {
             return new Error(
                 ErrorCode.InvalidArgument,
-                $"producer {header.ProducerId} sent epoch {header.ProducerEpoch} and base sequence {header.BaseSequence}, both must be 0 or more");
+                $"producer {header.ProducerId} sent epoch {header.ProducerEpoch} and base sequence {header.BaseSequence}, both must be 0 or more"
+            );
         }
 
         return null;
@@ -205,7 +228,8 @@ public static class RecordBatchValidator
             if (record.OffsetDelta != index)
             {
                 return Corrupt(
-                    $"record {index} has offset delta {record.OffsetDelta}; the deltas of a new batch must count from 0 without gaps");
+                    $"record {index} has offset delta {record.OffsetDelta}; the deltas of a new batch must count from 0 without gaps"
+                );
             }
 
             if (record.Timestamp.Value < 0)
@@ -218,7 +242,8 @@ public static class RecordBatchValidator
                 return new Error(
                     ErrorCode.InvalidArgument,
                     $"record {index} has timestamp {record.Timestamp} and the server time is {now}; the topic allows a difference "
-                        + $"of {maxDifferenceMillis} ms. Timestamps are milliseconds since 1970");
+                        + $"of {maxDifferenceMillis} ms. Timestamps are milliseconds since 1970"
+                );
             }
 
             if (ids is not null && ids.Add(record) is { } badId)

@@ -48,7 +48,10 @@ public readonly ref struct RecordHeaders
             return false;
         }
 
-        Invariant.Check(Varint.TryRead(bytes[(key.Length + 1)..], out int length, out int consumed), "headers were checked when the batch was opened");
+        Invariant.Check(
+            Varint.TryRead(bytes[(key.Length + 1)..], out int length, out int consumed),
+            "headers were checked when the batch was opened"
+        );
         value = bytes.Slice(key.Length + 1 + consumed, Math.Max(length, 0));
         return true;
     }

@@ -45,7 +45,8 @@ public static class RecordId
     public static Error? Check(string id) =>
         id.Length is > 0 and <= MaxBytes / 3 ? null // A UTF-16 code unit needs at most three bytes.
         : id.Length > MaxBytes ? InvalidLength(id.Length)
-        : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null : InvalidLength(length);
+        : Encoding.UTF8.GetByteCount(id) is var length && length is > 0 and <= MaxBytes ? null
+        : InvalidLength(length);
 
     /// <summary>Validates an id and encodes it as UTF-8.</summary>
     public static Error? Check(string id, out byte[] bytes)
@@ -54,7 +55,11 @@ public static class RecordId
         return id.Length > MaxBytes ? InvalidLength(id.Length) : Check(bytes);
     }
 
-    private static Error InvalidLength(int length) => new(
-        ErrorCode.InvalidArgument,
-        length == 0 ? "the message id is empty: omit it, or use a unique id" : $"the message id has {length} bytes; the limit is {MaxBytes}");
+    private static Error InvalidLength(int length) =>
+        new(
+            ErrorCode.InvalidArgument,
+            length == 0
+                ? "the message id is empty: omit it, or use a unique id"
+                : $"the message id has {length} bytes; the limit is {MaxBytes}"
+        );
 }

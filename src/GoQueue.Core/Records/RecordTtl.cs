@@ -28,9 +28,7 @@ public static class RecordTtl
     /// </summary>
     public static bool IsExpired(in Record record, UnixMillis now)
     {
-        return TryGet(record, out long ttlMillis)
-            && !record.Timestamp.IsNone
-            && ttlMillis <= now.Value - record.Timestamp.Value;
+        return TryGet(record, out long ttlMillis) && !record.Timestamp.IsNone && ttlMillis <= now.Value - record.Timestamp.Value;
     }
 
     /// <summary>The record's time to live in milliseconds; false when it has none.</summary>

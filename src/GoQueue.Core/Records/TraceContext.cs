@@ -31,9 +31,17 @@ public readonly record struct TraceContext(UInt128 TraceId, ulong SpanId, byte F
     public static bool TryParse(ReadOnlySpan<byte> text, out TraceContext context)
     {
         context = default;
-        if (text.Length < Length || text[2] != '-' || text[35] != '-' || text[52] != '-'
-            || !IsHex(text[..2]) || !IsHex(text[3..35]) || !IsHex(text[36..52]) || !IsHex(text[53..55])
-            || text[..2].SequenceEqual("ff"u8))
+        if (
+            text.Length < Length
+            || text[2] != '-'
+            || text[35] != '-'
+            || text[52] != '-'
+            || !IsHex(text[..2])
+            || !IsHex(text[3..35])
+            || !IsHex(text[36..52])
+            || !IsHex(text[53..55])
+            || text[..2].SequenceEqual("ff"u8)
+        )
         {
             return false;
         }
@@ -48,7 +56,8 @@ public readonly record struct TraceContext(UInt128 TraceId, ulong SpanId, byte F
         context = new TraceContext(
             UInt128.Parse(text[3..35], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
             ulong.Parse(text[36..52], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
-            isKnownVersion ? flags : (byte)(flags & 1));
+            isKnownVersion ? flags : (byte)(flags & 1)
+        );
         return context.TraceId != UInt128.Zero && context.SpanId != 0;
     }
 

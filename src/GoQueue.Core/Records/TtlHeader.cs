@@ -14,7 +14,8 @@ public static class TtlHeader
     /// <summary>The result of validating a batch that is valid except that it needs <see cref="ConvertToMillis"/>.</summary>
     public static readonly Error NeedsConversion = new(
         ErrorCode.MessageTooLarge,
-        $"the batch exceeds the size limit once {RecordTtl.HeaderName} is converted; specify the TTL in milliseconds");
+        $"the batch exceeds the size limit once {RecordTtl.HeaderName} is converted; specify the TTL in milliseconds"
+    );
 
     private const int MaxLength = 100;
 
@@ -34,8 +35,11 @@ public static class TtlHeader
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
-            if (record.Headers.TryGetLast(Name, out RecordHeaderView header) && !IsMillis(header.Value)
-                && TryParse(header.Value, out long millis))
+            if (
+                record.Headers.TryGetLast(Name, out RecordHeaderView header)
+                && !IsMillis(header.Value)
+                && TryParse(header.Value, out long millis)
+            )
             {
                 values[record.OffsetDelta] = Encoding.ASCII.GetBytes(millis.ToString(CultureInfo.InvariantCulture));
             }
@@ -56,10 +60,12 @@ public static class TtlHeader
         return TryParse(header.Value, out _) ? null : Unreadable(header.Value);
     }
 
-    private static Error Unreadable(ReadOnlySpan<byte> value) => new(
-        ErrorCode.InvalidArgument,
-        $"header {RecordTtl.HeaderName} is '{Encoding.UTF8.GetString(value[..Math.Min(value.Length, MaxLength)])}', "
-        + $"expected milliseconds as text, -1 for no TTL, or {DurationParser.Expected}");
+    private static Error Unreadable(ReadOnlySpan<byte> value) =>
+        new(
+            ErrorCode.InvalidArgument,
+            $"header {RecordTtl.HeaderName} is '{Encoding.UTF8.GetString(value[..Math.Min(value.Length, MaxLength)])}', "
+                + $"expected milliseconds as text, -1 for no TTL, or {DurationParser.Expected}"
+        );
 
     private static bool TryParse(ReadOnlySpan<byte> value, out long millis)
     {

@@ -36,7 +36,12 @@ public static class TaskWaiting
     /// Waits for the source, and completes it when the timeout expires or the token is cancelled. Use it for waits that usually end that
     /// way, where an exception would cost more than the wait.
     /// </summary>
-    public static async Task CompletedAsync(this TaskCompletionSource source, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task CompletedAsync(
+        this TaskCompletionSource source,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         if (timeout <= TimeSpan.Zero)
         {

@@ -8,9 +8,7 @@ public sealed class TurnsHere : ITurnScheduler
 {
     public static readonly TurnsHere Instance = new();
 
-    private TurnsHere()
-    {
-    }
+    private TurnsHere() { }
 
     public void Schedule(ITurn turn) => turn.RunTurn();
 }

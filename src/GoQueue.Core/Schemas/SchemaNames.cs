@@ -22,15 +22,18 @@ public static class SchemaNames
     public static string Of(CompatibilityLevel level) => Array.Find(Levels, known => known.Level == level).Name;
 
     /// <summary>Parses a schema type, or returns null for an unknown name.</summary>
-    public static SchemaType? ParseType(string name) => name.ToUpperInvariant() switch
-    {
-        "AVRO" => SchemaType.Avro,
-        "JSON" => SchemaType.Json,
-        "PROTOBUF" => SchemaType.Protobuf,
-        _ => null,
-    };
+    public static SchemaType? ParseType(string name) =>
+        name.ToUpperInvariant() switch
+        {
+            "AVRO" => SchemaType.Avro,
+            "JSON" => SchemaType.Json,
+            "PROTOBUF" => SchemaType.Protobuf,
+            _ => null,
+        };
 
     /// <summary>Parses a compatibility level, or returns null for an unknown name.</summary>
     public static CompatibilityLevel? ParseLevel(string name) =>
-        Array.Find(Levels, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Name: not null } found ? found.Level : null;
+        Array.Find(Levels, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Name: not null } found
+            ? found.Level
+            : null;
 }

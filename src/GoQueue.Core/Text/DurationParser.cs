@@ -34,10 +34,12 @@ public static class DurationParser
         {
             ReadOnlySpan<char> name = ReadTerm(text, out ReadOnlySpan<char> number, out text);
             long unit = TicksPerUnit(name);
-            if (unit == 0
+            if (
+                unit == 0
                 || CouldMeanMonths(name, previousUnit, TicksPerUnit(ReadTerm(text, out _, out _)))
                 || !decimal.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal amount)
-                || amount > (MaxTicks - ticks) / unit)
+                || amount > (MaxTicks - ticks) / unit
+            )
             {
                 return false;
             }

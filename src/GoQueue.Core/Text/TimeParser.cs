@@ -46,7 +46,9 @@ public static class TimeParser
         }
 
         time = new UnixMillis(millis);
-        return millis < 0 ? "is before the year 1970" : millis > MaxMillis ? TooLate : null;
+        return millis < 0 ? "is before the year 1970"
+            : millis > MaxMillis ? TooLate
+            : null;
     }
 
     /// <summary>Returns true if a valid time has a time of day but no zone.</summary>
@@ -71,7 +73,7 @@ public static class TimeParser
 
     /// <summary>Matches yyyyMMdd. Followed by HHmm or HHmmss and read as milliseconds, such a number is in 1976 or after 2600.</summary>
     private static bool IsCompactDate(long number) =>
-        (number / 10_000, number / 100 % 100, number % 100) is ( >= 2000 and < 2100, >= 1 and <= 12, >= 1 and <= 31);
+        (number / 10_000, number / 100 % 100, number % 100) is (>= 2000 and < 2100, >= 1 and <= 12, >= 1 and <= 31);
 
     private static string? ParseCalendarTime(ReadOnlySpan<char> text, out long millis)
     {
@@ -79,8 +81,15 @@ public static class TimeParser
         int colon = text.IndexOf(':');
         int clockStart = colon < 0 ? text.Length : text[..colon].LastIndexOfAnyExceptInRange('0', '9') + 1;
         const DateTimeStyles Styles = DateTimeStyles.AssumeUniversal;
-        if (!DateTimeOffset.TryParseExact(
-            text[..clockStart].TrimEnd(" Tt"), DateFormats, CultureInfo.InvariantCulture, Styles, out DateTimeOffset date))
+        if (
+            !DateTimeOffset.TryParseExact(
+                text[..clockStart].TrimEnd(" Tt"),
+                DateFormats,
+                CultureInfo.InvariantCulture,
+                Styles,
+                out DateTimeOffset date
+            )
+        )
         {
             return Unreadable;
         }
@@ -114,9 +123,11 @@ public static class TimeParser
         ReadOnlySpan<char> whole = point < 0 ? text : text[..point];
         ReadOnlySpan<char> fraction = point < 0 ? [] : text[(point + 1)..];
         bool isLeapSecond = whole.EndsWith(":59:60", StringComparison.Ordinal);
-        if (!TimeSpan.TryParseExact(isLeapSecond ? whole[..^3] : whole, ClockFormats, CultureInfo.InvariantCulture, out clock)
+        if (
+            !TimeSpan.TryParseExact(isLeapSecond ? whole[..^3] : whole, ClockFormats, CultureInfo.InvariantCulture, out clock)
             || fraction.ContainsAnyExceptInRange('0', '9')
-            || (point >= 0 && whole.Count(':') != 2))
+            || (point >= 0 && whole.Count(':') != 2)
+        )
         {
             return false;
         }

@@ -19,11 +19,21 @@ internal sealed partial class ConsumerGroupDescribeRequest
         {
             (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
             groups[i] = known is not { Type: GroupType.Exclusive }
-                ? new ConsumerGroupDescribeResponse.Group { Name = Groups[i], Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error, Why = known is null ? null : $"{Groups[i]} is a share group" }
+                ? new ConsumerGroupDescribeResponse.Group
+                {
+                    Name = Groups[i],
+                    Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error,
+                    Why = known is null ? null : $"{Groups[i]} is a share group",
+                }
                 : new ConsumerGroupDescribeResponse.Group
                 {
                     Name = Groups[i],
-                    State = known.State switch { GroupState.Empty => "Empty", GroupState.Rebalancing => "Reconciling", _ => "Stable" },
+                    State = known.State switch
+                    {
+                        GroupState.Empty => "Empty",
+                        GroupState.Rebalancing => "Reconciling",
+                        _ => "Stable",
+                    },
                     Epoch = known.Epoch,
                     AssignmentEpoch = known.Epoch,
                     Assignor = known.Assignor.ToString().ToLowerInvariant(),
@@ -36,7 +46,16 @@ internal sealed partial class ConsumerGroupDescribeRequest
 
     private static ConsumerGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names)
     {
-        ConsumerGroupDescribeResponse.Assignment assigned = new() { Topics = [.. member.Assignment.GroupBy(static one => one.Topic).Select(topic => Show(topic, names)).Where(static topic => topic.Name.Length > 0)] };
+        ConsumerGroupDescribeResponse.Assignment assigned = new()
+        {
+            Topics =
+            [
+                .. member
+                    .Assignment.GroupBy(static one => one.Topic)
+                    .Select(topic => Show(topic, names))
+                    .Where(static topic => topic.Name.Length > 0),
+            ],
+        };
         return new ConsumerGroupDescribeResponse.Member
         {
             Id = member.Member,
@@ -51,5 +70,10 @@ internal sealed partial class ConsumerGroupDescribeRequest
     }
 
     private static ConsumerGroupDescribeResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic, ClientNames names) =>
-        new() { Id = topic.Key.Value, Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+        new()
+        {
+            Id = topic.Key.Value,
+            Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty,
+            Partitions = [.. topic.Select(static one => one.Partition.Value)],
+        };
 }

@@ -6,13 +6,26 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class ConsumerGroupHeartbeatRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        CancellationToken gone
+    )
     {
         MemberHeartbeat beat = new(Group, MemberId, Epoch, InstanceId, Topics)
         {
             HasPattern = Pattern is { Length: > 0 },
             Assignor = Subscription.AssignorOf(Assignor),
-            Owned = Owned is null ? null : [.. Owned.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(new TopicId(topic.Id), new PartitionIndex(partition))))],
+            Owned = Owned is null
+                ? null
+                :
+                [
+                    .. Owned.SelectMany(static topic =>
+                        topic.Partitions.Select(partition => new TopicPartition(new TopicId(topic.Id), new PartitionIndex(partition)))
+                    ),
+                ],
         };
         MemberHeartbeatResult result = await beat.ProcessAsync(broker, names, client, gone);
         new ConsumerGroupHeartbeatResponse
@@ -22,9 +35,15 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
             MemberId = MemberId,
             Epoch = result.Epoch,
             IntervalMillis = MemberHeartbeat.IntervalMillis,
-            Assigned = result.Assigned is null ? null : new ConsumerGroupHeartbeatResponse.Assignment { Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
+            Assigned = result.Assigned is null
+                ? null
+                : new ConsumerGroupHeartbeatResponse.Assignment
+                {
+                    Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)],
+                },
         }.Write(to);
     }
 
-    private static ConsumerGroupHeartbeatResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic) => new() { Id = topic.Key.Value, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+    private static ConsumerGroupHeartbeatResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic) =>
+        new() { Id = topic.Key.Value, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
 }

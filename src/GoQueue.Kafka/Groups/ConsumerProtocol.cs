@@ -17,18 +17,20 @@ internal readonly partial struct Subscription
     /// partitions of each topic.
     /// </summary>
     /// <param name="strategy">The client's name for the strategy, in either group protocol.</param>
-    public static Assignor AssignorOf(string? strategy) => strategy switch
-    {
-        "range" => Assignor.Range,
-        "roundrobin" => Assignor.RoundRobin,
-        _ => Assignor.Sticky,
-    };
+    public static Assignor AssignorOf(string? strategy) =>
+        strategy switch
+        {
+            "range" => Assignor.Range,
+            "roundrobin" => Assignor.RoundRobin,
+            _ => Assignor.Sticky,
+        };
 
     /// <summary>
     /// Returns whether the strategy ships with clients and only distributes partitions, so the broker can run it instead.
     /// <c>RoundRobinAssigner</c> is the kafkajs name.
     /// </summary>
-    public static bool IsBuiltIn(string strategy) => strategy is "range" or "roundrobin" or "sticky" or "cooperative-sticky" or "RoundRobinAssigner";
+    public static bool IsBuiltIn(string strategy) =>
+        strategy is "range" or "roundrobin" or "sticky" or "cooperative-sticky" or "RoundRobinAssigner";
 
     /// <summary>Parses a subscription. Returns null if the metadata is malformed.</summary>
     public static Subscription? Read(byte[] metadata)
@@ -56,14 +58,35 @@ internal readonly partial struct Assignment
         BodyReader from = new(new(share), 0, isFlexible: false);
         from.Int16(); // all versions start with the same fields
         Assignment read = new(ref from);
-        return from.IsBroken ? [] : [.. read.Topics.SelectMany(one => names.Find(one.Name, AccessActions.Consume, out TopicImage? topic) == KafkaError.None
-            ? one.Partitions.Select(partition => new TopicPartition(topic!.Id, new PartitionIndex(partition)))
-            : [])];
+        return from.IsBroken
+            ? []
+            :
+            [
+                .. read.Topics.SelectMany(one =>
+                    names.Find(one.Name, AccessActions.Consume, out TopicImage? topic) == KafkaError.None
+                        ? one.Partitions.Select(partition => new TopicPartition(topic!.Id, new PartitionIndex(partition)))
+                        : []
+                ),
+            ];
     }
 
     public static byte[] Write(ClientNames names, IEnumerable<TopicPartition> partitions)
     {
-        IEnumerable<IGrouping<string, TopicPartition>> topics = partitions.GroupBy(one => names.IsTopicVisible(one.Topic, out string name) ? name : string.Empty).Where(static topic => topic.Key.Length > 0);
-        return ResponseWriter.Pack(new Assignment { Topics = [.. topics.Select(static topic => new Topic { Name = topic.Key, Partitions = [.. topic.Select(static one => one.Partition.Value)] })] });
+        IEnumerable<IGrouping<string, TopicPartition>> topics = partitions
+            .GroupBy(one => names.IsTopicVisible(one.Topic, out string name) ? name : string.Empty)
+            .Where(static topic => topic.Key.Length > 0);
+        return ResponseWriter.Pack(
+            new Assignment
+            {
+                Topics =
+                [
+                    .. topics.Select(static topic => new Topic
+                    {
+                        Name = topic.Key,
+                        Partitions = [.. topic.Select(static one => one.Partition.Value)],
+                    }),
+                ],
+            }
+        );
     }
 }

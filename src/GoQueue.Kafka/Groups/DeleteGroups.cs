@@ -14,7 +14,14 @@ internal sealed partial class DeleteGroupsRequest
         {
             KafkaError error = names.Group(Groups[i], AccessActions.Delete, out string group);
             ErrorCode outcome = error == KafkaError.None ? (await broker.Groups.DeleteAsync(group, gone)).Code : ErrorCode.None;
-            groups[i] = new DeleteGroupsResponse.Group { Name = Groups[i], Error = error != KafkaError.None ? error : outcome == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : outcome.ToGroupError() };
+            groups[i] = new DeleteGroupsResponse.Group
+            {
+                Name = Groups[i],
+                Error =
+                    error != KafkaError.None ? error
+                    : outcome == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound
+                    : outcome.ToGroupError(),
+            };
         }
 
         new DeleteGroupsResponse { Groups = groups }.Write(to);

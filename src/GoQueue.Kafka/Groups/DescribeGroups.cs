@@ -35,7 +35,12 @@ internal sealed partial class DescribeGroupsRequest
     /// <summary>
     /// Looks up a group for any describe request. Returns <see cref="KafkaError.GroupIdNotFound"/> if the group does not exist.
     /// </summary>
-    public static async ValueTask<(KafkaError Error, GroupDescription? Known)> FindAsync(string name, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public static async ValueTask<(KafkaError Error, GroupDescription? Known)> FindAsync(
+        string name,
+        IKafkaBroker broker,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
         if (error != KafkaError.None)
@@ -43,17 +48,21 @@ internal sealed partial class DescribeGroupsRequest
             return (error, null);
         }
 
-        return (await broker.Groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? known, out Error refused) ? (KafkaError.None, known)
+        return (await broker.Groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? known, out Error refused)
+            ? (KafkaError.None, known)
             : (refused.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : refused.Code.ToGroupError(), null);
     }
 
-    private static DescribeGroupsResponse.Member Show(MemberDescription member, ClientNames names) => new()
-    {
-        Id = member.Member,
-        InstanceId = member.InstanceId,
-        ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
-        Host = member.ClientHost,
-        Subscription = ResponseWriter.Pack(new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }),
-        Assignment = Assignment.Write(names, member.Assignment),
-    };
+    private static DescribeGroupsResponse.Member Show(MemberDescription member, ClientNames names) =>
+        new()
+        {
+            Id = member.Member,
+            InstanceId = member.InstanceId,
+            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
+            Host = member.ClientHost,
+            Subscription = ResponseWriter.Pack(
+                new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }
+            ),
+            Assignment = Assignment.Write(names, member.Assignment),
+        };
 }

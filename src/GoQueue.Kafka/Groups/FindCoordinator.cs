@@ -26,12 +26,13 @@ internal sealed partial class FindCoordinatorRequest
 
     private ReachableNode? NodeFor(string key, ClusterNodes nodes) => Kind == Transactions ? nodes.CoordinatorOf(key) : nodes.Self();
 
-    private static FindCoordinatorResponse.Coordinator Show(string key, ReachableNode? node) => new()
-    {
-        Key = key,
-        Node = node?.Number ?? -1,
-        Host = node?.At.Host ?? string.Empty,
-        Port = node?.At.Port ?? -1,
-        Error = node is null ? KafkaError.CoordinatorNotAvailable : KafkaError.None,
-    };
+    private static FindCoordinatorResponse.Coordinator Show(string key, ReachableNode? node) =>
+        new()
+        {
+            Key = key,
+            Node = node?.Number ?? -1,
+            Host = node?.At.Host ?? string.Empty,
+            Port = node?.At.Port ?? -1,
+            Error = node is null ? KafkaError.CoordinatorNotAvailable : KafkaError.None,
+        };
 }

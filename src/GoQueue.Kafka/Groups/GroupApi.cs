@@ -36,7 +36,13 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
     private readonly ClientAssignmentApi rounds = new(broker);
 
-    public async ValueTask JoinAsync(JoinGroupRequest request, ResponseWriter to, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask JoinAsync(
+        JoinGroupRequest request,
+        ResponseWriter to,
+        ClientNames names,
+        IKafkaClient client,
+        CancellationToken gone
+    )
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         if (error == KafkaError.None && request is { MemberId.Length: 0, InstanceId: null } && to.Version >= FirstWithMemberIds)
@@ -47,7 +53,14 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         if (error == KafkaError.None && rounds.Handles(request, group))
         {
-            await rounds.JoinAsync(request, isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(PendingMemberPrefix, StringComparison.Ordinal), group, to, client, gone);
+            await rounds.JoinAsync(
+                request,
+                isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(PendingMemberPrefix, StringComparison.Ordinal),
+                group,
+                to,
+                client,
+                gone
+            );
             return;
         }
 
@@ -96,7 +109,19 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         if (error == KafkaError.None && member.Length == 0)
         {
-            JoinRequest join = new(group, subscribed, GroupType.Exclusive, TimeSpan.FromMilliseconds(request.SessionMillis), request.InstanceId, client.Address) { Client = client.Software, JoinId = joinId, Assignor = Subscription.AssignorOf(request.Offers[0].Name) };
+            JoinRequest join = new(
+                group,
+                subscribed,
+                GroupType.Exclusive,
+                TimeSpan.FromMilliseconds(request.SessionMillis),
+                request.InstanceId,
+                client.Address
+            )
+            {
+                Client = client.Software,
+                JoinId = joinId,
+                Assignor = Subscription.AssignorOf(request.Offers[0].Name),
+            };
             (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
                 ? (KafkaError.None, joined.Member)
                 : (refused.Code.ToGroupError(), string.Empty);
@@ -116,10 +141,17 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             return;
         }
 
-        IEnumerable<TopicPartition> assigned = error != KafkaError.None || !TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member)
-            ? []
-            : image.PartitionsOf(member.Id.Number).Assigned.Where(partition => image.OwnerOf(partition).Epoch <= request.Generation);
-        new SyncGroupResponse { Error = error, ProtocolType = request.ProtocolType, Protocol = request.Protocol, Partitions = error == KafkaError.None ? Assignment.Write(names, assigned) : [] }.Write(to);
+        IEnumerable<TopicPartition> assigned =
+            error != KafkaError.None || !TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member)
+                ? []
+                : image.PartitionsOf(member.Id.Number).Assigned.Where(partition => image.OwnerOf(partition).Epoch <= request.Generation);
+        new SyncGroupResponse
+        {
+            Error = error,
+            ProtocolType = request.ProtocolType,
+            Protocol = request.Protocol,
+            Partitions = error == KafkaError.None ? Assignment.Write(names, assigned) : [],
+        }.Write(to);
     }
 
     public async ValueTask HeartbeatAsync(HeartbeatRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
@@ -148,18 +180,30 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         for (int i = 0; i < outcomes.Length; i++)
         {
             LeaveGroupRequest.Member member = members[i];
-            string id = member is { Id.Length: 0, InstanceId: { } instance } && broker.Image.TryGetGroup(group, out GroupImage? image)
-                ? image.Members.FirstOrDefault(one => one.InstanceId == instance)?.Id.ToString() ?? member.Id
-                : member.Id;
+            string id =
+                member is { Id.Length: 0, InstanceId: { } instance } && broker.Image.TryGetGroup(group, out GroupImage? image)
+                    ? image.Members.FirstOrDefault(one => one.InstanceId == instance)?.Id.ToString() ?? member.Id
+                    : member.Id;
             KafkaError outcome = error == KafkaError.None ? (await broker.Groups.LeaveAsync(group, id, gone)).Code.ToGroupError() : error;
-            outcomes[i] = new LeaveGroupResponse.Member { Id = member.Id, InstanceId = member.InstanceId, Error = outcome };
+            outcomes[i] = new LeaveGroupResponse.Member
+            {
+                Id = member.Id,
+                InstanceId = member.InstanceId,
+                Error = outcome,
+            };
         }
 
         new LeaveGroupResponse { Error = to.Version <= 2 ? outcomes[0].Error : error, Members = outcomes }.Write(to);
     }
 
     /// <summary>Handles a rejoin. Revoked partitions that the member no longer lists as owned count as released.</summary>
-    private async ValueTask<KafkaError> RejoinAsync(string id, Subscription subscription, string group, ClientNames names, CancellationToken gone)
+    private async ValueTask<KafkaError> RejoinAsync(
+        string id,
+        Subscription subscription,
+        string group,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         if (!TryFind(group, id, out GroupImage? image, out MemberImage? member))
         {
@@ -170,15 +214,25 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         foreach (Subscription.Topic owned in subscription.Owned)
         {
             names.Find(owned.Name, AccessActions.Consume, out TopicImage? topic);
-            kept.UnionWith(topic is null ? [] : owned.Partitions.Select(partition => new TopicPartition(topic.Id, new PartitionIndex(partition))));
+            kept.UnionWith(
+                topic is null ? [] : owned.Partitions.Select(partition => new TopicPartition(topic.Id, new PartitionIndex(partition)))
+            );
         }
 
         MemberPartitions has = image.PartitionsOf(member.Id.Number);
         return await SendHeartbeatAsync(group, id, image.Epoch, [.. has.Assigned, .. has.Revoked.Where(kept.Contains)], gone);
     }
 
-    private async ValueTask<KafkaError> SendHeartbeatAsync(string group, string member, int epoch, IReadOnlyList<TopicPartition>? owned, CancellationToken gone) =>
-        (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)).Error.Code switch
+    private async ValueTask<KafkaError> SendHeartbeatAsync(
+        string group,
+        string member,
+        int epoch,
+        IReadOnlyList<TopicPartition>? owned,
+        CancellationToken gone
+    ) =>
+        (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone))
+            .Error
+            .Code switch
         {
             ErrorCode.FencedMember => KafkaError.UnknownMemberId, // evicted; must join as a new member
             var code => code.ToGroupError(),
@@ -193,7 +247,10 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         while (true)
         {
             MetadataImage image = broker.Image;
-            bool isMoving = TryFind(group, member, out GroupImage? now, out MemberImage? known) && now.IsRebalancing && now.PartitionsOf(known.Id.Number).Revoked.Count == 0;
+            bool isMoving =
+                TryFind(group, member, out GroupImage? now, out MemberImage? known)
+                && now.IsRebalancing
+                && now.PartitionsOf(known.Id.Number).Revoked.Count == 0;
             TimeSpan left = MaxJoinWait - time.GetElapsedTime(began);
             if (!isMoving || left <= TimeSpan.Zero || broker.Stopping.IsCancellationRequested)
             {

@@ -33,14 +33,27 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
     private static readonly TimeSpan Session = TimeSpan.FromSeconds(45);
 
-    public async ValueTask<MemberHeartbeatResult> ProcessAsync(IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask<MemberHeartbeatResult> ProcessAsync(
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        CancellationToken gone
+    )
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
         error = error == KafkaError.None && HasPattern ? KafkaError.InvalidRegularExpression : error;
-        return error == KafkaError.None ? await ProcessAsync(group, broker, names, client, gone) : new MemberHeartbeatResult(error, null, 0, null);
+        return error == KafkaError.None
+            ? await ProcessAsync(group, broker, names, client, gone)
+            : new MemberHeartbeatResult(error, null, 0, null);
     }
 
-    private async ValueTask<MemberHeartbeatResult> ProcessAsync(string group, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    private async ValueTask<MemberHeartbeatResult> ProcessAsync(
+        string group,
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        CancellationToken gone
+    )
     {
         if (Epoch < 0)
         {
@@ -70,7 +83,12 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             Result<HeartbeatResult> beat = await BeatAsync(Epoch, Owned);
             if (!beat.TryGet(out HeartbeatResult? news, out Error lost))
             {
-                return new MemberHeartbeatResult(IsEvicted(lost) ? KafkaError.UnknownMemberId : lost.Code.ToGroupError(), lost.Detail, 0, null);
+                return new MemberHeartbeatResult(
+                    IsEvicted(lost) ? KafkaError.UnknownMemberId : lost.Code.ToGroupError(),
+                    lost.Detail,
+                    0,
+                    null
+                );
             }
 
             if (wanted is null || !TryFind(out _, out MemberImage? known) || known.Topics.SequenceEqual(wanted))
@@ -85,7 +103,12 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return new MemberHeartbeatResult(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null);
         }
 
-        JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address) { Client = client.Software, JoinId = MemberId, Assignor = Assignor };
+        JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address)
+        {
+            Client = client.Software,
+            JoinId = MemberId,
+            Assignor = Assignor,
+        };
         if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
         {
             return new MemberHeartbeatResult(error.Code.ToGroupError(), error.Detail, 0, null);
@@ -99,7 +122,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         return new MemberHeartbeatResult(KafkaError.None, null, joined.Epoch, joined.Assignment);
 
-        ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
+        ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) =>
+            broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
 
         bool TryFind([NotNullWhen(true)] out GroupImage? image, [NotNullWhen(true)] out MemberImage? member)
         {
@@ -112,4 +136,9 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 }
 
 /// <param name="Assigned">Null on error, or if the member left.</param>
-internal readonly record struct MemberHeartbeatResult(KafkaError Error, string? ErrorMessage, int Epoch, IReadOnlyList<TopicPartition>? Assigned);
+internal readonly record struct MemberHeartbeatResult(
+    KafkaError Error,
+    string? ErrorMessage,
+    int Epoch,
+    IReadOnlyList<TopicPartition>? Assigned
+);

@@ -19,7 +19,13 @@ internal sealed partial class OffsetCommitRequest
             errors[i] = names.Find(Topics[i].Name, AccessActions.Consume, out TopicImage? topic);
             if (errors[i] == KafkaError.None)
             {
-                positions.AddRange(Topics[i].Partitions.Select(one => new CommittedPosition(new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), new Offset(one.Offset))));
+                positions.AddRange(
+                    Topics[i]
+                        .Partitions.Select(one => new CommittedPosition(
+                            new TopicPartition(topic!.Id, new PartitionIndex(one.Index)),
+                            new Offset(one.Offset)
+                        ))
+                );
             }
         }
 
@@ -28,23 +34,42 @@ internal sealed partial class OffsetCommitRequest
             all = await CommitAsync(group, positions, broker, names, gone);
         }
 
-        new OffsetCommitResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))] }.Write(to);
+        new OffsetCommitResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))] }.Write(
+            to
+        );
     }
 
     private static OffsetCommitResponse.Topic Show(Topic topic, KafkaError error) =>
-        new() { Name = topic.Name, Partitions = Array.ConvertAll(topic.Partitions, one => new OffsetCommitResponse.Partition { Index = one.Index, Error = error }) };
+        new()
+        {
+            Name = topic.Name,
+            Partitions = Array.ConvertAll(topic.Partitions, one => new OffsetCommitResponse.Partition { Index = one.Index, Error = error }),
+        };
 
-    private async ValueTask<KafkaError> CommitAsync(string group, List<CommittedPosition> positions, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    private async ValueTask<KafkaError> CommitAsync(
+        string group,
+        List<CommittedPosition> positions,
+        IKafkaBroker broker,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         IGroupRequests groups = broker.Groups;
         if (MemberId.Length > 0)
         {
-            return (await groups.CommitAsync(new CommitRequest(group, new MemberIdentity(MemberId, Math.Max(0, Generation)), positions), gone)).Code.ToGroupError();
+            return (
+                await groups.CommitAsync(new CommitRequest(group, new MemberIdentity(MemberId, Math.Max(0, Generation)), positions), gone)
+            ).Code.ToGroupError();
         }
 
         // Commits only move forward. A lower offset from a non-member is an offset reset and requires the permission to reset.
         List<CommittedPosition> forward = [.. positions];
-        if ((await groups.PositionsAsync(group, [.. positions.Select(static one => one.Partition)], gone)).TryGet(out IReadOnlyList<CommittedPosition>? now, out _))
+        if (
+            (await groups.PositionsAsync(group, [.. positions.Select(static one => one.Partition)], gone)).TryGet(
+                out IReadOnlyList<CommittedPosition>? now,
+                out _
+            )
+        )
         {
             for (int i = positions.Count - 1; i >= 0; i--)
             {
@@ -59,7 +84,15 @@ internal sealed partial class OffsetCommitRequest
                     return rejection;
                 }
 
-                ResetOffsetsRequest reset = new(group, names.ToInternal(positions[i].Partition.Topic), new ResetTarget.ToOffset(positions[i].Next), IsDryRun: false) { Partition = positions[i].Partition.Partition };
+                ResetOffsetsRequest reset = new(
+                    group,
+                    names.ToInternal(positions[i].Partition.Topic),
+                    new ResetTarget.ToOffset(positions[i].Next),
+                    IsDryRun: false
+                )
+                {
+                    Partition = positions[i].Partition.Partition,
+                };
                 if ((await groups.ResetOffsetsAsync(reset, gone)).Error is { Code: not ErrorCode.None } failed)
                 {
                     return failed.Code == ErrorCode.GroupNotEmpty ? KafkaError.UnknownMemberId : failed.Code.ToGroupError();
@@ -69,10 +102,12 @@ internal sealed partial class OffsetCommitRequest
             }
         }
 
-        return forward.Count == 0 ? KafkaError.None : (await groups.CommitAsync(new CommitRequest(group, null, forward), gone)).Code switch
-        {
-            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // the group has members, and the caller is not one of them
-            var code => code.ToGroupError(),
-        };
+        return forward.Count == 0
+            ? KafkaError.None
+            : (await groups.CommitAsync(new CommitRequest(group, null, forward), gone)).Code switch
+            {
+                ErrorCode.FencedMember => KafkaError.UnknownMemberId, // the group has members, and the caller is not one of them
+                var code => code.ToGroupError(),
+            };
     }
 }

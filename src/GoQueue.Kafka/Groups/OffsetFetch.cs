@@ -17,7 +17,14 @@ internal sealed partial class OffsetFetchRequest
     {
         if (to.Version <= 7)
         {
-            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(Group, Topics, isErrorBeside: to.Version >= 2, broker, names, gone);
+            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(
+                Group,
+                Topics,
+                isErrorBeside: to.Version >= 2,
+                broker,
+                names,
+                gone
+            );
             new OffsetFetchResponse { Error = error, Topics = topics }.Write(to);
             return;
         }
@@ -25,8 +32,20 @@ internal sealed partial class OffsetFetchRequest
         OffsetFetchResponse.Group[] groups = new OffsetFetchResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(Groups[i].Name, Groups[i].Topics, isErrorBeside: true, broker, names, gone);
-            groups[i] = new OffsetFetchResponse.Group { Name = Groups[i].Name, Error = error, Topics = topics };
+            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(
+                Groups[i].Name,
+                Groups[i].Topics,
+                isErrorBeside: true,
+                broker,
+                names,
+                gone
+            );
+            groups[i] = new OffsetFetchResponse.Group
+            {
+                Name = Groups[i].Name,
+                Error = error,
+                Topics = topics,
+            };
         }
 
         new OffsetFetchResponse { Groups = groups }.Write(to);
@@ -35,16 +54,33 @@ internal sealed partial class OffsetFetchRequest
     /// <param name="isErrorBeside">
     /// Whether the response has a group-level error field. The oldest version has only per-partition errors.
     /// </param>
-    private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(string name, Topic[]? topics, bool isErrorBeside, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(
+        string name,
+        Topic[]? topics,
+        bool isErrorBeside,
+        IKafkaBroker broker,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
         List<PartitionCommit> stands = Find(topics ?? [], names);
-        error = error != KafkaError.None ? error
+        error =
+            error != KafkaError.None ? error
             : topics is null ? await FindAllAsync(group, stands, broker.Groups, names, gone)
             : await LoadOffsetsAsync(group, stands, broker.Groups, gone);
         // otherwise the next owner would reprocess the messages (KIP-447)
-        stands = stands.ConvertAll(commit => IsStable && commit.IsUndecided ? commit with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : commit);
-        return (error, Show(error == KafkaError.None ? stands : isErrorBeside ? [] : stands.ConvertAll(partitionCommit => partitionCommit with { Error = error })));
+        stands = stands.ConvertAll(commit =>
+            IsStable && commit.IsUndecided ? commit with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : commit
+        );
+        return (
+            error,
+            Show(
+                error == KafkaError.None ? stands
+                : isErrorBeside ? []
+                : stands.ConvertAll(partitionCommit => partitionCommit with { Error = error })
+            )
+        );
     }
 
     private static List<PartitionCommit> Find(Topic[] topics, ClientNames names)
@@ -56,7 +92,15 @@ internal sealed partial class OffsetFetchRequest
             foreach (int partition in asked.Partitions)
             {
                 bool isThere = topic is not null && (uint)partition < (uint)topic.Partitions.Count;
-                stands.Add(new PartitionCommit(asked.Name, partition, error == KafkaError.None && !isThere ? KafkaError.UnknownTopicOrPartition : error, isThere ? new TopicPartition(topic!.Id, new PartitionIndex(partition)) : default, Offset.None));
+                stands.Add(
+                    new PartitionCommit(
+                        asked.Name,
+                        partition,
+                        error == KafkaError.None && !isThere ? KafkaError.UnknownTopicOrPartition : error,
+                        isThere ? new TopicPartition(topic!.Id, new PartitionIndex(partition)) : default,
+                        Offset.None
+                    )
+                );
             }
         }
 
@@ -64,10 +108,20 @@ internal sealed partial class OffsetFetchRequest
     }
 
     /// <summary>Fills in the committed offsets. An unknown group has no offsets, which is not an error.</summary>
-    private static async ValueTask<KafkaError> LoadOffsetsAsync(string group, List<PartitionCommit> stands, IGroupRequests groups, CancellationToken gone)
+    private static async ValueTask<KafkaError> LoadOffsetsAsync(
+        string group,
+        List<PartitionCommit> stands,
+        IGroupRequests groups,
+        CancellationToken gone
+    )
     {
         int[] known = [.. Enumerable.Range(0, stands.Count).Where(i => stands[i].Error == KafkaError.None)];
-        if (!(await groups.PositionsAsync(group, [.. known.Select(i => stands[i].Id)], gone)).TryGet(out IReadOnlyList<CommittedPosition>? positions, out Error error))
+        if (
+            !(await groups.PositionsAsync(group, [.. known.Select(i => stands[i].Id)], gone)).TryGet(
+                out IReadOnlyList<CommittedPosition>? positions,
+                out Error error
+            )
+        )
         {
             return error.Code == ErrorCode.UnknownGroup ? KafkaError.None : error.Code.ToGroupError();
         }
@@ -80,7 +134,13 @@ internal sealed partial class OffsetFetchRequest
         return KafkaError.None;
     }
 
-    private static async ValueTask<KafkaError> FindAllAsync(string group, List<PartitionCommit> stands, IGroupRequests groups, ClientNames names, CancellationToken gone)
+    private static async ValueTask<KafkaError> FindAllAsync(
+        string group,
+        List<PartitionCommit> stands,
+        IGroupRequests groups,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         if (!(await groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? described, out Error error))
         {
@@ -93,8 +153,12 @@ internal sealed partial class OffsetFetchRequest
             Offset next = one.Committed.IsNone && described.Type == Metadata.Groups.GroupType.Shared ? one.Start : one.Done;
             if (!next.IsNone && names.IsTopicVisible(one.Partition.Topic, out string topic))
             {
-                stands.Add(new PartitionCommit(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
-                { IsUndecided = one.IsUndecided });
+                stands.Add(
+                    new PartitionCommit(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
+                    {
+                        IsUndecided = one.IsUndecided,
+                    }
+                );
             }
         }
 
@@ -102,9 +166,20 @@ internal sealed partial class OffsetFetchRequest
     }
 
     private static OffsetFetchResponse.Topic[] Show(List<PartitionCommit> stands) =>
-        [.. stands.GroupBy(static commit => commit.Topic).Select(static topic => new OffsetFetchResponse.Topic { Name = topic.Key, Partitions = [.. topic.Select(Show)] })];
+        [
+            .. stands
+                .GroupBy(static commit => commit.Topic)
+                .Select(static topic => new OffsetFetchResponse.Topic { Name = topic.Key, Partitions = [.. topic.Select(Show)] }),
+        ];
 
-    private static OffsetFetchResponse.Partition Show(PartitionCommit commit) => new() { Index = commit.Partition, Offset = commit.Committed.Value, Note = string.Empty, Error = commit.Error };
+    private static OffsetFetchResponse.Partition Show(PartitionCommit commit) =>
+        new()
+        {
+            Index = commit.Partition,
+            Offset = commit.Committed.Value,
+            Note = string.Empty,
+            Error = commit.Error,
+        };
 
     private readonly record struct PartitionCommit(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed)
     {

@@ -39,8 +39,12 @@ internal readonly record struct Frame(RequestHeader Header, Api? Api, KafkaReque
         KafkaRequest request = api.Read(ref body);
         if (body.HasTooManyEntries)
         {
-            return new Frame(header, api, null,
-                $"a {api.Key} request exceeds the limit of {BodyReader.MaxEntries} entries per array or {BodyReader.MaxTotalEntries} in total");
+            return new Frame(
+                header,
+                api,
+                null,
+                $"a {api.Key} request exceeds the limit of {BodyReader.MaxEntries} entries per array or {BodyReader.MaxTotalEntries} in total"
+            );
         }
 
         if (body.IsBroken || head.IsBroken)

@@ -4,9 +4,7 @@ namespace GoQueue.Kafka.Protocol;
 internal abstract class KafkaRequest
 {
     /// <summary>Copies data that still references the input buffer, before the buffer is released. Only records need this.</summary>
-    public virtual void CopyBuffers()
-    {
-    }
+    public virtual void CopyBuffers() { }
 }
 
 /// <summary>The header of every request.</summary>

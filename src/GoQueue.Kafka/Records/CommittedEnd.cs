@@ -18,7 +18,13 @@ internal static class CommittedEnd
     private const int MaxReads = 100;
 
     /// <param name="end">The offset after the partition's last committed or aborted message.</param>
-    public static async ValueTask<Offset> FindAsync(IPartitionRequests partitions, TopicPartition partition, Offset logStart, Offset end, CancellationToken cancellationToken)
+    public static async ValueTask<Offset> FindAsync(
+        IPartitionRequests partitions,
+        TopicPartition partition,
+        Offset logStart,
+        Offset end,
+        CancellationToken cancellationToken
+    )
     {
         Offset before = end;
         int reads = 0;
@@ -28,7 +34,10 @@ internal static class CommittedEnd
             Offset last = Offset.None;
             for (Offset next = from; next < before && reads < MaxReads; reads++)
             {
-                using FetchResult read = await partitions.FetchAsync(new Broker.Operations.FetchRequest(partition, next, BytesPerRead, TimeSpan.Zero), cancellationToken);
+                using FetchResult read = await partitions.FetchAsync(
+                    new Broker.Operations.FetchRequest(partition, next, BytesPerRead, TimeSpan.Zero),
+                    cancellationToken
+                );
                 if (!read.IsOk || read.NextOffset <= next)
                 {
                     return end;

@@ -19,10 +19,24 @@ internal sealed partial class DeleteRecordsRequest
         {
             Topic asked = Topics[i];
             KafkaError error = names.Find(asked.Name, AccessActions.Delete, out TopicImage? topic);
-            DeleteRecordsResponse.Partition[] partitions = Array.ConvertAll(asked.Partitions, one => new DeleteRecordsResponse.Partition { Index = one.Index, Error = error });
+            DeleteRecordsResponse.Partition[] partitions = Array.ConvertAll(asked.Partitions, one => new DeleteRecordsResponse.Partition
+            {
+                Index = one.Index,
+                Error = error,
+            });
             if (error == KafkaError.None)
             {
-                await TaskWaiting.AllAsync(asked.Partitions.Select(async (one, at) => partitions[at] = await DeleteAsync(broker.Partitions, new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), one.Before, gone)));
+                await TaskWaiting.AllAsync(
+                    asked.Partitions.Select(
+                        async (one, at) =>
+                            partitions[at] = await DeleteAsync(
+                                broker.Partitions,
+                                new TopicPartition(topic!.Id, new PartitionIndex(one.Index)),
+                                one.Before,
+                                gone
+                            )
+                    )
+                );
             }
 
             responses[i] = new DeleteRecordsResponse.Topic { Name = asked.Name, Partitions = partitions };
@@ -31,10 +45,23 @@ internal sealed partial class DeleteRecordsRequest
         new DeleteRecordsResponse { Topics = responses }.Write(to);
     }
 
-    private static async Task<DeleteRecordsResponse.Partition> DeleteAsync(IPartitionRequests partitions, TopicPartition partition, long before, CancellationToken gone)
+    private static async Task<DeleteRecordsResponse.Partition> DeleteAsync(
+        IPartitionRequests partitions,
+        TopicPartition partition,
+        long before,
+        CancellationToken gone
+    )
     {
-        Result<Offset> start = before < Everything ? new Error(ErrorCode.OffsetOutOfRange, "the offset must be 0 or more") : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
-        return start.TryGet(out Offset first, out Error error) ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
-            : new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, Error = error.Code == ErrorCode.PreconditionFailed ? KafkaError.PolicyViolation : error.Code.ToKafka() };
+        Result<Offset> start =
+            before < Everything
+                ? new Error(ErrorCode.OffsetOutOfRange, "the offset must be 0 or more")
+                : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
+        return start.TryGet(out Offset first, out Error error)
+            ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
+            : new DeleteRecordsResponse.Partition
+            {
+                Index = partition.Partition.Value,
+                Error = error.Code == ErrorCode.PreconditionFailed ? KafkaError.PolicyViolation : error.Code.ToKafka(),
+            };
     }
 }

@@ -19,7 +19,10 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         try
         {
             await ReadAsync(request, reads, gone);
-            await ahead.BeginAsync(reads.Select(read => read.PredictNextFetch(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(), to.Sent);
+            await ahead.BeginAsync(
+                reads.Select(read => read.PredictNextFetch(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(),
+                to.Sent
+            );
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
             AuthorizeAgain(request, names, reads);
             Write(request, to, reads);
@@ -43,7 +46,12 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             }
 
             TimeSpan left = TimeSpan.FromMilliseconds(Math.Min(request.WaitMillis, LongestWaitMillis)) - time.GetElapsedTime(began);
-            if (length >= Math.Max(1, request.MinBytes) || left <= TimeSpan.Zero || broker.Stopping.IsCancellationRequested || reads.Any(static read => read.Error != KafkaError.None))
+            if (
+                length >= Math.Max(1, request.MinBytes)
+                || left <= TimeSpan.Zero
+                || broker.Stopping.IsCancellationRequested
+                || reads.Any(static read => read.Error != KafkaError.None)
+            )
             {
                 return;
             }
@@ -62,7 +70,11 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Consume, out TopicImage? topic);
             foreach (FetchRequest.Partition one in asked.Partitions)
             {
-                reads[i++] = new PartitionRead(one, error, error == KafkaError.None ? new TopicPartition(topic!.Id, new PartitionIndex(one.Index)) : default);
+                reads[i++] = new PartitionRead(
+                    one,
+                    error,
+                    error == KafkaError.None ? new TopicPartition(topic!.Id, new PartitionIndex(one.Index)) : default
+                );
             }
         }
 
@@ -98,9 +110,12 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
     private async ValueTask WaitAsync(PartitionRead[] reads, TimeSpan atMost, CancellationToken gone)
     {
         using CancellationTokenSource found = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
-        Task[] waits = reads.Length == 0
-            ? [Task.Delay(atMost, time, found.Token)]
-            : Array.ConvertAll(reads, read => broker.Partitions.WaitForMessagesAsync(read.Partition, read.Next, atMost, found.Token).AsTask());
+        Task[] waits =
+            reads.Length == 0
+                ? [Task.Delay(atMost, time, found.Token)]
+                : Array.ConvertAll(reads, read =>
+                    broker.Partitions.WaitForMessagesAsync(read.Partition, read.Next, atMost, found.Token).AsTask()
+                );
         await Task.WhenAny(waits);
         await found.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -114,7 +129,12 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
         for (int i = 0; i < topics.Length; i++)
         {
             FetchRequest.Topic asked = request.Topics[i];
-            topics[i] = new FetchResponse.Topic { Name = asked.Name, Id = asked.Id, Partitions = Array.ConvertAll(reads[from..(from += asked.Partitions.Length)], static read => read.ToResponse()) };
+            topics[i] = new FetchResponse.Topic
+            {
+                Name = asked.Name,
+                Id = asked.Id,
+                Partitions = Array.ConvertAll(reads[from..(from += asked.Partitions.Length)], static read => read.ToResponse()),
+            };
         }
 
         // no fetch session: the client sends a full request each time

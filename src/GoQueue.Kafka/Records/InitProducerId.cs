@@ -13,13 +13,22 @@ internal sealed partial class InitProducerIdRequest
     /// <summary>The current producer ID and epoch, which the client wants replaced.</summary>
     private ProducerIdentity? Known => Producer >= 0 && Epoch >= 0 ? new ProducerIdentity(new ProducerId(Producer), Epoch) : null;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, KeptTransactions transactions, CancellationToken cancellationToken)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        KeptTransactions transactions,
+        CancellationToken cancellationToken
+    )
     {
         KafkaError error = KafkaError.None;
         ProducerIdentity producer = new(ProducerId.None, -1);
         if (TransactionalId is null)
         {
-            error = (await broker.Producers.InitProducerAsync(cancellationToken)).TryGet(out ProducerIdentity made, out Error refused) ? KafkaError.None : refused.Code.ToTransactionError();
+            error = (await broker.Producers.InitProducerAsync(cancellationToken)).TryGet(out ProducerIdentity made, out Error refused)
+                ? KafkaError.None
+                : refused.Code.ToTransactionError();
             producer = error == KafkaError.None ? made : producer;
         }
         else if (TimeoutMillis is <= 0 or > TransactionImage.MaxTimeoutMillis)
@@ -28,12 +37,29 @@ internal sealed partial class InitProducerIdRequest
         }
         else if ((error = names.Transaction(TransactionalId, out string id)) == KafkaError.None)
         {
-            ProducerIdentity? exchanged = Known is { } known ? await TransactionProtocolV2.NewestAsync(broker.Transactions, id, known, cancellationToken) : null;
-            BeginRequest begin = new(id, TimeSpan.FromMilliseconds(Math.Max(TimeoutMillis, TransactionImage.MinTimeoutMillis)), client.Address) { Exchanges = exchanged, Creator = client.Creator };
-            error = (await transactions.BeginAsync(begin, cancellationToken)).TryGet(out ProducerIdentity begun, out Error refused) ? KafkaError.None : refused.Code.ToTransactionError();
+            ProducerIdentity? exchanged = Known is { } known
+                ? await TransactionProtocolV2.NewestAsync(broker.Transactions, id, known, cancellationToken)
+                : null;
+            BeginRequest begin = new(
+                id,
+                TimeSpan.FromMilliseconds(Math.Max(TimeoutMillis, TransactionImage.MinTimeoutMillis)),
+                client.Address
+            )
+            {
+                Exchanges = exchanged,
+                Creator = client.Creator,
+            };
+            error = (await transactions.BeginAsync(begin, cancellationToken)).TryGet(out ProducerIdentity begun, out Error refused)
+                ? KafkaError.None
+                : refused.Code.ToTransactionError();
             producer = error == KafkaError.None ? begun : producer;
         }
 
-        new InitProducerIdResponse { Error = error, Producer = producer.Id.Value, Epoch = producer.Epoch }.Write(to);
+        new InitProducerIdResponse
+        {
+            Error = error,
+            Producer = producer.Id.Value,
+            Epoch = producer.Epoch,
+        }.Write(to);
     }
 }

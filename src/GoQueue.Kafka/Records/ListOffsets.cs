@@ -26,8 +26,17 @@ internal sealed partial class ListOffsetsRequest
             for (int j = 0; j < partitions.Length; j++)
             {
                 Partition one = asked.Partitions[j];
-                Found found = error == KafkaError.None ? await FindAsync(broker.Partitions, new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), one.Time, gone) : new Found(error);
-                partitions[j] = new ListOffsetsResponse.Partition { Index = one.Index, Error = found.Error, Time = found.Time, Offset = found.Offset.Value };
+                Found found =
+                    error == KafkaError.None
+                        ? await FindAsync(broker.Partitions, new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), one.Time, gone)
+                        : new Found(error);
+                partitions[j] = new ListOffsetsResponse.Partition
+                {
+                    Index = one.Index,
+                    Error = found.Error,
+                    Time = found.Time,
+                    Offset = found.Offset.Value,
+                };
             }
 
             topics[i] = new ListOffsetsResponse.Topic { Name = asked.Name, Partitions = partitions };
@@ -40,8 +49,14 @@ internal sealed partial class ListOffsetsRequest
     {
         if (time is Latest or Earliest or EarliestHere)
         {
-            return !(await partitions.MessageRangeAsync(partition, gone)).TryGet(out PartitionOffsets range, out Error unknown) ? new Found(unknown.Code.ToKafka())
-                : new Found(KafkaError.None, time != Latest ? range.LogStart : Isolation == 1 ? await CommittedEnd.FindAsync(partitions, partition, range.LogStart, range.LastStable, gone) : range.HighWatermark);
+            return !(await partitions.MessageRangeAsync(partition, gone)).TryGet(out PartitionOffsets range, out Error unknown)
+                ? new Found(unknown.Code.ToKafka())
+                : new Found(
+                    KafkaError.None,
+                    time != Latest ? range.LogStart
+                        : Isolation == 1 ? await CommittedEnd.FindAsync(partitions, partition, range.LogStart, range.LastStable, gone)
+                        : range.HighWatermark
+                );
         }
 
         if (time < 0)
@@ -55,9 +70,17 @@ internal sealed partial class ListOffsetsRequest
             : new Found(KafkaError.None, offset, await TimeOfAsync(partitions, partition, offset, gone));
     }
 
-    private static async ValueTask<long> TimeOfAsync(IPartitionRequests partitions, TopicPartition partition, Offset offset, CancellationToken gone)
+    private static async ValueTask<long> TimeOfAsync(
+        IPartitionRequests partitions,
+        TopicPartition partition,
+        Offset offset,
+        CancellationToken gone
+    )
     {
-        using FetchResult read = await partitions.FetchAsync(new Broker.Operations.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, gone);
+        using FetchResult read = await partitions.FetchAsync(
+            new Broker.Operations.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true },
+            gone
+        );
         return read.Slices.Count == 0 ? -1 : TimeIn(read.Slices[0].Span, offset);
     }
 
@@ -82,8 +105,6 @@ internal sealed partial class ListOffsetsRequest
     private readonly record struct Found(KafkaError Error, Offset Offset, long Time = -1)
     {
         public Found(KafkaError error)
-            : this(error, Offset.None)
-        {
-        }
+            : this(error, Offset.None) { }
     }
 }

@@ -19,7 +19,10 @@ internal sealed partial class OffsetForLeaderEpochRequest
             OffsetForLeaderEpochResponse.Partition[] partitions = new OffsetForLeaderEpochResponse.Partition[asked.Partitions.Length];
             for (int j = 0; j < partitions.Length; j++)
             {
-                partitions[j] = error == KafkaError.None ? await FindAsync(broker.Partitions, topic!.Id, asked.Partitions[j], gone) : new OffsetForLeaderEpochResponse.Partition { Error = error, Index = asked.Partitions[j].Index };
+                partitions[j] =
+                    error == KafkaError.None
+                        ? await FindAsync(broker.Partitions, topic!.Id, asked.Partitions[j], gone)
+                        : new OffsetForLeaderEpochResponse.Partition { Error = error, Index = asked.Partitions[j].Index };
             }
 
             topics[i] = new OffsetForLeaderEpochResponse.Topic { Name = asked.Name, Partitions = partitions };
@@ -32,16 +35,31 @@ internal sealed partial class OffsetForLeaderEpochRequest
     /// Finds the end offset of a leader epoch by fetching at the maximum offset. The resulting truncation error contains the divergence
     /// point, which is the end of the epoch.
     /// </summary>
-    private static async ValueTask<OffsetForLeaderEpochResponse.Partition> FindAsync(IPartitionRequests partitions, TopicId topic, Partition asked, CancellationToken gone)
+    private static async ValueTask<OffsetForLeaderEpochResponse.Partition> FindAsync(
+        IPartitionRequests partitions,
+        TopicId topic,
+        Partition asked,
+        CancellationToken gone
+    )
     {
-        Broker.Operations.FetchRequest beyond = new(new TopicPartition(topic, new PartitionIndex(asked.Index)), new Offset(long.MaxValue), 1, TimeSpan.Zero)
+        Broker.Operations.FetchRequest beyond = new(
+            new TopicPartition(topic, new PartitionIndex(asked.Index)),
+            new Offset(long.MaxValue),
+            1,
+            TimeSpan.Zero
+        )
         {
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
             LastEpoch = new LeaderEpoch(Math.Max(0, asked.Epoch)),
         };
         using FetchResult response = await partitions.FetchAsync(beyond, gone);
         return response.Error.Code == ErrorCode.LogTruncated
-            ? new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Epoch = response.LastEpoch.Value, End = response.NextOffset.Value }
+            ? new OffsetForLeaderEpochResponse.Partition
+            {
+                Index = asked.Index,
+                Epoch = response.LastEpoch.Value,
+                End = response.NextOffset.Value,
+            }
             : new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Error = response.Error.Code.ToKafka() };
     }
 }

@@ -32,7 +32,8 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     public int Length { get; private set; }
 
     /// <summary>Predicts the client's next fetch. Returns null if no more data is available.</summary>
-    public Broker.Operations.FetchRequest? PredictNextFetch(bool isCommittedOnly) => Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
+    public Broker.Operations.FetchRequest? PredictNextFetch(bool isCommittedOnly) =>
+        Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
 
     /// <summary>Reads the batches that arrived since the previous call.</summary>
     /// <param name="room">The bytes left in the response. If there are none, only the end offset is looked up.</param>
@@ -108,11 +109,12 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         batches.Clear();
     }
 
-    private Broker.Operations.FetchRequest RequestFor(int bytes, bool isCommittedOnly) => new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
-    {
-        MayReadUncommitted = !isCommittedOnly,
-        KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
-    };
+    private Broker.Operations.FetchRequest RequestFor(int bytes, bool isCommittedOnly) =>
+        new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
+        {
+            MayReadUncommitted = !isCommittedOnly,
+            KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
+        };
 
     private void Take(in BufferSlice slice)
     {

@@ -63,7 +63,11 @@ internal sealed partial class ProduceRequest
         for (int i = 0; i < Batches.Length; i++)
         {
             ProducedBatch batch = Batches[i];
-            if (rejection != KafkaError.None || !batch.IsTransactional || names.Find(batch.Topic, AccessActions.Publish, out TopicImage? topic) != KafkaError.None)
+            if (
+                rejection != KafkaError.None
+                || !batch.IsTransactional
+                || names.Find(batch.Topic, AccessActions.Publish, out TopicImage? topic) != KafkaError.None
+            )
             {
                 Batches[i] = batch with { TransactionError = rejection };
                 continue;
@@ -79,9 +83,25 @@ internal sealed partial class ProduceRequest
             }
 
             Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
-                broker.Transactions, broker.Image.Transactions, new TransactionReference(id, client), partition, CancellationToken.None);
-            Batches[i] = open.IsOk && TryStamp(batch.Records, open.Value) ? batch with { Since = client.Epoch }
-                : batch with { TransactionError = open.IsOk ? KafkaError.CorruptMessage : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId : open.Error.Code.ToKafka() };
+                broker.Transactions,
+                broker.Image.Transactions,
+                new TransactionReference(id, client),
+                partition,
+                CancellationToken.None
+            );
+            Batches[i] =
+                open.IsOk && TryStamp(batch.Records, open.Value)
+                    ? batch with
+                    {
+                        Since = client.Epoch,
+                    }
+                    : batch with
+                    {
+                        TransactionError =
+                            open.IsOk ? KafkaError.CorruptMessage
+                            : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId
+                            : open.Error.Code.ToKafka(),
+                    };
         }
     }
 
@@ -148,7 +168,8 @@ internal sealed class ProduceApi(IKafkaBroker broker)
                 error = acks is null ? KafkaError.InvalidRequiredAcks : names.Find(batch.Topic, AccessActions.Publish, out topic);
             }
 
-            KafkaError rejection = error != KafkaError.None ? error
+            KafkaError rejection =
+                error != KafkaError.None ? error
                 : request.TransactionalId is null && batch.IsTransactional ? KafkaError.TransactionalIdAuthorizationFailed
                 : batch.TransactionError;
             if (rejection != KafkaError.None)
@@ -159,7 +180,11 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             }
 
             TopicPartition partition = new(topic!.Id, new PartitionIndex(batch.Partition));
-            stored[i] = new Stored(KafkaError.None, partition, broker.Partitions.PublishAsync(new PublishRequest(partition, batch.Records, acks!.Value) { Since = batch.Since }))
+            stored[i] = new Stored(
+                KafkaError.None,
+                partition,
+                broker.Partitions.PublishAsync(new PublishRequest(partition, batch.Records, acks!.Value) { Since = batch.Since })
+            )
             {
                 HasAppendTime = topic.Settings.TimestampType == TimestampType.Append,
             };
@@ -182,7 +207,13 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             for (int j = 0; j < partitions.Length; j++, at++)
             {
                 PublishReceipt receipt = stored[at].Error == KafkaError.None ? await stored[at].Receipt : default;
-                stored[at] = stored[at] with { Error = stored[at].Error != KafkaError.None ? stored[at].Error : to.Version >= TransactionProtocolV2.FirstProduce ? receipt.Error.Code.ToV2Error() : receipt.Error.Code.ToKafka() };
+                stored[at] = stored[at] with
+                {
+                    Error =
+                        stored[at].Error != KafkaError.None ? stored[at].Error
+                        : to.Version >= TransactionProtocolV2.FirstProduce ? receipt.Error.Code.ToV2Error()
+                        : receipt.Error.Code.ToKafka(),
+                };
                 partitions[j] = await ShowAsync(request.Batches[at].Partition, stored[at], receipt, to.Version, names);
             }
 
@@ -192,7 +223,13 @@ internal sealed class ProduceApi(IKafkaBroker broker)
         new ProduceResponse { Topics = topics, ThrottleMillis = to.ThrottleMillis }.Write(to);
     }
 
-    private async ValueTask<ProduceResponse.Partition> ShowAsync(int partition, Stored stored, PublishReceipt receipt, short version, ClientNames names)
+    private async ValueTask<ProduceResponse.Partition> ShowAsync(
+        int partition,
+        Stored stored,
+        PublishReceipt receipt,
+        short version,
+        ClientNames names
+    )
     {
         // Java producers use the log start offset to decide whether retention caused UNKNOWN_PRODUCER_ID.
         bool isStartTold = version >= 5 && stored.Error is KafkaError.None or KafkaError.UnknownProducerId;
@@ -204,7 +241,8 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             Offset = stored.Error == KafkaError.None ? receipt.BaseOffset.Value : -1,
             Time = stored is { HasAppendTime: true, Error: KafkaError.None } ? receipt.Timestamp.Value : -1,
             LogStart = start.IsOk ? start.Value.Value : -1,
-            Why = stored.Error == KafkaError.None || receipt.Error.Detail is not { Length: > 0 } reason ? null : names.ToExternalText(reason),
+            Why =
+                stored.Error == KafkaError.None || receipt.Error.Detail is not { Length: > 0 } reason ? null : names.ToExternalText(reason),
         };
     }
 

@@ -30,14 +30,16 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Resolves and authorizes a topic by ID, which newer clients send instead of the name.</summary>
     public KafkaError Find(Guid id, AccessActions action, out TopicImage? topic)
     {
-        bool isAllowed = broker.Image.TryGetTopic(new TopicId(id), out TopicImage? found)
+        bool isAllowed =
+            broker.Image.TryGetTopic(new TopicId(id), out TopicImage? found)
             && client.Authorize(action, ResourceKind.Topic, found.Name) is null;
         topic = isAllowed ? found : null; // a response must not reveal the name of a denied topic
         return isAllowed ? KafkaError.None : KafkaError.UnknownTopicId;
     }
 
     /// <summary>Resolves a topic by name or by ID, whichever the client sent.</summary>
-    public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) => name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
+    public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) =>
+        name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
 
     /// <summary>Returns all topics visible to the client.</summary>
     public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.IsVisible(ResourceKind.Topic, topic.Name));
@@ -71,7 +73,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     public KafkaError Transaction(string name, out string transaction)
     {
         transaction = client.ToInternal(name);
-        return client.Authorize(AccessActions.Publish, ResourceKind.Transaction, transaction) is null ? KafkaError.None : KafkaError.TransactionalIdAuthorizationFailed;
+        return client.Authorize(AccessActions.Publish, ResourceKind.Transaction, transaction) is null
+            ? KafkaError.None
+            : KafkaError.TransactionalIdAuthorizationFailed;
     }
 
     /// <summary>Converts an internal name to the client-facing name.</summary>

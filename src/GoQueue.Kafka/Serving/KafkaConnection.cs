@@ -16,7 +16,14 @@ namespace GoQueue.Kafka.Serving;
 /// One Kafka client connection. Requests are handled sequentially, as in Kafka. Only Produce requests run concurrently, and they are
 /// submitted in order. Responses are sent in request order.
 /// </summary>
-internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connection, IKafkaClient client, KafkaLimits limits, TimeProvider time, ILogger log)
+internal sealed class KafkaConnection(
+    KafkaListener listener,
+    IDuplexPipe connection,
+    IKafkaClient client,
+    KafkaLimits limits,
+    TimeProvider time,
+    ILogger log
+)
 {
     private readonly RequestReader requests = new(connection.Input, client, limits, time);
     private readonly ClientNames names = new(listener.Broker, client);
@@ -25,15 +32,23 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
     private readonly SaslSession logins = new(client);
     private readonly CancellationTokenSource ended = new();
-    private readonly Channel<PendingResponse> responses = Channel.CreateBounded<PendingResponse>(new BoundedChannelOptions(limits.MaxPublishes) { SingleReader = true, SingleWriter = true });
+    private readonly Channel<PendingResponse> responses = Channel.CreateBounded<PendingResponse>(
+        new BoundedChannelOptions(limits.MaxPublishes) { SingleReader = true, SingleWriter = true }
+    );
 
     public async Task RunAsync(CancellationToken gone)
     {
         Task sending = SendAsync();
         try
         {
-            await using CancellationTokenRegistration closing = gone.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), ended);
-            await using CancellationTokenRegistration stopping = listener.Broker.Stopping.UnsafeRegister(static reader => ((RequestReader)reader!).Stop(), requests);
+            await using CancellationTokenRegistration closing = gone.UnsafeRegister(
+                static ended => ((CancellationTokenSource)ended!).Cancel(),
+                ended
+            );
+            await using CancellationTokenRegistration stopping = listener.Broker.Stopping.UnsafeRegister(
+                static reader => ((RequestReader)reader!).Stop(),
+                requests
+            );
             await ReceiveAsync(ended.Token);
         }
         catch (Exception end) when (end is OperationCanceledException or IOException or ChannelClosedException)
@@ -62,8 +77,8 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
             }
 
             string? rejection = frame.RejectionReason ?? CheckAuthenticated(frame) ?? await OverQuotaAsync(frame, gone);
-            TimeSpan throttled = rejection is null && frame.Request is ProduceRequest produce
-                ? await CountAsync(produce, gone) : TimeSpan.Zero;
+            TimeSpan throttled =
+                rejection is null && frame.Request is ProduceRequest produce ? await CountAsync(produce, gone) : TimeSpan.Zero;
 
             // The session is checked after the quotas, which can delay a request. An expired session can still re-authenticate.
             rejection ??= frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? null : client.CheckSession()?.Detail;
@@ -77,7 +92,11 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
             if (frame.Request is ProduceRequest { TransactionalId: not null } write)
             {
                 // Before the request is handed over, so that later requests cannot overtake it.
-                await write.ResolveTransactionsAsync(listener.Broker, names, isRaised: frame.Header.Version >= TransactionProtocolV2.FirstProduce);
+                await write.ResolveTransactionsAsync(
+                    listener.Broker,
+                    names,
+                    isRaised: frame.Header.Version >= TransactionProtocolV2.FirstProduce
+                );
             }
 
             PendingResponse next = Begin(frame, throttled, gone);
@@ -131,7 +150,11 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
     }
 
     private async ValueTask<string?> OverQuotaAsync(Frame frame, CancellationToken gone) =>
-        client.MustLogIn || frame.Api!.Key is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate || await client.AdmitAsync(frame.Header.ClientId, gone) is not { } exceeded ? null : exceeded.Detail;
+        client.MustLogIn
+        || frame.Api!.Key is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate
+        || await client.AdmitAsync(frame.Header.ClientId, gone) is not { } exceeded
+            ? null
+            : exceeded.Detail;
 
     private async ValueTask<TimeSpan> CountAsync(ProduceRequest produce, CancellationToken gone)
     {
@@ -150,7 +173,8 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
     {
         Api api = frame.Api!;
         short version = frame.Header.Version;
-        ResponseWriter writer = frame.Request is SaslAuthenticateRequest { IsBare: true } ? new ResponseWriter()
+        ResponseWriter writer = frame.Request is SaslAuthenticateRequest { IsBare: true }
+            ? new ResponseWriter()
             : new ResponseWriter(frame.Header.Correlation, version, api.IsFlexible(version), hasPlainHeader: api.Key == ApiKey.ApiVersions);
         writer.Throttled = throttled;
         return new PendingResponse(writer, ServeAsync(api, frame, writer, gone)) { IsSilent = frame.Request is ProduceRequest { Acks: 0 } };
@@ -170,8 +194,11 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
         string result = "ok";
         try
         {
-            await (frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? logins.HandleAsync(frame.Request, writer, gone)
-                : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, ahead, gone));
+            await (
+                frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest
+                    ? logins.HandleAsync(frame.Request, writer, gone)
+                    : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, ahead, gone)
+            );
         }
         catch (Exception failure) when (failure is not (OperationCanceledException or IOException))
         {
@@ -192,7 +219,12 @@ internal sealed class KafkaConnection(KafkaListener listener, IDuplexPipe connec
 
     private async Task SendAsync()
     {
-        await using ITimer timeout = time.CreateTimer(static ended => ((CancellationTokenSource)ended!).Cancel(), ended, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using ITimer timeout = time.CreateTimer(
+            static ended => ((CancellationTokenSource)ended!).Cancel(),
+            ended,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         bool isOpen = true;
         await foreach (PendingResponse next in responses.Reader.ReadAllAsync(CancellationToken.None))
         {

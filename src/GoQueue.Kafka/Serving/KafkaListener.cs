@@ -23,17 +23,29 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
 
     /// <summary>Serves a connection until it closes.</summary>
     /// <param name="gone">Cancelled when the client disconnects.</param>
-    public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) => new KafkaConnection(this, connection, client, limits, time, log).RunAsync(gone);
+    public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) =>
+        new KafkaConnection(this, connection, client, limits, time, log).RunAsync(gone);
 
     internal IKafkaBroker Broker => broker;
 
     /// <summary>Handles one request. The caller is responsible for the order of responses.</summary>
-    internal ValueTask HandleAsync(KafkaRequest request, ResponseWriter to, ClientNames names, IKafkaClient client, KeptTransactions transactions, ShareSession shares, ReadAhead ahead, CancellationToken gone)
+    internal ValueTask HandleAsync(
+        KafkaRequest request,
+        ResponseWriter to,
+        ClientNames names,
+        IKafkaClient client,
+        KeptTransactions transactions,
+        ShareSession shares,
+        ReadAhead ahead,
+        CancellationToken gone
+    )
     {
         switch (request)
         {
             case ApiVersionsRequest versions:
-                client.Software = string.IsNullOrEmpty(versions.Software) ? client.Software : $"{versions.Software}/{versions.SoftwareVersion}";
+                client.Software = string.IsNullOrEmpty(versions.Software)
+                    ? client.Software
+                    : $"{versions.Software}/{versions.SoftwareVersion}";
                 ApiVersionsRequest.Write(to, KafkaError.None);
                 return default;
             case MetadataRequest metadata:

@@ -26,7 +26,12 @@ internal sealed class RequestReader : IDisposable
         this.input = input;
         this.client = client;
         this.limits = limits;
-        timeoutTimer = time.CreateTimer(static reader => ((RequestReader)reader!).Stop(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timeoutTimer = time.CreateTimer(
+            static reader => ((RequestReader)reader!).Stop(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
     }
 
     /// <summary>The client error that ended reading, if any.</summary>
@@ -54,7 +59,9 @@ internal sealed class RequestReader : IDisposable
             {
                 if (read.IsCompleted)
                 {
-                    RejectionReason = read.Buffer.IsEmpty ? null : $"the connection closed in the middle of a request, after {read.Buffer.Length} bytes";
+                    RejectionReason = read.Buffer.IsEmpty
+                        ? null
+                        : $"the connection closed in the middle of a request, after {read.Buffer.Length} bytes";
                     return null;
                 }
 
@@ -81,7 +88,9 @@ internal sealed class RequestReader : IDisposable
             hasBegun = true;
             timeoutTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan); // the client now waits for the broker
             ReadOnlySequence<byte> bytes = read.Buffer.Slice(SizeBytes, size);
-            Frame frame = IsTokenNext ? new Frame(default, Api.Find((short)ApiKey.SaslAuthenticate), SaslAuthenticateRequest.ReadBare(bytes), null) : Frame.Read(bytes);
+            Frame frame = IsTokenNext
+                ? new Frame(default, Api.Find((short)ApiKey.SaslAuthenticate), SaslAuthenticateRequest.ReadBare(bytes), null)
+                : Frame.Read(bytes);
             IsTokenNext = false;
             input.AdvanceTo(read.Buffer.GetPosition(SizeBytes + size));
             return frame;
@@ -110,7 +119,9 @@ internal sealed class RequestReader : IDisposable
                 text[i] = (char)((size >> (8 * (text.Length - 1 - i))) & 0xFF);
             }
         });
-        RejectionReason = size >> 16 == 0x1603 ? "the client uses TLS, but this port does not: configure a certificate on the node (tls.certificate), or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT"
+        RejectionReason =
+            size >> 16 == 0x1603
+                ? "the client uses TLS, but this port does not: configure a certificate on the node (tls.certificate), or set the client's security.protocol to PLAINTEXT or SASL_PLAINTEXT"
             : HttpVerbs.Contains(first) ? "the client sent HTTP to the Kafka port; use http-port for REST and grpc-port for gRPC"
             : $"the client declared a request of {size} bytes; the limit is "
                 + $"{most}{(client.MustLogIn ? " before authentication" : string.Empty)}";

@@ -52,7 +52,12 @@ internal sealed class SaslSession(IKafkaClient client)
         if (sessionMechanism is not null && !hasHandshake)
         {
             const string Why = "the connection is already authenticated; start a re-authentication with SaslHandshake";
-            new SaslAuthenticateResponse { Error = KafkaError.IllegalSaslState, Why = Why, Token = [] }.Write(to);
+            new SaslAuthenticateResponse
+            {
+                Error = KafkaError.IllegalSaslState,
+                Why = Why,
+                Token = [],
+            }.Write(to);
             return;
         }
 
@@ -74,8 +79,11 @@ internal sealed class SaslSession(IKafkaClient client)
 
         if (login.IsBare)
         {
-            to.Raw(response.TryGet(out string? token, out _) ? token : throw new IOException(
-                "authentication failed; this SASL exchange can report a failure only by closing the connection"));
+            to.Raw(
+                response.TryGet(out string? token, out _)
+                    ? token
+                    : throw new IOException("authentication failed; this SASL exchange can report a failure only by closing the connection")
+            );
             return;
         }
 
@@ -86,8 +94,8 @@ internal sealed class SaslSession(IKafkaClient client)
             Token = response.IsOk ? Encoding.UTF8.GetBytes(response.Value) : [],
 
             // 0 means that the session does not expire. The upper bound keeps clients that compute in nanoseconds from overflowing.
-            LifetimeMillis = isComplete && client.SessionLifetime is { } left
-                ? (long)Math.Clamp(left.TotalMilliseconds, 1, int.MaxValue) : 0,
+            LifetimeMillis =
+                isComplete && client.SessionLifetime is { } left ? (long)Math.Clamp(left.TotalMilliseconds, 1, int.MaxValue) : 0,
         }.Write(to);
     }
 
@@ -96,7 +104,9 @@ internal sealed class SaslSession(IKafkaClient client)
         if (sessionMechanism is not null && sessionMechanism != mechanism)
         {
             return new Error(
-                ErrorCode.Unauthenticated, $"re-authentication must use the SASL mechanism of the session, {sessionMechanism}");
+                ErrorCode.Unauthenticated,
+                $"re-authentication must use the SASL mechanism of the session, {sessionMechanism}"
+            );
         }
 
         return mechanism is ScramSha256 or ScramSha512
@@ -108,7 +118,11 @@ internal sealed class SaslSession(IKafkaClient client)
     {
         bool isKnown = Mechanisms.Contains(wanted);
         (mechanism, hasHandshake, isHalfway, IsTokenNext) = (wanted, true, false, isKnown && to.Version == 0);
-        new SaslHandshakeResponse { Error = isKnown ? KafkaError.None : KafkaError.UnsupportedSaslMechanism, Mechanisms = Mechanisms }.Write(to);
+        new SaslHandshakeResponse
+        {
+            Error = isKnown ? KafkaError.None : KafkaError.UnsupportedSaslMechanism,
+            Mechanisms = Mechanisms,
+        }.Write(to);
     }
 
     /// <summary>
@@ -119,9 +133,11 @@ internal sealed class SaslSession(IKafkaClient client)
     private async ValueTask<Result<string>> LogInAsync(string credential, CancellationToken gone)
     {
         string[] parts = credential.Split('\0');
-        string? token = Array.Find(
-            credential.Split(FieldEnd), static field => field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase));
-        Error? rejection = mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
+        string? token = Array.Find(credential.Split(FieldEnd), static field =>
+            field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase)
+        );
+        Error? rejection =
+            mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
             : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], gone)
             : new Error(ErrorCode.Unauthenticated, "malformed SASL message: PLAIN needs a user and a password, OAUTHBEARER a bearer token");
         return rejection is { } failed ? failed : string.Empty;

@@ -31,9 +31,13 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Count > 0)
                 {
                     (polled, error, reason) = await PollAsync(group, request.Member, fetch, topics, gone);
-                    to.Throttled = await client.CountAsync(QuotaResource.ReadRate, polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0, gone);
-                    error = error == KafkaError.None && polled is not null
-                        ? await AuthorizeAgainAsync(request.Group, polled, names) : error;
+                    to.Throttled = await client.CountAsync(
+                        QuotaResource.ReadRate,
+                        polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0,
+                        gone
+                    );
+                    error =
+                        error == KafkaError.None && polled is not null ? await AuthorizeAgainAsync(request.Group, polled, names) : error;
                 }
             }
 
@@ -80,7 +84,8 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
             foreach (TopicPartition partition in partitions)
             {
-                KafkaError whose = error != KafkaError.None ? error
+                KafkaError whose =
+                    error != KafkaError.None ? error
                     : !broker.Image.TryGetPartition(partition, out PartitionImage? image) ? KafkaError.UnknownTopicOrPartition
                     : image.Leader != broker.Self ? KafkaError.NotLeaderOrFollower
                     : KafkaError.None;
@@ -115,9 +120,19 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         }
     }
 
-    private async ValueTask<(PollResult? Found, KafkaError Error, string? Why)> PollAsync(string group, string member, ShareFetch fetch, List<string> topics, CancellationToken gone)
+    private async ValueTask<(PollResult? Found, KafkaError Error, string? Why)> PollAsync(
+        string group,
+        string member,
+        ShareFetch fetch,
+        List<string> topics,
+        CancellationToken gone
+    )
     {
-        PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), fetch.MaxBytes, fetch.MaxWait, null) { Partitions = session.Partitions, Consumer = member };
+        PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), fetch.MaxBytes, fetch.MaxWait, null)
+        {
+            Partitions = session.Partitions,
+            Consumer = member,
+        };
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
         try
         {
@@ -166,7 +181,9 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
     private void Write(ResponseWriter to, bool isFetch, KafkaError error, string? reason)
     {
-        IEnumerable<IGrouping<Guid, KeyValuePair<(Guid Topic, int Partition), Outcome>>> topics = outcomes.GroupBy(static one => one.Key.Topic);
+        IEnumerable<IGrouping<Guid, KeyValuePair<(Guid Topic, int Partition), Outcome>>> topics = outcomes.GroupBy(static one =>
+            one.Key.Topic
+        );
         int leaseMillis = (int)lease.TotalMilliseconds;
         if (isFetch)
         {
@@ -176,7 +193,14 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 Error = error,
                 Why = reason,
                 LeaseMillis = leaseMillis,
-                Topics = [.. topics.Select(static topic => new ShareFetchResponse.Topic { Id = topic.Key, Partitions = [.. topic.Select(static one => Show(one.Key.Partition, one.Value))] })],
+                Topics =
+                [
+                    .. topics.Select(static topic => new ShareFetchResponse.Topic
+                    {
+                        Id = topic.Key,
+                        Partitions = [.. topic.Select(static one => Show(one.Key.Partition, one.Value))],
+                    }),
+                ],
             }.Write(to);
             return;
         }
@@ -187,22 +211,45 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             Error = error,
             Why = reason,
             LeaseMillis = leaseMillis,
-            Topics = [.. topics.Select(static topic => new ShareAcknowledgeResponse.Topic
-            {
-                Id = topic.Key,
-                Partitions = [.. topic.Select(static one => new ShareAcknowledgeResponse.Partition { Index = one.Key.Partition, Error = one.Value.Settled })],
-            })],
+            Topics =
+            [
+                .. topics.Select(static topic => new ShareAcknowledgeResponse.Topic
+                {
+                    Id = topic.Key,
+                    Partitions =
+                    [
+                        .. topic.Select(static one => new ShareAcknowledgeResponse.Partition
+                        {
+                            Index = one.Key.Partition,
+                            Error = one.Value.Settled,
+                        }),
+                    ],
+                }),
+            ],
         }.Write(to);
     }
 
-    private static ShareFetchResponse.Partition Show(int partition, Outcome outcome) => new()
-    {
-        Index = partition,
-        Error = outcome.Error,
-        SettleError = outcome.Settled,
-        Records = [.. outcome.Found?.Slices.Select(static slice => new BufferSlice(slice.Buffer.Retain(), slice.Start, slice.Length)) ?? []],
-        Leased = [.. outcome.Found?.Leases.Select(static range => new ShareFetchResponse.Batch { First = range.First.Value, Last = range.First.Value + range.Count - 1, Attempt = (short)Math.Min(range.Attempt, short.MaxValue) }) ?? []],
-    };
+    private static ShareFetchResponse.Partition Show(int partition, Outcome outcome) =>
+        new()
+        {
+            Index = partition,
+            Error = outcome.Error,
+            SettleError = outcome.Settled,
+            Records =
+            [
+                .. outcome.Found?.Slices.Select(static slice => new BufferSlice(slice.Buffer.Retain(), slice.Start, slice.Length)) ?? [],
+            ],
+            Leased =
+            [
+                .. outcome.Found?.Leases.Select(static range => new ShareFetchResponse.Batch
+                {
+                    First = range.First.Value,
+                    Last = range.First.Value + range.Count - 1,
+                    Attempt = (short)Math.Min(range.Attempt, short.MaxValue),
+                })
+                    ?? [],
+            ],
+        };
 
     private Outcome Of(TopicPartition partition)
     {

@@ -17,7 +17,12 @@ internal sealed partial class ShareGroupDescribeRequest
         {
             (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
             groups[i] = known is not { Type: GroupType.Shared }
-                ? new ShareGroupDescribeResponse.Group { Name = Groups[i], Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error, Why = known is null ? null : $"{Groups[i]} is not a share group" }
+                ? new ShareGroupDescribeResponse.Group
+                {
+                    Name = Groups[i],
+                    Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error,
+                    Why = known is null ? null : $"{Groups[i]} is not a share group",
+                }
                 : new ShareGroupDescribeResponse.Group
                 {
                     Name = Groups[i],
@@ -32,16 +37,31 @@ internal sealed partial class ShareGroupDescribeRequest
         new ShareGroupDescribeResponse { Groups = groups }.Write(to);
     }
 
-    private static ShareGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names) => new()
-    {
-        Id = member.Member,
-        Epoch = member.Epoch,
-        ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
-        Host = member.ClientHost,
-        Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
-        Assignment = new ShareGroupDescribeResponse.Assignment { Topics = [.. member.Assignment.GroupBy(static one => one.Topic).Select(topic => Show(topic, names)).Where(static topic => topic.Name.Length > 0)] },
-    };
+    private static ShareGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names) =>
+        new()
+        {
+            Id = member.Member,
+            Epoch = member.Epoch,
+            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
+            Host = member.ClientHost,
+            Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
+            Assignment = new ShareGroupDescribeResponse.Assignment
+            {
+                Topics =
+                [
+                    .. member
+                        .Assignment.GroupBy(static one => one.Topic)
+                        .Select(topic => Show(topic, names))
+                        .Where(static topic => topic.Name.Length > 0),
+                ],
+            },
+        };
 
     private static ShareGroupDescribeResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic, ClientNames names) =>
-        new() { Id = topic.Key.Value, Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+        new()
+        {
+            Id = topic.Key.Value,
+            Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty,
+            Partitions = [.. topic.Select(static one => one.Partition.Value)],
+        };
 }

@@ -8,9 +8,18 @@ namespace GoQueue.Kafka.Shares;
 
 internal sealed partial class ShareGroupHeartbeatRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        CancellationToken gone
+    )
     {
-        MemberHeartbeatResult result = await new MemberHeartbeat(Group, MemberId, Epoch, null, Topics) { Type = GroupType.Shared }.ProcessAsync(broker, names, client, gone);
+        MemberHeartbeatResult result = await new MemberHeartbeat(Group, MemberId, Epoch, null, Topics)
+        {
+            Type = GroupType.Shared,
+        }.ProcessAsync(broker, names, client, gone);
         new ShareGroupHeartbeatResponse
         {
             Error = result.Error,
@@ -18,9 +27,15 @@ internal sealed partial class ShareGroupHeartbeatRequest
             MemberId = MemberId,
             Epoch = result.Epoch,
             IntervalMillis = MemberHeartbeat.IntervalMillis,
-            Assigned = result.Assigned is null ? null : new ShareGroupHeartbeatResponse.Assignment { Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)] },
+            Assigned = result.Assigned is null
+                ? null
+                : new ShareGroupHeartbeatResponse.Assignment
+                {
+                    Topics = [.. result.Assigned.GroupBy(static one => one.Topic).Select(Show)],
+                },
         }.Write(to);
     }
 
-    private static ShareGroupHeartbeatResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic) => new() { Id = topic.Key.Value, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
+    private static ShareGroupHeartbeatResponse.Topic Show(IGrouping<TopicId, TopicPartition> topic) =>
+        new() { Id = topic.Key.Value, Partitions = [.. topic.Select(static one => one.Partition.Value)] };
 }

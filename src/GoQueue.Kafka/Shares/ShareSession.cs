@@ -69,7 +69,11 @@ internal sealed class ShareSession(IGroupRequests groups)
     /// <summary>Settles messages by offset. A confirmed settlement survives any later failure.</summary>
     /// <param name="lease">The duration of renewed leases.</param>
     /// <returns>The errors by partition. Partitions without an entry succeeded.</returns>
-    public async ValueTask<Dictionary<TopicPartition, KafkaError>> SettleAsync(IEnumerable<(TopicPartition Partition, IReadOnlyList<Acknowledgement> Acknowledged)> all, TimeSpan lease, CancellationToken gone)
+    public async ValueTask<Dictionary<TopicPartition, KafkaError>> SettleAsync(
+        IEnumerable<(TopicPartition Partition, IReadOnlyList<Acknowledgement> Acknowledged)> all,
+        TimeSpan lease,
+        CancellationToken gone
+    )
     {
         Dictionary<TopicPartition, KafkaError> failed = [];
         Dictionary<Settlement, List<Receipt?>> orders = [];
@@ -88,14 +92,19 @@ internal sealed class ShareSession(IGroupRequests groups)
 
         foreach ((Settlement settlement, List<Receipt?> receipts) in orders)
         {
-            Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(new SettleRequest(group, settlement, receipts, settlement == Settlement.Extend ? lease : null), gone);
+            Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(
+                new SettleRequest(group, settlement, receipts, settlement == Settlement.Extend ? lease : null),
+                gone
+            );
             for (int i = 0; i < receipts.Count; i++)
             {
                 Receipt receipt = receipts[i]!.Value;
                 Error error = settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error refused) ? outcomes[i].Error : refused;
                 if (error.Code != ErrorCode.None)
                 {
-                    failed[receipt.Partition] = error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired ? KafkaError.InvalidRecordState : error.Code.ToKafka();
+                    failed[receipt.Partition] = error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired
+                        ? KafkaError.InvalidRecordState
+                        : error.Code.ToKafka();
                 }
                 else if (settlement == Settlement.Extend && partitions.TryGetValue(receipt.Partition, out HeldMessages? held))
                 {
@@ -121,7 +130,10 @@ internal sealed class ShareSession(IGroupRequests groups)
     /// <summary>Releases all leases and ends the session, if there is one.</summary>
     public async ValueTask EndAsync()
     {
-        Receipt?[] left = [.. partitions.Concat(forgotten).SelectMany(static one => one.Value.All.Select(range => (Receipt?)ReceiptOf(one.Key, range)))];
+        Receipt?[] left =
+        [
+            .. partitions.Concat(forgotten).SelectMany(static one => one.Value.All.Select(range => (Receipt?)ReceiptOf(one.Key, range))),
+        ];
         partitions.Clear();
         forgotten.Clear();
         next = 0;
@@ -138,10 +150,15 @@ internal sealed class ShareSession(IGroupRequests groups)
     }
 
     /// <summary>Converts each run of offsets with the same acknowledgement type into receipts.</summary>
-    private static KafkaError Take(HeldMessages? held, TopicPartition partition, in Acknowledgement one, Dictionary<Settlement, List<Receipt?>> orders)
+    private static KafkaError Take(
+        HeldMessages? held,
+        TopicPartition partition,
+        in Acknowledgement one,
+        Dictionary<Settlement, List<Receipt?>> orders
+    )
     {
         KafkaError error = KafkaError.None;
-        for (int from = 0; from < one.Kinds.Count;)
+        for (int from = 0; from < one.Kinds.Count; )
         {
             byte kind = one.Kinds[from];
             int to = from + 1;
@@ -181,5 +198,6 @@ internal sealed class ShareSession(IGroupRequests groups)
         return receipts;
     }
 
-    private static Receipt ReceiptOf(TopicPartition partition, in LeasedRange range) => new(partition, range.First, range.Count, range.Delivery);
+    private static Receipt ReceiptOf(TopicPartition partition, in LeasedRange range) =>
+        new(partition, range.First, range.Count, range.Delivery);
 }

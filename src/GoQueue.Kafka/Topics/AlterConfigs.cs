@@ -21,8 +21,22 @@ internal sealed partial class AlterConfigsRequest
                 .. TopicConfig.All.Except(SchemaConfigs.All).Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
                 .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value)),
             ];
-            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
-            resources[i] = new AlterConfigsResponse.Resource { Error = error, Why = names.ToExternalText(reason), Kind = asked.Kind, Name = asked.Name };
+            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
+                asked.Kind,
+                asked.Name,
+                changes,
+                IsDryRun,
+                broker,
+                names,
+                gone
+            );
+            resources[i] = new AlterConfigsResponse.Resource
+            {
+                Error = error,
+                Why = names.ToExternalText(reason),
+                Kind = asked.Kind,
+                Name = asked.Name,
+            };
         }
 
         new AlterConfigsResponse { Resources = resources }.Write(to);
@@ -38,8 +52,22 @@ internal sealed partial class IncrementalAlterConfigsRequest
         {
             Resource asked = Resources[i];
             IEnumerable<ConfigChange> changes = asked.Configs.Select(static one => new ConfigChange(one.Name, one.Operation, one.Value));
-            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
-            resources[i] = new IncrementalAlterConfigsResponse.Resource { Error = error, Why = names.ToExternalText(reason), Kind = asked.Kind, Name = asked.Name };
+            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
+                asked.Kind,
+                asked.Name,
+                changes,
+                IsDryRun,
+                broker,
+                names,
+                gone
+            );
+            resources[i] = new IncrementalAlterConfigsResponse.Resource
+            {
+                Error = error,
+                Why = names.ToExternalText(reason),
+                Kind = asked.Kind,
+                Name = asked.Name,
+            };
         }
 
         new IncrementalAlterConfigsResponse { Resources = resources }.Write(to);
@@ -53,12 +81,22 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
     public const byte Unset = 1;
 
     /// <summary>Applies the changes to a topic's settings, in order.</summary>
-    public static async ValueTask<(KafkaError Error, string? Why)> AlterAsync(byte kind, string name, IEnumerable<ConfigChange> changes, bool isDryRun, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public static async ValueTask<(KafkaError Error, string? Why)> AlterAsync(
+        byte kind,
+        string name,
+        IEnumerable<ConfigChange> changes,
+        bool isDryRun,
+        IKafkaBroker broker,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         if (kind != DescribeConfigsRequest.OfTopic)
         {
-            return (KafkaError.InvalidRequest,
-                "only topic settings can be changed through the Kafka protocol; use goqueue config for node settings");
+            return (
+                KafkaError.InvalidRequest,
+                "only topic settings can be changed through the Kafka protocol; use goqueue config for node settings"
+            );
         }
 
         KafkaError error = names.Find(name, AccessActions.Alter, out TopicImage? topic);
@@ -71,7 +109,9 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
         foreach (ConfigChange change in changes)
         {
             string? value = change.Operation == Unset ? TopicConfig.Find(change.Name)?.Default(topic!.Settings) : change.Value;
-            string? wrong = change.Operation is Set or Unset ? TopicConfig.Set(ref patch, change.Name, value) : $"{change.Name}: only SET and DELETE are supported, not APPEND or SUBTRACT";
+            string? wrong = change.Operation is Set or Unset
+                ? TopicConfig.Set(ref patch, change.Name, value)
+                : $"{change.Name}: only SET and DELETE are supported, not APPEND or SUBTRACT";
             if (wrong is not null)
             {
                 return (KafkaError.InvalidConfig, wrong);
@@ -79,7 +119,9 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
         }
 
         patch = SchemaConfigs.Complete(patch, topic!.Settings);
-        Error failed = isDryRun ? patch.ApplyTo(topic.Settings).Validate() ?? default : (await broker.Topics.AlterAsync(topic.Name, patch, null, gone)).Error;
+        Error failed = isDryRun
+            ? patch.ApplyTo(topic.Settings).Validate() ?? default
+            : (await broker.Topics.AlterAsync(topic.Name, patch, null, gone)).Error;
         return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.Detail);
     }
 }

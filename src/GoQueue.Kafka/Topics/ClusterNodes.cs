@@ -55,7 +55,9 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
     public int Controller(IReadOnlyList<ReachableNode> reachable)
     {
         int self = Numbers.Of(broker.Self);
-        return reachable.Any(node => node.Number == self) ? self : reachable.Count > 0 ? reachable[0].Number : -1;
+        return reachable.Any(node => node.Number == self) ? self
+            : reachable.Count > 0 ? reachable[0].Number
+            : -1;
     }
 
     /// <summary>Returns this node, or null until it is registered.</summary>
@@ -83,7 +85,9 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         uint highest = 0;
         foreach (ReachableNode node in Reachable())
         {
-            uint weight = Murmur3.Hash(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node.Number}/{transactionalId}")));
+            uint weight = Murmur3.Hash(
+                Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node.Number}/{transactionalId}"))
+            );
             if (best is null || weight > highest)
             {
                 (best, highest) = (node, weight);

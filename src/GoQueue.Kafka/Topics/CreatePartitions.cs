@@ -15,11 +15,14 @@ internal sealed partial class CreatePartitionsRequest
         {
             Topic asked = Topics[i];
             TopicImage? topic = null;
-            KafkaError error = asked.Placements is { Length: > 0 } ? KafkaError.InvalidReplicaAssignment : names.Find(asked.Name, AccessActions.Alter, out topic);
-            Error failed = error != KafkaError.None ? default
+            KafkaError error = asked.Placements is { Length: > 0 }
+                ? KafkaError.InvalidReplicaAssignment
+                : names.Find(asked.Name, AccessActions.Alter, out topic);
+            Error failed =
+                error != KafkaError.None ? default
                 : !IsDryRun ? (await broker.Topics.AddPartitionsAsync(topic!.Name, asked.Total, null, gone)).Error
-                : asked.Total <= topic!.Partitions.Count ? new Error(ErrorCode.InvalidPartitionCount,
-                    $"topic {asked.Name} already has {topic.Partitions.Count} partitions")
+                : asked.Total <= topic!.Partitions.Count
+                    ? new Error(ErrorCode.InvalidPartitionCount, $"topic {asked.Name} already has {topic.Partitions.Count} partitions")
                 : default;
             topics[i] = new CreatePartitionsResponse.Topic
             {

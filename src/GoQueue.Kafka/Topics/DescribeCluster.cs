@@ -5,11 +5,24 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DescribeClusterRequest
 {
-    public void Write(ResponseWriter to, IKafkaBroker broker, ClusterNodes nodes) => new DescribeClusterResponse
-    {
-        Endpoints = Endpoints,
-        Cluster = broker.Image.ClusterId ?? string.Empty,
-        Controller = nodes.Controller(nodes.Reachable()),
-        Nodes = [.. nodes.Reachable(WithFenced).Select(static node => new DescribeClusterResponse.Node { Number = node.Number, Host = node.At.Host, Port = node.At.Port, Rack = node.Rack, IsFenced = node.IsFenced })],
-    }.Write(to);
+    public void Write(ResponseWriter to, IKafkaBroker broker, ClusterNodes nodes) =>
+        new DescribeClusterResponse
+        {
+            Endpoints = Endpoints,
+            Cluster = broker.Image.ClusterId ?? string.Empty,
+            Controller = nodes.Controller(nodes.Reachable()),
+            Nodes =
+            [
+                .. nodes
+                    .Reachable(WithFenced)
+                    .Select(static node => new DescribeClusterResponse.Node
+                    {
+                        Number = node.Number,
+                        Host = node.At.Host,
+                        Port = node.At.Port,
+                        Rack = node.Rack,
+                        IsFenced = node.IsFenced,
+                    }),
+            ],
+        }.Write(to);
 }

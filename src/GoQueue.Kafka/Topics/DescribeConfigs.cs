@@ -14,24 +14,43 @@ internal sealed partial class DescribeConfigsRequest
     private const byte Unset = 5;
 
     /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
-    public static byte SourceOf(TopicConfig config, TopicSettings topic) => config.Read(topic) == config.Default(topic) ? Unset : SetForTopic;
+    public static byte SourceOf(TopicConfig config, TopicSettings topic) =>
+        config.Read(topic) == config.Default(topic) ? Unset : SetForTopic;
 
     public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
-        new DescribeConfigsResponse { Resources = Array.ConvertAll(Resources, asked => Show(asked, broker, names, client, nodes)) }.Write(to);
+        new DescribeConfigsResponse { Resources = Array.ConvertAll(Resources, asked => Show(asked, broker, names, client, nodes)) }.Write(
+            to
+        );
 
-    private static DescribeConfigsResponse.Resource Show(Resource asked, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes)
+    private static DescribeConfigsResponse.Resource Show(
+        Resource asked,
+        IKafkaBroker broker,
+        ClientNames names,
+        IKafkaClient client,
+        ClusterNodes nodes
+    )
     {
         TopicImage? topic = null;
         KafkaError error = asked.Kind switch
         {
             OfTopic => names.Find(asked.Name, AccessActions.Describe, out topic),
-            OfNode => client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null ? KafkaError.None : KafkaError.ClusterAuthorizationFailed,
+            OfNode => client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null
+                ? KafkaError.None
+                : KafkaError.ClusterAuthorizationFailed,
             _ => KafkaError.InvalidRequest,
         };
-        IEnumerable<DescribeConfigsResponse.Config> all = error != KafkaError.None ? []
+        IEnumerable<DescribeConfigsResponse.Config> all =
+            error != KafkaError.None ? []
             : topic is null ? ConfigsOf(broker, nodes)
-            : TopicConfig.All.Where(config => config.IsListed || asked.Keys is { Length: > 0 })
-                .Select(config => new DescribeConfigsResponse.Config { Name = config.Name, Value = config.Read(topic.Settings), Source = SourceOf(config, topic.Settings), Type = config.Type });
+            : TopicConfig
+                .All.Where(config => config.IsListed || asked.Keys is { Length: > 0 })
+                .Select(config => new DescribeConfigsResponse.Config
+                {
+                    Name = config.Name,
+                    Value = config.Read(topic.Settings),
+                    Source = SourceOf(config, topic.Settings),
+                    Type = config.Type,
+                });
         return new DescribeConfigsResponse.Resource
         {
             Error = error,
@@ -47,12 +66,20 @@ internal sealed partial class DescribeConfigsRequest
     /// config</c>).
     /// </summary>
     private static DescribeConfigsResponse.Config[] ConfigsOf(IKafkaBroker broker, ClusterNodes nodes) =>
-    [
-        Fixed("auto.create.topics.enable", "false", SetForNode, 1),
-        Fixed("default.replication.factor", $"{Math.Min(3, Math.Max(1, nodes.Reachable().Count))}", Unset, 3),
-        Fixed("inter.broker.protocol.version", "3.9", Unset, 2),
-        Fixed("num.partitions", $"{broker.DefaultPartitions}", Unset, 3),
-    ];
+        [
+            Fixed("auto.create.topics.enable", "false", SetForNode, 1),
+            Fixed("default.replication.factor", $"{Math.Min(3, Math.Max(1, nodes.Reachable().Count))}", Unset, 3),
+            Fixed("inter.broker.protocol.version", "3.9", Unset, 2),
+            Fixed("num.partitions", $"{broker.DefaultPartitions}", Unset, 3),
+        ];
 
-    private static DescribeConfigsResponse.Config Fixed(string name, string value, byte source, byte type) => new() { Name = name, Value = value, IsFixed = true, Source = source, Type = type };
+    private static DescribeConfigsResponse.Config Fixed(string name, string value, byte source, byte type) =>
+        new()
+        {
+            Name = name,
+            Value = value,
+            IsFixed = true,
+            Source = source,
+            Type = type,
+        };
 }

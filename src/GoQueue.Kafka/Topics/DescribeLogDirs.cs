@@ -10,7 +10,11 @@ internal sealed partial class DescribeLogDirsRequest
     public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client)
     {
         bool isAllowed = client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null;
-        new DescribeLogDirsResponse { Error = isAllowed ? KafkaError.None : KafkaError.ClusterAuthorizationFailed, Directories = isAllowed ? [Show(broker.Storage(), names)] : [] }.Write(to);
+        new DescribeLogDirsResponse
+        {
+            Error = isAllowed ? KafkaError.None : KafkaError.ClusterAuthorizationFailed,
+            Directories = isAllowed ? [Show(broker.Storage(), names)] : [],
+        }.Write(to);
     }
 
     private DescribeLogDirsResponse.Directory Show(NodeStorage storage, ClientNames names)
@@ -27,12 +31,30 @@ internal sealed partial class DescribeLogDirsRequest
             int[]? partitions = null;
             if (names.IsTopicVisible(topic.Key, out string name) && (Topics is null || asked.TryGetValue(name, out partitions)))
             {
-                topics.Add(new DescribeLogDirsResponse.Topic { Name = name, Partitions = [.. topic.Where(one => partitions?.Contains(one.Partition.Partition.Value) ?? true).Select(Show)] });
+                topics.Add(
+                    new DescribeLogDirsResponse.Topic
+                    {
+                        Name = name,
+                        Partitions = [.. topic.Where(one => partitions?.Contains(one.Partition.Partition.Value) ?? true).Select(Show)],
+                    }
+                );
             }
         }
 
-        return new DescribeLogDirsResponse.Directory { Path = storage.Directory, Topics = [.. topics], DiskBytes = storage.DiskBytes, FreeBytes = storage.FreeBytes };
+        return new DescribeLogDirsResponse.Directory
+        {
+            Path = storage.Directory,
+            Topics = [.. topics],
+            DiskBytes = storage.DiskBytes,
+            FreeBytes = storage.FreeBytes,
+        };
     }
 
-    private static DescribeLogDirsResponse.Partition Show(HeldPartition held) => new() { Index = held.Partition.Partition.Value, Bytes = held.SizeBytes, Lag = held.LagRecords };
+    private static DescribeLogDirsResponse.Partition Show(HeldPartition held) =>
+        new()
+        {
+            Index = held.Partition.Partition.Value,
+            Bytes = held.SizeBytes,
+            Lag = held.LagRecords,
+        };
 }

@@ -15,26 +15,49 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
         bool isAboutAll = request.Topics is null || (request.Topics.Length == 0 && to.Version == 0);
         new MetadataResponse
         {
-            Nodes = [.. reachable.Select(static node => new MetadataResponse.Node { Number = node.Number, Host = node.At.Host, Port = node.At.Port, Rack = node.Rack })],
+            Nodes =
+            [
+                .. reachable.Select(static node => new MetadataResponse.Node
+                {
+                    Number = node.Number,
+                    Host = node.At.Host,
+                    Port = node.At.Port,
+                    Rack = node.Rack,
+                }),
+            ],
             Cluster = broker.Image.ClusterId,
             Controller = nodes.Controller(reachable),
             Topics = isAboutAll
                 ? [.. names.Topics().Select(topic => Show(topic, names, reachable))]
-                : [.. request.Topics!
-                    .DistinctBy(static asked => (asked.Name, asked.Id)) // each duplicate would add all its partitions again
-                    .Select(asked => Find(asked, names, reachable))],
+                :
+                [
+                    .. request
+                        .Topics!.DistinctBy(static asked => (asked.Name, asked.Id)) // each duplicate would add all its partitions again
+                        .Select(asked => Find(asked, names, reachable)),
+                ],
         }.Write(to);
     }
 
     private MetadataResponse.Topic Find(in MetadataRequest.Topic asked, ClientNames names, IReadOnlyList<ReachableNode> reachable)
     {
         KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
-        return error == KafkaError.None ? Show(topic!, names, reachable)
-            : new MetadataResponse.Topic { Error = error, Name = topic is null ? asked.Name : names.ToExternal(topic.Name), Id = topic?.Id.Value ?? asked.Id };
+        return error == KafkaError.None
+            ? Show(topic!, names, reachable)
+            : new MetadataResponse.Topic
+            {
+                Error = error,
+                Name = topic is null ? asked.Name : names.ToExternal(topic.Name),
+                Id = topic?.Id.Value ?? asked.Id,
+            };
     }
 
     private MetadataResponse.Topic Show(TopicImage topic, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
-        new() { Name = names.ToExternal(topic.Name), Id = topic.Id.Value, Partitions = [.. topic.Partitions.Select(partition => Show(partition, reachable))] };
+        new()
+        {
+            Name = names.ToExternal(topic.Name),
+            Id = topic.Id.Value,
+            Partitions = [.. topic.Partitions.Select(partition => Show(partition, reachable))],
+        };
 
     private MetadataResponse.Partition Show(PartitionImage partition, IReadOnlyList<ReachableNode> reachable)
     {
@@ -48,7 +71,9 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
             LeaderEpoch = partition.LeaderEpoch.Value,
             Replicas = nodes.NumbersOf(partition.Replicas),
             InSync = nodes.NumbersOf(partition.InSync),
-            Offline = nodes.NumbersOf(partition.Replicas.Where(node => !broker.Image.TryGetBroker(node, out BrokerImage? one) || one.IsFenced)),
+            Offline = nodes.NumbersOf(
+                partition.Replicas.Where(node => !broker.Image.TryGetBroker(node, out BrokerImage? one) || one.IsFenced)
+            ),
         };
     }
 }

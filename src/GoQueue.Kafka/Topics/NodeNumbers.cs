@@ -23,7 +23,10 @@ internal sealed class NodeNumbers
         foreach (BrokerImage broker in brokers)
         {
             string name = broker.Node.Value;
-            int number = NumberAtEnd(name) is { } own && !byNumber.ContainsKey(own) ? own : FirstHashedId + (int)(Murmur3.Hash(System.Text.Encoding.UTF8.GetBytes(name)) % FirstHashedId);
+            int number =
+                NumberAtEnd(name) is { } own && !byNumber.ContainsKey(own)
+                    ? own
+                    : FirstHashedId + (int)(Murmur3.Hash(System.Text.Encoding.UTF8.GetBytes(name)) % FirstHashedId);
             while (!byNumber.TryAdd(number, broker.Node))
             {
                 number++;
@@ -49,6 +52,8 @@ internal sealed class NodeNumbers
             start--;
         }
 
-        return name.Length - start is > 0 and <= MaxDigits ? int.Parse(name.AsSpan(start), NumberStyles.None, CultureInfo.InvariantCulture) : null;
+        return name.Length - start is > 0 and <= MaxDigits
+            ? int.Parse(name.AsSpan(start), NumberStyles.None, CultureInfo.InvariantCulture)
+            : null;
     }
 }

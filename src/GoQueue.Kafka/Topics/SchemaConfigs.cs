@@ -15,8 +15,14 @@ internal static class SchemaConfigs
         ValueValidation("confluent.value.schema.validation"),
         Strategy("confluent.value.subject.name.strategy", ConfluentPackage),
         KeyValidation("confluent.key.schema.validation"),
-        ValueValidation("redpanda.value.schema.id.validation") with { IsListed = false },
-        Strategy("redpanda.value.subject.name.strategy", string.Empty) with { IsListed = false },
+        ValueValidation("redpanda.value.schema.id.validation") with
+        {
+            IsListed = false,
+        },
+        Strategy("redpanda.value.subject.name.strategy", string.Empty) with
+        {
+            IsListed = false,
+        },
         KeyValidation("redpanda.key.schema.id.validation"),
     ];
 
@@ -41,13 +47,19 @@ internal static class SchemaConfigs
             : patch;
     }
 
-    private static TopicConfig ValueValidation(string name) => new(
-        name,
-        TopicConfig.Boolean,
-        static topic => topic.SchemaValidation == SchemaValidation.Enforce ? "true" : "false",
-        static (patch, text) => bool.TryParse(text, out bool isOn)
-            ? patch with { SchemaValidation = isOn ? SchemaValidation.Enforce : SchemaValidation.Off }
-            : null);
+    private static TopicConfig ValueValidation(string name) =>
+        new(
+            name,
+            TopicConfig.Boolean,
+            static topic => topic.SchemaValidation == SchemaValidation.Enforce ? "true" : "false",
+            static (patch, text) =>
+                bool.TryParse(text, out bool isOn)
+                    ? patch with
+                    {
+                        SchemaValidation = isOn ? SchemaValidation.Enforce : SchemaValidation.Off,
+                    }
+                    : null
+        );
 
     /// <summary>The broker does not validate keys, so only false is accepted.</summary>
     private static TopicConfig KeyValidation(string name) =>
@@ -56,18 +68,22 @@ internal static class SchemaConfigs
             IsListed = false,
         };
 
-    private static TopicConfig Strategy(string name, string package) => new(
-        name,
-        TopicConfig.Text,
-        topic => topic.SchemaSubject.Strategy switch
-        {
-            SubjectStrategy.Any when topic.SchemaValidation == SchemaValidation.Off => $"{package}{DefaultSubject.Strategy}Strategy",
-            SubjectStrategy.Any or SubjectStrategy.Fixed => topic.SchemaSubject.ToString(),
-            _ => $"{package}{topic.SchemaSubject.Strategy}Strategy",
-        },
-        static (patch, text) =>
-        {
-            string value = text.StartsWith(ConfluentPackage, StringComparison.Ordinal) ? text[ConfluentPackage.Length..] : text;
-            return SchemaSubject.TryParse(value, out SchemaSubject subject) ? patch with { SchemaSubject = subject } : null;
-        });
+    private static TopicConfig Strategy(string name, string package) =>
+        new(
+            name,
+            TopicConfig.Text,
+            topic =>
+                topic.SchemaSubject.Strategy switch
+                {
+                    SubjectStrategy.Any when topic.SchemaValidation == SchemaValidation.Off =>
+                        $"{package}{DefaultSubject.Strategy}Strategy",
+                    SubjectStrategy.Any or SubjectStrategy.Fixed => topic.SchemaSubject.ToString(),
+                    _ => $"{package}{topic.SchemaSubject.Strategy}Strategy",
+                },
+            static (patch, text) =>
+            {
+                string value = text.StartsWith(ConfluentPackage, StringComparison.Ordinal) ? text[ConfluentPackage.Length..] : text;
+                return SchemaSubject.TryParse(value, out SchemaSubject subject) ? patch with { SchemaSubject = subject } : null;
+            }
+        );
 }

@@ -7,7 +7,12 @@ namespace GoQueue.Kafka.Topics;
 /// <param name="Type">Kafka's config type code, for tools.</param>
 /// <param name="Read">Returns the value in Kafka's format.</param>
 /// <param name="Write">Adds a value to a patch. Returns null if the value is invalid.</param>
-internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, string> Read, Func<TopicSettingsPatch, string, TopicSettingsPatch?> Write)
+internal sealed record TopicConfig(
+    string Name,
+    byte Type,
+    Func<TopicSettings, string> Read,
+    Func<TopicSettingsPatch, string, TopicSettingsPatch?> Write
+)
 {
     public const byte Boolean = 1;
     public const byte Text = 2;
@@ -17,29 +22,65 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
 
     public static IReadOnlyList<TopicConfig> All { get; } =
     [
-        new("cleanup.policy", List, static topic => topic.CleanupPolicy.ToString().ToLowerInvariant(), static (patch, text) => text switch
-        {
-            // "compact,delete" maps to delete: old records still expire, and none is removed earlier.
-            "delete" or "compact,delete" or "delete,compact" => patch with { CleanupPolicy = CleanupPolicy.Delete },
-            "compact" => patch with { CleanupPolicy = CleanupPolicy.Compact },
-            _ => null,
-        }),
-        Number("retention.ms", Int64, static topic => topic.RetentionMillis, static (patch, value) => patch with { RetentionMillis = value == long.MaxValue ? -1 : value }),
-        Number("retention.bytes", Int64, static topic => topic.RetentionBytes, static (patch, value) => patch with { RetentionBytes = value == long.MaxValue ? -1 : value }),
+        new(
+            "cleanup.policy",
+            List,
+            static topic => topic.CleanupPolicy.ToString().ToLowerInvariant(),
+            static (patch, text) =>
+                text switch
+                {
+                    // "compact,delete" maps to delete: old records still expire, and none is removed earlier.
+                    "delete" or "compact,delete" or "delete,compact" => patch with { CleanupPolicy = CleanupPolicy.Delete },
+                    "compact" => patch with { CleanupPolicy = CleanupPolicy.Compact },
+                    _ => null,
+                }
+        ),
+        Number(
+            "retention.ms",
+            Int64,
+            static topic => topic.RetentionMillis,
+            static (patch, value) => patch with { RetentionMillis = value == long.MaxValue ? -1 : value }
+        ),
+        Number(
+            "retention.bytes",
+            Int64,
+            static topic => topic.RetentionBytes,
+            static (patch, value) => patch with { RetentionBytes = value == long.MaxValue ? -1 : value }
+        ),
         Number("segment.bytes", Int32, static topic => topic.SegmentBytes, static (patch, value) => patch with { SegmentBytes = value }),
         Number("segment.ms", Int64, static topic => topic.SegmentMillis, static (patch, value) => patch with { SegmentMillis = value }),
-        Number("max.message.bytes", Int32, static topic => topic.MaxMessageBytes, static (patch, value) => patch with { MaxMessageBytes = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }),
-        Number("min.insync.replicas", Int32, static topic => topic.MinInSyncReplicas, static (patch, value) => patch with { MinInSyncReplicas = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }),
+        Number(
+            "max.message.bytes",
+            Int32,
+            static topic => topic.MaxMessageBytes,
+            static (patch, value) => patch with { MaxMessageBytes = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }
+        ),
+        Number(
+            "min.insync.replicas",
+            Int32,
+            static topic => topic.MinInSyncReplicas,
+            static (patch, value) => patch with { MinInSyncReplicas = (int)Math.Clamp(value, int.MinValue, int.MaxValue) }
+        ),
         // batches are stored as received
         new("compression.type", Text, static _ => "producer", static (patch, text) => text == "producer" ? patch : null),
-        new("message.timestamp.type", Text, static topic => topic.TimestampType == TimestampType.Create ? "CreateTime" : "LogAppendTime", static (patch, text) => text switch
-        {
-            "CreateTime" => patch with { TimestampType = TimestampType.Create },
-            "LogAppendTime" => patch with { TimestampType = TimestampType.Append },
-            _ => null,
-        }),
-        new("unclean.leader.election.enable", Boolean, static topic => topic.UncleanLeaderElection ? "true" : "false", static (patch, text) =>
-            bool.TryParse(text, out bool value) ? patch with { UncleanLeaderElection = value } : null),
+        new(
+            "message.timestamp.type",
+            Text,
+            static topic => topic.TimestampType == TimestampType.Create ? "CreateTime" : "LogAppendTime",
+            static (patch, text) =>
+                text switch
+                {
+                    "CreateTime" => patch with { TimestampType = TimestampType.Create },
+                    "LogAppendTime" => patch with { TimestampType = TimestampType.Append },
+                    _ => null,
+                }
+        ),
+        new(
+            "unclean.leader.election.enable",
+            Boolean,
+            static topic => topic.UncleanLeaderElection ? "true" : "false",
+            static (patch, text) => bool.TryParse(text, out bool value) ? patch with { UncleanLeaderElection = value } : null
+        ),
         .. SchemaConfigs.All,
     ];
 
@@ -50,7 +91,8 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
 
     /// <summary>Returns the default value.</summary>
     /// <param name="topic">Its replication factor determines the default minimum ISR.</param>
-    public string Default(TopicSettings topic) => Read(TopicSettings.Default with { MinInSyncReplicas = topic.ReplicationFactor >= 3 ? 2 : 1 });
+    public string Default(TopicSettings topic) =>
+        Read(TopicSettings.Default with { MinInSyncReplicas = topic.ReplicationFactor >= 3 ? 2 : 1 });
 
     /// <summary>Adds a setting to a patch. Returns an error message, or null on success.</summary>
     public static string? Set(ref TopicSettingsPatch patch, string name, string? value)
@@ -69,7 +111,19 @@ internal sealed record TopicConfig(string Name, byte Type, Func<TopicSettings, s
         return null;
     }
 
-    private static TopicConfig Number(string name, byte type, Func<TopicSettings, long> read, Func<TopicSettingsPatch, long, TopicSettingsPatch> write) =>
-        new(name, type, topic => read(topic).ToString(CultureInfo.InvariantCulture), (patch, text) =>
-            long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? write(patch, value) : null);
+    private static TopicConfig Number(
+        string name,
+        byte type,
+        Func<TopicSettings, long> read,
+        Func<TopicSettingsPatch, long, TopicSettingsPatch> write
+    ) =>
+        new(
+            name,
+            type,
+            topic => read(topic).ToString(CultureInfo.InvariantCulture),
+            (patch, text) =>
+                long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value)
+                    ? write(patch, value)
+                    : null
+        );
 }

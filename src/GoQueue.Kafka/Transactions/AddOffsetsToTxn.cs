@@ -16,7 +16,12 @@ internal sealed partial class AddOffsetsToTxnRequest
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         error = error == KafkaError.None ? names.Group(Group, AccessActions.Consume, out _) : error;
-        error = error == KafkaError.None ? (await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), [], gone)).Code.ToTransactionError() : error;
+        error =
+            error == KafkaError.None
+                ? (
+                    await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), [], gone)
+                ).Code.ToTransactionError()
+                : error;
         new AddOffsetsToTxnResponse { Error = error }.Write(to);
     }
 }

@@ -18,20 +18,51 @@ internal sealed partial class AddPartitionsToTxnRequest
         for (int i = 0; i < errors.Length; i++)
         {
             errors[i] = names.Find(Topics[i].Name, AccessActions.Publish, out TopicImage? topic);
-            errors[i] = errors[i] == KafkaError.None && Topics[i].Partitions.Any(index => (uint)index >= (uint)topic!.Partitions.Count) ? KafkaError.UnknownTopicOrPartition : errors[i];
-            partitions.AddRange(errors[i] == KafkaError.None ? Topics[i].Partitions.Select(index => new TopicPartition(topic!.Id, new PartitionIndex(index))) : []);
+            errors[i] =
+                errors[i] == KafkaError.None && Topics[i].Partitions.Any(index => (uint)index >= (uint)topic!.Partitions.Count)
+                    ? KafkaError.UnknownTopicOrPartition
+                    : errors[i];
+            partitions.AddRange(
+                errors[i] == KafkaError.None
+                    ? Topics[i].Partitions.Select(index => new TopicPartition(topic!.Id, new PartitionIndex(index)))
+                    : []
+            );
         }
 
         bool isFine = all == KafkaError.None && errors.All(static error => error == KafkaError.None);
         if (isFine)
         {
-            all = (await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, gone)).Code.ToTransactionError();
+            all = (
+                await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, gone)
+            ).Code.ToTransactionError();
         }
 
         // Either all partitions are added or none.
-        new AddPartitionsToTxnResponse { Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i] != KafkaError.None || isFine ? errors[i] : KafkaError.OperationNotAttempted))] }.Write(to);
+        new AddPartitionsToTxnResponse
+        {
+            Topics =
+            [
+                .. Topics.Select(
+                    (topic, i) =>
+                        Show(
+                            topic,
+                            all != KafkaError.None ? all
+                                : errors[i] != KafkaError.None || isFine ? errors[i]
+                                : KafkaError.OperationNotAttempted
+                        )
+                ),
+            ],
+        }.Write(to);
     }
 
     private static AddPartitionsToTxnResponse.Topic Show(Topic topic, KafkaError error) =>
-        new() { Name = topic.Name, Partitions = Array.ConvertAll(topic.Partitions, partition => new AddPartitionsToTxnResponse.Partition { Index = partition, Error = error }) };
+        new()
+        {
+            Name = topic.Name,
+            Partitions = Array.ConvertAll(topic.Partitions, partition => new AddPartitionsToTxnResponse.Partition
+            {
+                Index = partition,
+                Error = error,
+            }),
+        };
 }

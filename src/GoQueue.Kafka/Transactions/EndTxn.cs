@@ -8,7 +8,13 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class EndTxnRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        KeptTransactions transactions,
+        CancellationToken gone
+    )
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         ProducerIdentity identity = new(new ProducerId(Producer), Epoch);
@@ -16,7 +22,12 @@ internal sealed partial class EndTxnRequest
         {
             Result<ProducerIdentity> next = await broker.Transactions.EndAsync(new TransactionReference(id, identity), IsCommit, gone);
             error = next.Error.Code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : next.Error.Code.ToTransactionError();
-            new EndTxnResponse { Error = error, Next = next.IsOk ? next.Value.Id.Value : -1, NextEpoch = next.IsOk ? next.Value.Epoch : (short)-1 }.Write(to);
+            new EndTxnResponse
+            {
+                Error = error,
+                Next = next.IsOk ? next.Value.Id.Value : -1,
+                NextEpoch = next.IsOk ? next.Value.Epoch : (short)-1,
+            }.Write(to);
             return;
         }
 

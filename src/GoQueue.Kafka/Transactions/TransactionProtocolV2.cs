@@ -25,14 +25,27 @@ internal static class TransactionProtocolV2
     /// Returns the identity to re-initialize. If the client missed the EndTxn response, this is the bumped epoch that the response
     /// contained. The broker still decides whether to accept it.
     /// </summary>
-    public static async ValueTask<ProducerIdentity> NewestAsync(ITransactionRequests transactions, string id, ProducerIdentity known, CancellationToken gone)
+    public static async ValueTask<ProducerIdentity> NewestAsync(
+        ITransactionRequests transactions,
+        string id,
+        ProducerIdentity known,
+        CancellationToken gone
+    )
     {
         TransactionId client = new(known.Id, known.Epoch);
-        return (await transactions.ListAsync(gone)).TryGet(out TransactionRegistry? all, out _) && all.TryGet(id, out TransactionImage? now) && now.Ended == client && !now.MayExchange(client)
-            ? known with { Epoch = (short)(known.Epoch + 1) }
+        return
+            (await transactions.ListAsync(gone)).TryGet(out TransactionRegistry? all, out _)
+            && all.TryGet(id, out TransactionImage? now)
+            && now.Ended == client
+            && !now.MayExchange(client)
+            ? known with
+            {
+                Epoch = (short)(known.Epoch + 1),
+            }
             : known;
     }
 
     /// <summary>Maps an error so that a version 2 client aborts an ended transaction and starts a new one.</summary>
-    public static KafkaError ToV2Error(this ErrorCode code) => code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : code.ToKafka();
+    public static KafkaError ToV2Error(this ErrorCode code) =>
+        code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : code.ToKafka();
 }

@@ -8,7 +8,12 @@ public readonly record struct AccessDecision(bool IsAllowed, AccessRule? Rule)
     /// <summary>True if access is denied, regardless of ACLs, because the resource belongs to another tenant.</summary>
     public bool IsForeign { get; init; }
 
-    public override string ToString() => Rule is null
-        ? IsAllowed ? "allowed: authentication is off" : IsForeign ? "denied: the resource belongs to another tenant" : "denied: no ACL allows it"
-        : $"{(IsAllowed ? "allowed" : "denied")}: {(Rule.Id == 0 ? "built in" : $"rule {Rule.Id}")}: {Rule}";
+    public override string ToString() =>
+        Rule is null
+            ? IsAllowed
+                ? "allowed: authentication is off"
+                : IsForeign
+                    ? "denied: the resource belongs to another tenant"
+                    : "denied: no ACL allows it"
+            : $"{(IsAllowed ? "allowed" : "denied")}: {(Rule.Id == 0 ? "built in" : $"rule {Rule.Id}")}: {Rule}";
 }

@@ -57,19 +57,33 @@ public sealed record AccessKey
     public bool IsExpired(UnixMillis now) => !Expires.IsNone && Expires.Value <= now.Value;
 
     internal static Error? ValidateId(string id) =>
-        id.Length == IdLength && id.All(char.IsAsciiLetterOrDigit) ? null : new Error(ErrorCode.InvalidArgument,
-            $"a key id must have {IdLength} letters and digits, as shown by `goqueue key list`");
+        id.Length == IdLength && id.All(char.IsAsciiLetterOrDigit)
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"a key id must have {IdLength} letters and digits, as shown by `goqueue key list`");
 
     public Error? Validate()
     {
-        bool isFine = ValidateId(Id) is null && Salt.Length == SaltLength && Hash.Length == HashLength && (Scram.Length is 0 or ScramLength) && !Created.IsNone
-            && (Expires.IsNone || Expires.Value >= 0) && TenantName.Validate(Tenant) is null && Roles.Count <= MaxRoles;
+        bool isFine =
+            ValidateId(Id) is null
+            && Salt.Length == SaltLength
+            && Hash.Length == HashLength
+            && (Scram.Length is 0 or ScramLength)
+            && !Created.IsNone
+            && (Expires.IsNone || Expires.Value >= 0)
+            && TenantName.Validate(Tenant) is null
+            && Roles.Count <= MaxRoles;
         for (int i = 1; isFine && i < Roles.Count; i++)
         {
             isFine = string.CompareOrdinal(Roles[i - 1], Roles[i]) < 0;
         }
 
-        string? fault = !isFine ? $"a field of key {Id} is out of range" : Roles.Prepend(User).Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>()).Select(AccessSubject.CheckName).FirstOrDefault(static fault => fault is not null);
+        string? fault = !isFine
+            ? $"a field of key {Id} is out of range"
+            : Roles
+                .Prepend(User)
+                .Concat(Certificate.Length > 0 ? [Certificate] : Array.Empty<string>())
+                .Select(AccessSubject.CheckName)
+                .FirstOrDefault(static fault => fault is not null);
         return fault is null ? null : new Error(ErrorCode.InvalidArgument, fault);
     }
 

@@ -21,7 +21,8 @@ public sealed class AccessPolicy
     {
         this.tenants = tenants;
         AccessRule[] all = [.. AccessRoles.Rules, .. rules];
-        bySubject = all.GroupBy(static rule => rule.Subject).ToFrozenDictionary(static subject => subject.Key, static subject => new SubjectRules([.. subject]));
+        bySubject = all.GroupBy(static rule => rule.Subject)
+            .ToFrozenDictionary(static subject => subject.Key, static subject => new SubjectRules([.. subject]));
     }
 
     /// <param name="user">The caller's user name.</param>
@@ -32,11 +33,18 @@ public sealed class AccessPolicy
     /// </param>
     /// <param name="action">A single operation.</param>
     /// <param name="name">The resource name with its tenant prefix; empty for the cluster. The resource need not exist.</param>
-    public AccessDecision Decide(string user, IReadOnlyList<string> roles, string tenant, AccessActions action, ResourceKind kind, string name)
+    public AccessDecision Decide(
+        string user,
+        IReadOnlyList<string> roles,
+        string tenant,
+        AccessActions action,
+        ResourceKind kind,
+        string name
+    )
     {
         // The brokers' own transactions move the dead letters of every tenant, although their ids have no tenant prefix.
-        bool isInternal = kind == ResourceKind.Transaction && TransactionName.IsInternal(name)
-            && (action == AccessActions.Publish || tenants.Count > 0);
+        bool isInternal =
+            kind == ResourceKind.Transaction && TransactionName.IsInternal(name) && (action == AccessActions.Publish || tenants.Count > 0);
         if ((isInternal || tenants.OwnerOf(name) != tenant) && !IsAdmin(user, roles, tenant))
         {
             return new AccessDecision(false, null) { IsForeign = true };
@@ -73,9 +81,12 @@ public sealed class AccessPolicy
     }
 
     /// <summary>Whether this is an admin of the cluster.</summary>
-    public bool IsAdmin(string user, IReadOnlyList<string> roles, string tenant) => tenant == TenantName.Default && HasAdminRole(user, roles);
+    public bool IsAdmin(string user, IReadOnlyList<string> roles, string tenant) =>
+        tenant == TenantName.Default && HasAdminRole(user, roles);
 
-    private bool HasAdminRole(string user, IReadOnlyList<string> roles) => roles.Contains(AccessRoles.Admin, StringComparer.Ordinal) || bySubject.GetValueOrDefault(AccessSubject.User(user))?.Admin is not null;
+    private bool HasAdminRole(string user, IReadOnlyList<string> roles) =>
+        roles.Contains(AccessRoles.Admin, StringComparer.Ordinal)
+        || bySubject.GetValueOrDefault(AccessSubject.User(user))?.Admin is not null;
 
     private ref struct Search(AccessActions action, ResourceKind kind, string name)
     {
@@ -105,7 +116,9 @@ public sealed class AccessPolicy
 
             foreach (AccessRule rule in rules.Prefixes)
             {
-                bool isMeant = (head ?? name).StartsWith(rule.Name, StringComparison.Ordinal) || (head is not null && rule.IsDenied && rule.Name.StartsWith(head, StringComparison.Ordinal));
+                bool isMeant =
+                    (head ?? name).StartsWith(rule.Name, StringComparison.Ordinal)
+                    || (head is not null && rule.IsDenied && rule.Name.StartsWith(head, StringComparison.Ordinal));
                 if (isMeant && (rule.Resource == kind || rule.Resource == ResourceKind.Any))
                 {
                     Take(rule);
@@ -123,7 +136,8 @@ public sealed class AccessPolicy
             get
             {
                 string begin = head!;
-                return rule => rule.IsDenied && rule.Resource == ResourceKind.Topic && rule.Name.StartsWith(begin, StringComparison.Ordinal);
+                return rule =>
+                    rule.IsDenied && rule.Resource == ResourceKind.Topic && rule.Name.StartsWith(begin, StringComparison.Ordinal);
             }
         }
 
@@ -158,7 +172,8 @@ public sealed class AccessPolicy
             Roles = [.. rules.Select(static rule => rule.GrantedRole).OfType<string>()];
             Prefixes = [.. rules.Where(static rule => rule is { GrantedRole: null, IsPrefix: true })];
             Exact = [.. rules.Where(static rule => rule is { GrantedRole: null, IsPrefix: false })];
-            exact = Exact.GroupBy(static rule => (rule.Resource, rule.Name))
+            exact = Exact
+                .GroupBy(static rule => (rule.Resource, rule.Name))
                 .ToFrozenDictionary(static same => same.Key, static same => same.ToArray());
         }
 

@@ -15,12 +15,19 @@ public sealed class AccessRegistry
     public const int MaxRules = 10_000;
 
     public static readonly AccessRegistry Empty = new(
-        ImmutableSortedDictionary.Create<string, AccessKey>(StringComparer.Ordinal), ImmutableSortedDictionary<long, AccessRule>.Empty, nextRule: 1);
+        ImmutableSortedDictionary.Create<string, AccessKey>(StringComparer.Ordinal),
+        ImmutableSortedDictionary<long, AccessRule>.Empty,
+        nextRule: 1
+    );
 
     private readonly ImmutableSortedDictionary<string, AccessKey> keys;
     private readonly ImmutableSortedDictionary<long, AccessRule> rules;
 
-    private AccessRegistry(ImmutableSortedDictionary<string, AccessKey> keys, ImmutableSortedDictionary<long, AccessRule> rules, long nextRule)
+    private AccessRegistry(
+        ImmutableSortedDictionary<string, AccessKey> keys,
+        ImmutableSortedDictionary<long, AccessRule> rules,
+        long nextRule
+    )
     {
         this.keys = keys;
         this.rules = rules;
@@ -41,7 +48,8 @@ public sealed class AccessRegistry
     internal long NextRule { get; }
 
     /// <summary>True if there is an admin whose access does not expire. Takes linear time in keys and ACLs.</summary>
-    internal bool HasPermanentAdmin => Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
+    internal bool HasPermanentAdmin =>
+        Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
 
     public bool TryGetKey(string id, [MaybeNullWhen(false)] out AccessKey key) => keys.TryGetValue(id, out key);
 
@@ -51,24 +59,27 @@ public sealed class AccessRegistry
     public bool TryGetRule(long id, [MaybeNullWhen(false)] out AccessRule rule) => rules.TryGetValue(id, out rule);
 
     /// <summary>Returns the registry with the change applied, or <c>PreconditionFailed</c>.</summary>
-    internal Result<AccessRegistry> With(AccessChange change) => change switch
-    {
-        AccessChange.AddKey { Key: var key } => keys.ContainsKey(key.Id) ? Failed($"key {key.Id} already exists")
-            : OfCertificate(key.Certificate) is { } taken ? Failed(
-                $"certificates for {key.Certificate} are already mapped to {taken.User}; revoke key {taken.Id} first")
+    internal Result<AccessRegistry> With(AccessChange change) =>
+        change switch
+        {
+            AccessChange.AddKey { Key: var key } => keys.ContainsKey(key.Id) ? Failed($"key {key.Id} already exists")
+            : OfCertificate(key.Certificate) is { } taken
+                ? Failed($"certificates for {key.Certificate} are already mapped to {taken.User}; revoke key {taken.Id} first")
             : keys.Count == MaxKeys ? Failed($"the cluster has reached the limit of {MaxKeys} keys; revoke unused keys")
             : With(key),
-        AccessChange.ExpireKey(var id, var at) => !keys.TryGetValue(id, out AccessKey? expiring) ? NoKey(id)
+            AccessChange.ExpireKey(var id, var at) => !keys.TryGetValue(id, out AccessKey? expiring) ? NoKey(id)
             : expiring.IsExpired(at) ? this
             : With(expiring with { Expires = at }),
-        AccessChange.RemoveKey(var id) => keys.ContainsKey(id) ? new AccessRegistry(keys.Remove(id), rules, NextRule) : NoKey(id),
-        AccessChange.AddRule { Rule: var rule } => Rules.Any(known => known with { Id = 0 } == rule) ? this
-            : rules.Count == MaxRules ? Failed(
-                $"the cluster has reached the limit of {MaxRules} ACLs; one ACL with a prefix can replace many")
+            AccessChange.RemoveKey(var id) => keys.ContainsKey(id) ? new AccessRegistry(keys.Remove(id), rules, NextRule) : NoKey(id),
+            AccessChange.AddRule { Rule: var rule } => Rules.Any(known => known with { Id = 0 } == rule) ? this
+            : rules.Count == MaxRules
+                ? Failed($"the cluster has reached the limit of {MaxRules} ACLs; one ACL with a prefix can replace many")
             : new AccessRegistry(keys, rules.Add(NextRule, rule with { Id = NextRule }), NextRule + 1),
-        AccessChange.RemoveRule(var id) => rules.ContainsKey(id) ? new AccessRegistry(keys, rules.Remove(id), NextRule) : Failed($"ACL {id} does not exist"),
-        _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
-    };
+            AccessChange.RemoveRule(var id) => rules.ContainsKey(id)
+                ? new AccessRegistry(keys, rules.Remove(id), NextRule)
+                : Failed($"ACL {id} does not exist"),
+            _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
+        };
 
     /// <summary>Builds the registry from a snapshot. Returns null if entries are invalid, unsorted or duplicated.</summary>
     internal static AccessRegistry? Of(IReadOnlyList<AccessKey> keys, IReadOnlyList<AccessRule> rules, long nextRule)
@@ -86,7 +97,11 @@ public sealed class AccessRegistry
 
         return !isFine ? null
             : keys.Count + rules.Count == 0 && nextRule == 1 ? Empty
-            : new AccessRegistry(Empty.keys.AddRange(keys.Select(static key => KeyValuePair.Create(key.Id, key))), Empty.rules.AddRange(rules.Select(static rule => KeyValuePair.Create(rule.Id, rule))), nextRule);
+            : new AccessRegistry(
+                Empty.keys.AddRange(keys.Select(static key => KeyValuePair.Create(key.Id, key))),
+                Empty.rules.AddRange(rules.Select(static rule => KeyValuePair.Create(rule.Id, rule))),
+                nextRule
+            );
     }
 
     private AccessRegistry With(AccessKey key) => new(keys.SetItem(key.Id, key), rules, NextRule);

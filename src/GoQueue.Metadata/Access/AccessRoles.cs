@@ -39,5 +39,11 @@ public static class AccessRoles
     internal static readonly AccessRule AdminRule = Of(Admin, AccessActions.All, ResourceKind.Any);
 
     private static AccessRule Of(string role, AccessActions actions, ResourceKind kind) =>
-        new() { Subject = AccessSubject.Role(role), Actions = actions, Resource = kind, IsPrefix = true };
+        new()
+        {
+            Subject = AccessSubject.Role(role),
+            Actions = actions,
+            Resource = kind,
+            IsPrefix = true,
+        };
 }

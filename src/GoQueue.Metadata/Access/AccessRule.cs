@@ -33,7 +33,16 @@ public sealed record AccessRule
         {
             { Subject.IsValid: false } => AccessSubject.CheckName(Subject.Name) ?? "an ACL for everyone must not have a name",
             { GrantedRole: { } role } => AccessSubject.CheckName(role)
-                ?? (Subject.Kind == SubjectKind.User && !IsDenied && Actions == AccessActions.None && Resource == ResourceKind.Any && Name.Length == 0 && !IsPrefix ? null : "a role must be assigned to a user, without a resource"),
+                ?? (
+                    Subject.Kind == SubjectKind.User
+                    && !IsDenied
+                    && Actions == AccessActions.None
+                    && Resource == ResourceKind.Any
+                    && Name.Length == 0
+                    && !IsPrefix
+                        ? null
+                        : "a role must be assigned to a user, without a resource"
+                ),
             _ when Actions == AccessActions.None || (Actions & ~AccessActions.All) != 0 =>
                 "an ACL must specify the operations to allow or deny: describe, publish, consume, create, alter, delete or all",
             _ when !Enum.IsDefined(Resource) => $"unknown resource type {(int)Resource}",
@@ -64,7 +73,8 @@ public sealed record AccessRule
         return $"{Subject} {(IsDenied ? "must not" : "may")} {NameOf(Actions)} {what}";
     }
 
-    public static string NameOf(AccessActions actions) => actions == AccessActions.All ? "all" : actions.ToString().ToLowerInvariant().Replace(" ", string.Empty, StringComparison.Ordinal);
+    public static string NameOf(AccessActions actions) =>
+        actions == AccessActions.All ? "all" : actions.ToString().ToLowerInvariant().Replace(" ", string.Empty, StringComparison.Ordinal);
 
     public static string NameOf(ResourceKind kind) => kind.ToString().ToLowerInvariant();
 }

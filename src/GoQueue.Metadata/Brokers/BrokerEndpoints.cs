@@ -25,8 +25,10 @@ public sealed record Endpoint(string Host, int Port)
     public Error? Validate() =>
         Host is { Length: >= 1 and <= MaxHostLength } && Ascii.IsValid(Host) && Port is >= 0 and <= 65535
             ? null
-            : new Error(ErrorCode.InvalidArgument,
-                $"an endpoint must have a host of 1 to {MaxHostLength} ASCII characters and a port up to 65535, not '{this}'");
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"an endpoint must have a host of 1 to {MaxHostLength} ASCII characters and a port up to 65535, not '{this}'"
+            );
 
     /// <summary>Formats the endpoint as <c>host:port</c>.</summary>
     public override string ToString() => HostPort.Text(Host, Port);

@@ -10,7 +10,12 @@ namespace GoQueue.Metadata.Commands;
 /// </summary>
 /// <param name="Narrowed">The split partitions with their remaining ranges, sorted by index.</param>
 /// <param name="Added">The new partitions, numbered consecutively after the existing ones.</param>
-public sealed record AddPartitionsCommand(TopicId Topic, long ExpectedVersion, IReadOnlyList<NarrowedRange> Narrowed, IReadOnlyList<PartitionImage> Added) : MetadataCommand
+public sealed record AddPartitionsCommand(
+    TopicId Topic,
+    long ExpectedVersion,
+    IReadOnlyList<NarrowedRange> Narrowed,
+    IReadOnlyList<PartitionImage> Added
+) : MetadataCommand
 {
     /// <summary>The time on the proposer's clock. None in version 1, which did not record partition origins.</summary>
     public UnixMillis AddedAt { get; init; } = UnixMillis.None;

@@ -9,5 +9,7 @@ public sealed record AllocateProducerIdsCommand(int Count) : MetadataCommand
     public const int MaxCount = 1_000_000;
 
     public override Error? Validate() =>
-        Count is >= 1 and <= MaxCount ? null : new Error(ErrorCode.InvalidArgument, $"a block of producer ids has 1 to {MaxCount}, not {Count}");
+        Count is >= 1 and <= MaxCount
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"a block of producer ids has 1 to {MaxCount}, not {Count}");
 }

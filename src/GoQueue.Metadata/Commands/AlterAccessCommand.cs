@@ -31,9 +31,7 @@ public sealed record AlterAccessCommand(IReadOnlyList<AccessChange> Changes, boo
 /// <summary>One change to API keys or ACLs; a closed hierarchy.</summary>
 public abstract record AccessChange
 {
-    private AccessChange()
-    {
-    }
+    private AccessChange() { }
 
     internal abstract Error? Validate();
 
@@ -46,7 +44,9 @@ public abstract record AccessChange
     /// <summary>Sets a key's expiry time, unless the key already expires earlier. Precondition: the key exists.</summary>
     public sealed record ExpireKey(string Id, UnixMillis At) : AccessChange
     {
-        internal override Error? Validate() => AccessKey.ValidateId(Id) ?? (At.Value >= 0 ? null : new Error(ErrorCode.InvalidArgument, "the expiry time of the key is invalid"));
+        internal override Error? Validate() =>
+            AccessKey.ValidateId(Id)
+            ?? (At.Value >= 0 ? null : new Error(ErrorCode.InvalidArgument, "the expiry time of the key is invalid"));
     }
 
     /// <summary>Removes a key. Precondition: the key exists.</summary>
@@ -58,12 +58,14 @@ public abstract record AccessChange
     /// <summary>Adds an ACL, whose id the state machine assigns. Adding an identical ACL is a no-op.</summary>
     public sealed record AddRule(AccessRule Rule) : AccessChange
     {
-        internal override Error? Validate() => Rule.Id == 0 ? Rule.Validate() : new Error(ErrorCode.InvalidArgument, "a new ACL must not have an id");
+        internal override Error? Validate() =>
+            Rule.Id == 0 ? Rule.Validate() : new Error(ErrorCode.InvalidArgument, "a new ACL must not have an id");
     }
 
     /// <summary>Removes an ACL. Precondition: the ACL exists.</summary>
     public sealed record RemoveRule(long Id) : AccessChange
     {
-        internal override Error? Validate() => Id > 0 ? null : new Error(ErrorCode.InvalidArgument, $"ACL id {Id} is invalid; ids start at 1");
+        internal override Error? Validate() =>
+            Id > 0 ? null : new Error(ErrorCode.InvalidArgument, $"ACL id {Id} is invalid; ids start at 1");
     }
 }

@@ -6,9 +6,10 @@ namespace GoQueue.Metadata.Commands;
 /// <param name="At">The time on the proposer's clock.</param>
 public sealed record AlterGroupCommand(GroupId Id, GroupChange Change, UnixMillis At) : MetadataCommand
 {
-    public override Error? Validate() => Id.Value != Guid.Empty && Enum.IsDefined(Change) && !At.IsNone
-        ? null
-        : new Error(ErrorCode.InvalidArgument, $"change {Change} of group {Id} at {At}");
+    public override Error? Validate() =>
+        Id.Value != Guid.Empty && Enum.IsDefined(Change) && !At.IsNone
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"change {Change} of group {Id} at {At}");
 }
 
 /// <summary>A change to a group's state. The numbers are part of the stored format.</summary>

@@ -13,11 +13,13 @@ public sealed record AlterInSyncCommand(
     NodeId Leader,
     LeaderEpoch LeaderEpoch,
     PartitionEpoch Expected,
-    IReadOnlyList<InSyncMember> Members) : MetadataCommand
+    IReadOnlyList<InSyncMember> Members
+) : MetadataCommand
 {
     public override Error? Validate()
     {
-        bool fits = Partition.Topic.Value != Guid.Empty
+        bool fits =
+            Partition.Topic.Value != Guid.Empty
             && Partition.Partition.Value is >= 0 and < Topics.PartitionLayout.MaxPartitions
             && LeaderEpoch >= LeaderEpoch.Zero
             && Expected >= PartitionEpoch.Zero
@@ -27,7 +29,10 @@ public sealed record AlterInSyncCommand(
             && Members.All(member => !member.Epoch.IsNone);
         if (!fits)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the proposed ISR of partition {Partition} is inconsistent: leader {Leader}, members {string.Join(' ', Members)}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the proposed ISR of partition {Partition} is inconsistent: leader {Leader}, members {string.Join(' ', Members)}"
+            );
         }
 
         foreach (InSyncMember member in Members)

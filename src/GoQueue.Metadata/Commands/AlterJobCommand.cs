@@ -17,6 +17,10 @@ public sealed record AlterJobCommand(long Id, long ExpectedVersion, bool IsActiv
         Evicts < 0 || (Evicts > 0 && Id != 0) ? new Error(ErrorCode.InvalidArgument, "only a new job evicts another job")
         : Id < 0 || ExpectedVersion < Id || (Id == 0 && ExpectedVersion != 0)
             ? new Error(ErrorCode.InvalidArgument, "a job command must create a job or specify its expected version")
-        : Document.Length is 0 or > JobImage.MaxDocument ? new Error(ErrorCode.InvalidArgument, $"a job document must have 1 to {JobImage.MaxDocument} characters, not {Document.Length}")
+        : Document.Length is 0 or > JobImage.MaxDocument
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                $"a job document must have 1 to {JobImage.MaxDocument} characters, not {Document.Length}"
+            )
         : null;
 }

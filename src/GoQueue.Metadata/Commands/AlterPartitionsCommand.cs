@@ -29,7 +29,10 @@ public sealed record AlterPartitionsCommand(IReadOnlyList<PartitionChange> Chang
 
             if (i > 0 && Changes[i - 1].Partition.CompareTo(Changes[i].Partition) >= 0)
             {
-                return new Error(ErrorCode.InvalidArgument, $"partition {Changes[i].Partition} is out of order after {Changes[i - 1].Partition}");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"partition {Changes[i].Partition} is out of order after {Changes[i - 1].Partition}"
+                );
             }
         }
 

@@ -35,8 +35,10 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
 
             if (Changes[i].Value is { } value && !IsValue(value))
             {
-                return new Error(ErrorCode.InvalidArgument,
-                    $"the value of setting {Changes[i].Key} must have 1 to {MaxValueLength} printable ASCII characters");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"the value of setting {Changes[i].Key} must have 1 to {MaxValueLength} printable ASCII characters"
+                );
             }
 
             if (i > 0 && string.CompareOrdinal(Changes[i - 1].Key, Changes[i].Key) >= 0)
@@ -53,7 +55,8 @@ public sealed record AlterSettingsCommand(NodeId? Node, IReadOnlyList<SettingCha
             ? null
             : new Error(ErrorCode.InvalidArgument, $"a setting key must have 1 to {MaxKeyLength} characters from a-z 0-9 . -");
 
-    internal static bool IsValue(string value) => value.Length is > 0 and <= MaxValueLength && value.All(static c => c is >= ' ' and <= '~');
+    internal static bool IsValue(string value) =>
+        value.Length is > 0 and <= MaxValueLength && value.All(static c => c is >= ' ' and <= '~');
 }
 
 /// <param name="Value">The new value, or null to remove the setting.</param>

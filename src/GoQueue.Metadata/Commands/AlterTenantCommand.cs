@@ -12,9 +12,7 @@ public sealed record AlterTenantCommand(TenantChange Change) : MetadataCommand
 /// <summary>A change to tenants or quotas; a closed hierarchy.</summary>
 public abstract record TenantChange
 {
-    private TenantChange()
-    {
-    }
+    private TenantChange() { }
 
     internal abstract Error? Validate();
 
@@ -25,14 +23,24 @@ public abstract record TenantChange
     public sealed record Create(string Name, UnixMillis At) : TenantChange
     {
         internal override Error? Validate() =>
-            TenantName.Validate(Name) ?? (Name != TenantName.Default && !At.IsNone ? null : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} always exists"));
+            TenantName.Validate(Name)
+            ?? (
+                Name != TenantName.Default && !At.IsNone
+                    ? null
+                    : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} always exists")
+            );
     }
 
     /// <summary>Deletes a tenant. Preconditions: it exists and owns no resources.</summary>
     public sealed record Delete(string Name) : TenantChange
     {
         internal override Error? Validate() =>
-            TenantName.Validate(Name) ?? (Name != TenantName.Default ? null : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} cannot be deleted"));
+            TenantName.Validate(Name)
+            ?? (
+                Name != TenantName.Default
+                    ? null
+                    : new Error(ErrorCode.InvalidArgument, $"the tenant {TenantName.Default} cannot be deleted")
+            );
     }
 
     /// <summary>Sets a quota. Precondition: if the subject is a tenant, it exists. Users and clients need not exist.</summary>

@@ -15,7 +15,8 @@ public sealed record AlterTransactionsCommand(IReadOnlyList<TransactionChange> C
     /// </summary>
     public const int MaxChanges = 1000;
 
-    internal static bool HaveCreators(IReadOnlyList<TransactionChange> changes) => changes.Any(static change => change is TransactionChange.Begin begin && begin.Creator != Creator.None);
+    internal static bool HaveCreators(IReadOnlyList<TransactionChange> changes) =>
+        changes.Any(static change => change is TransactionChange.Begin begin && begin.Creator != Creator.None);
 
     public override Error? Validate()
     {
@@ -29,6 +30,9 @@ public sealed record AlterTransactionsCommand(IReadOnlyList<TransactionChange> C
 
         return isFine && partitions <= TransactionImage.MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidArgument, $"{Changes.Count} transaction changes with {partitions} partitions at {At} are inconsistent");
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"{Changes.Count} transaction changes with {partitions} partitions at {At} are inconsistent"
+            );
     }
 }

@@ -30,17 +30,25 @@ public static class CommandLevel
             return FormatLevel.Two;
         }
 
-        bool isOld = command.BasedOn is null && command switch
-        {
-            FormClusterCommand form => form.Level == FormatLevel.First,
-            CreateTopicCommand create => create.Creator == Creator.None && IsOld(create.Settings),
-            AlterTopicCommand alter => IsOld(alter.Settings),
-            DeleteTopicCommand delete => delete.KeptUntil.IsNone,
-            AddPartitionsCommand add => add.AddedAt.IsNone,
-            RegisterBrokerCommand register => register.Endpoints.Kafka is null,
-            AllocateProducerIdsCommand or AlterBrokerCommand or UnregisterBrokerCommand or AlterPartitionsCommand or AlterInSyncCommand or ReportLossCommand or SetReassignmentRateCommand => true,
-            _ => false,
-        };
+        bool isOld =
+            command.BasedOn is null
+            && command switch
+            {
+                FormClusterCommand form => form.Level == FormatLevel.First,
+                CreateTopicCommand create => create.Creator == Creator.None && IsOld(create.Settings),
+                AlterTopicCommand alter => IsOld(alter.Settings),
+                DeleteTopicCommand delete => delete.KeptUntil.IsNone,
+                AddPartitionsCommand add => add.AddedAt.IsNone,
+                RegisterBrokerCommand register => register.Endpoints.Kafka is null,
+                AllocateProducerIdsCommand
+                or AlterBrokerCommand
+                or UnregisterBrokerCommand
+                or AlterPartitionsCommand
+                or AlterInSyncCommand
+                or ReportLossCommand
+                or SetReassignmentRateCommand => true,
+                _ => false,
+            };
         return isOld ? FormatLevel.First : FormatLevel.One;
     }
 
@@ -69,26 +77,34 @@ public static class CommandLevel
     /// <summary>Returns the error for an operation that requires nodes to be upgraded first.</summary>
     public static Error UpgradeRequired(MetadataImage image, Func<NodeId, byte?> levelOf)
     {
-        string[] old = [.. image.Brokers.Where(broker => levelOf(broker.Node) is not { } level || level <= image.Level).Select(static broker => broker.Node.Value)];
+        string[] old =
+        [
+            .. image
+                .Brokers.Where(broker => levelOf(broker.Node) is not { } level || level <= image.Level)
+                .Select(static broker => broker.Node.Value),
+        ];
         return new Error(
             ErrorCode.InvalidArgument,
             "older nodes in the cluster do not support this operation: it is available once every node runs this release of "
-                + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}");
+                + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}"
+        );
     }
 
     /// <summary>Returns true if all settings introduced in level 1 have their defaults.</summary>
-    private static bool IsOld(TopicSettings settings) => settings == TopicSettings.Default with
-    {
-        RetentionMillis = settings.RetentionMillis,
-        RetentionBytes = settings.RetentionBytes,
-        SegmentBytes = settings.SegmentBytes,
-        SegmentMillis = settings.SegmentMillis,
-        CleanupPolicy = settings.CleanupPolicy,
-        MaxMessageBytes = settings.MaxMessageBytes,
-        FlushMode = settings.FlushMode,
-        FlushIntervalMillis = settings.FlushIntervalMillis,
-        ReplicationFactor = settings.ReplicationFactor,
-        MinInSyncReplicas = settings.MinInSyncReplicas,
-        UncleanLeaderElection = settings.UncleanLeaderElection,
-    };
+    private static bool IsOld(TopicSettings settings) =>
+        settings
+        == TopicSettings.Default with
+        {
+            RetentionMillis = settings.RetentionMillis,
+            RetentionBytes = settings.RetentionBytes,
+            SegmentBytes = settings.SegmentBytes,
+            SegmentMillis = settings.SegmentMillis,
+            CleanupPolicy = settings.CleanupPolicy,
+            MaxMessageBytes = settings.MaxMessageBytes,
+            FlushMode = settings.FlushMode,
+            FlushIntervalMillis = settings.FlushIntervalMillis,
+            ReplicationFactor = settings.ReplicationFactor,
+            MinInSyncReplicas = settings.MinInSyncReplicas,
+            UncleanLeaderElection = settings.UncleanLeaderElection,
+        };
 }

@@ -13,12 +13,20 @@ namespace GoQueue.Metadata.Commands;
 /// 1 to 10000 partitions, numbered consecutively from 0. Their ranges cover the hash space without overlap.
 /// </param>
 /// <param name="Created">The time on the proposer's clock.</param>
-public sealed record CreateTopicCommand(TopicId Id, string Name, TopicSettings Settings, IReadOnlyList<PartitionImage> Partitions, UnixMillis Created)
-    : MetadataCommand
+public sealed record CreateTopicCommand(
+    TopicId Id,
+    string Name,
+    TopicSettings Settings,
+    IReadOnlyList<PartitionImage> Partitions,
+    UnixMillis Created
+) : MetadataCommand
 {
     public Creator Creator { get; init; } = Creator.None;
 
     public override Error? Validate() =>
-        TopicIds.Validate(Id) ?? TopicName.ValidateQualified(Name) ?? Settings.Validate() ?? PartitionLayout.Validate(Partitions)
+        TopicIds.Validate(Id)
+        ?? TopicName.ValidateQualified(Name)
+        ?? Settings.Validate()
+        ?? PartitionLayout.Validate(Partitions)
         ?? (Creator.IsValid ? null : new Error(ErrorCode.InvalidArgument, "the name of the topic's creator is not a valid quota subject"));
 }

@@ -7,6 +7,8 @@ namespace GoQueue.Metadata.Commands;
 /// <param name="IsPermanent">Permanently deletes versions that are already soft-deleted.</param>
 public sealed record DeleteSchemasCommand(string Subject, int Version, bool IsPermanent) : MetadataCommand
 {
-    public override Error? Validate() => SubjectName.Validate(Subject) is { } error ? error
-        : Version >= 0 ? null : new Error(ErrorCode.InvalidArgument, $"schema version {Version} is invalid");
+    public override Error? Validate() =>
+        SubjectName.Validate(Subject) is { } error ? error
+        : Version >= 0 ? null
+        : new Error(ErrorCode.InvalidArgument, $"schema version {Version} is invalid");
 }

@@ -15,6 +15,11 @@ public sealed record DeleteTopicCommand(TopicId Id) : MetadataCommand
     /// <summary>The time until which the topic can be restored; None for a permanent deletion.</summary>
     public UnixMillis KeptUntil { get; init; } = UnixMillis.None;
 
-    public override Error? Validate() => TopicIds.Validate(Id)
-        ?? (At.IsNone == KeptUntil.IsNone && (At.IsNone || KeptUntil > At) ? null : new Error(ErrorCode.InvalidArgument, $"a topic deleted at {At} is kept until {KeptUntil}"));
+    public override Error? Validate() =>
+        TopicIds.Validate(Id)
+        ?? (
+            At.IsNone == KeptUntil.IsNone && (At.IsNone || KeptUntil > At)
+                ? null
+                : new Error(ErrorCode.InvalidArgument, $"a topic deleted at {At} is kept until {KeptUntil}")
+        );
 }

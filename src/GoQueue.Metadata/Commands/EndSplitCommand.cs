@@ -13,6 +13,10 @@ public sealed record EndSplitCommand(TopicPartition Parent, LeaderEpoch LeaderEp
 {
     public override Error? Validate() =>
         TopicIds.Validate(Parent.Topic) is { } wrongTopic ? wrongTopic
-        : Parent.Partition.Value is >= 0 and < PartitionLayout.MaxPartitions && LeaderEpoch >= LeaderEpoch.Zero && End >= Offset.Zero && Partitions is > 0 and <= PartitionLayout.MaxPartitions ? null
+        : Parent.Partition.Value is >= 0 and < PartitionLayout.MaxPartitions
+        && LeaderEpoch >= LeaderEpoch.Zero
+        && End >= Offset.Zero
+        && Partitions is > 0 and <= PartitionLayout.MaxPartitions
+            ? null
         : new Error(ErrorCode.InvalidArgument, $"the end of a split is inconsistent: {this}");
 }

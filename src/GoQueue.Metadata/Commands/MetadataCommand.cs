@@ -8,9 +8,7 @@ namespace GoQueue.Metadata.Commands;
 /// </summary>
 public abstract record MetadataCommand
 {
-    private protected MetadataCommand()
-    {
-    }
+    private protected MetadataCommand() { }
 
     /// <summary>
     /// The image version that the command is based on. At any other version, the command fails with

@@ -43,9 +43,17 @@ public static partial class MetadataCommandCodec
         long seen = from.ReadInt64();
         if (from.IsBroken || seen < 0)
         {
-            return new Error(ErrorCode.CorruptLog, $"a metadata command of {bytes.Length} bytes is truncated or has the invalid base version {seen}");
+            return new Error(
+                ErrorCode.CorruptLog,
+                $"a metadata command of {bytes.Length} bytes is truncated or has the invalid base version {seen}"
+            );
         }
 
-        return DecodeFields(bytes[BasedOnSize..]).TryGet(out MetadataCommand? command, out Error error) ? command with { BasedOn = seen } : error;
+        return DecodeFields(bytes[BasedOnSize..]).TryGet(out MetadataCommand? command, out Error error)
+            ? command with
+            {
+                BasedOn = seen,
+            }
+            : error;
     }
 }

@@ -39,11 +39,18 @@ public static partial class MetadataCommandCodec
     /// <summary>
     /// Returns the newest format version of a command type. Older versions must stay readable, because existing logs may contain them.
     /// </summary>
-    private static short NewestVersion(CommandType type) => type switch
-    {
-        CommandType.CreateTopic => 5,
-        CommandType.AlterTopic => 4,
-        CommandType.FormCluster or CommandType.AddPartitions or CommandType.EndSplit or CommandType.RegisterBroker or CommandType.DeleteTopic or CommandType.AlterTransactions or CommandType.AlterTenant => 2,
-        _ => 1,
-    };
+    private static short NewestVersion(CommandType type) =>
+        type switch
+        {
+            CommandType.CreateTopic => 5,
+            CommandType.AlterTopic => 4,
+            CommandType.FormCluster
+            or CommandType.AddPartitions
+            or CommandType.EndSplit
+            or CommandType.RegisterBroker
+            or CommandType.DeleteTopic
+            or CommandType.AlterTransactions
+            or CommandType.AlterTenant => 2,
+            _ => 1,
+        };
 }

@@ -39,7 +39,13 @@ public static partial class MetadataCommandCodec
                 break;
             case CreateTopicCommand create:
                 bool hasCreator = create.Creator != Creator.None;
-                WriteHead(to, CommandType.CreateTopic, level == FormatLevel.First ? (short)2 : hasCreator ? (short)5 : (short)4);
+                WriteHead(
+                    to,
+                    CommandType.CreateTopic,
+                    level == FormatLevel.First ? (short)2
+                        : hasCreator ? (short)5
+                        : (short)4
+                );
                 to.WriteTopicId(create.Id);
                 to.WriteName(create.Name);
                 to.WriteInt64(create.Created.Value);
@@ -184,7 +190,14 @@ public static partial class MetadataCommandCodec
                 to.WriteBoolean(set.IsForced);
                 break;
             case AlterTenantCommand alter:
-                WriteHead(to, CommandType.AlterTenant, alter.Change is TenantChange.SetQuota { Quota: var quota, Subject: var subject } && quota.HasNonTenantUsageLimits(subject) ? (short)2 : (short)1);
+                WriteHead(
+                    to,
+                    CommandType.AlterTenant,
+                    alter.Change is TenantChange.SetQuota { Quota: var quota, Subject: var subject }
+                    && quota.HasNonTenantUsageLimits(subject)
+                        ? (short)2
+                        : (short)1
+                );
                 to.WriteTenantChange(alter.Change);
                 break;
             case AlterJobCommand alter:
@@ -222,12 +235,17 @@ public static partial class MetadataCommandCodec
         }
 
         MetadataCommand command = ReadFields((CommandType)type, version, ref from);
-        if (command is FormClusterCommand { Level: > FormatLevel.Newest } or RaiseLevelCommand { Level: > FormatLevel.Newest } && from.IsAtEnd)
+        if (
+            command is FormClusterCommand { Level: > FormatLevel.Newest } or RaiseLevelCommand { Level: > FormatLevel.Newest }
+            && from.IsAtEnd
+        )
         {
             return Newer($"the cluster's format level is above {FormatLevel.Newest}, the highest that this program supports");
         }
 
-        return from.IsAtEnd ? command : new Error(ErrorCode.CorruptLog, $"the fields of metadata command {(CommandType)type} do not fit its {bytes.Length} bytes");
+        return from.IsAtEnd
+            ? command
+            : new Error(ErrorCode.CorruptLog, $"the fields of metadata command {(CommandType)type} do not fit its {bytes.Length} bytes");
     }
 
     private static MetadataCommand ReadFields(CommandType type, short version, ref FieldReader from)
@@ -235,7 +253,10 @@ public static partial class MetadataCommandCodec
         switch (type)
         {
             case CommandType.FormCluster:
-                FormClusterCommand form = new(from.ReadName(ClusterName.MaxLength)) { Level = version == 1 ? FormatLevel.First : from.ReadByte() };
+                FormClusterCommand form = new(from.ReadName(ClusterName.MaxLength))
+                {
+                    Level = version == 1 ? FormatLevel.First : from.ReadByte(),
+                };
                 if (version == 2 && form.Level == FormatLevel.First)
                 {
                     from.Break(); // Not canonical: this value is encoded as version 1.
@@ -249,7 +270,13 @@ public static partial class MetadataCommandCodec
                 string name = from.ReadName(TopicName.MaxLength);
                 UnixMillis when = new(from.ReadInt64());
                 TopicSettings settings = from.ReadSettings(version);
-                CreateTopicCommand create = new(created, name, settings, version == 1 ? from.ReadPartitionsV1([]) : from.ReadPartitions([]), when);
+                CreateTopicCommand create = new(
+                    created,
+                    name,
+                    settings,
+                    version == 1 ? from.ReadPartitionsV1([]) : from.ReadPartitions([]),
+                    when
+                );
                 return version < 5 ? create : create with { Creator = from.ReadCreator(mayBeNone: false) };
             case CommandType.AlterTopic:
                 TopicId altered = from.ReadTopicId();
@@ -277,7 +304,10 @@ public static partial class MetadataCommandCodec
                     from.Break(); // Not canonical: this value is encoded as version 1.
                 }
 
-                return register with { Endpoints = endpoints };
+                return register with
+                {
+                    Endpoints = endpoints,
+                };
             case CommandType.AlterBroker:
                 return new AlterBrokerCommand(from.ReadNode(), new BrokerEpoch(from.ReadInt64()), (BrokerChange)from.ReadByte());
             case CommandType.UnregisterBroker:
@@ -290,7 +320,12 @@ public static partial class MetadataCommandCodec
                 return ReadAddPartitions(ref from, version);
             case CommandType.EndSplit:
                 TopicPartition parent = new(from.ReadTopicId(), new PartitionIndex(from.ReadInt32()));
-                return new EndSplitCommand(parent, new LeaderEpoch(from.ReadInt32()), new Offset(from.ReadInt64()), version == 1 ? PartitionLayout.MaxPartitions : from.ReadInt32());
+                return new EndSplitCommand(
+                    parent,
+                    new LeaderEpoch(from.ReadInt32()),
+                    new Offset(from.ReadInt64()),
+                    version == 1 ? PartitionLayout.MaxPartitions : from.ReadInt32()
+                );
             case CommandType.ReportLoss:
                 TopicPartition lost = new(from.ReadTopicId(), new PartitionIndex(from.ReadInt32()));
                 LeaderEpoch epoch = new(from.ReadInt32());
@@ -301,7 +336,17 @@ public static partial class MetadataCommandCodec
                 GroupId group = from.ReadGroupId();
                 string groupName = from.ReadName(GroupName.MaxLength);
                 (GroupType groupType, GroupOrder groupOrder) = from.ReadGroupKind();
-                return new CreateGroupCommand(group, groupName, groupType, (Assignor)from.ReadByte(), (GroupStart)from.ReadByte(), new UnixMillis(from.ReadInt64())) { Order = groupOrder };
+                return new CreateGroupCommand(
+                    group,
+                    groupName,
+                    groupType,
+                    (Assignor)from.ReadByte(),
+                    (GroupStart)from.ReadByte(),
+                    new UnixMillis(from.ReadInt64())
+                )
+                {
+                    Order = groupOrder,
+                };
             case CommandType.AlterGroup:
                 return new AlterGroupCommand(from.ReadGroupId(), (GroupChange)from.ReadByte(), new UnixMillis(from.ReadInt64()));
             case CommandType.RebalanceGroup:
@@ -319,7 +364,12 @@ public static partial class MetadataCommandCodec
             case CommandType.DeleteSchemas:
                 return new DeleteSchemasCommand(from.ReadText(SubjectName.MaxLength), from.ReadInt32(), from.ReadBoolean());
             case CommandType.SetSchemaSetting:
-                return new SetSchemaSettingCommand(from.ReadText(SubjectName.MaxLength), (SchemaSetting)from.ReadByte(), from.ReadByte(), from.ReadBoolean());
+                return new SetSchemaSettingCommand(
+                    from.ReadText(SubjectName.MaxLength),
+                    (SchemaSetting)from.ReadByte(),
+                    from.ReadByte(),
+                    from.ReadBoolean()
+                );
             case CommandType.AlterTenant:
                 return new AlterTenantCommand(from.ReadTenantChange(version));
             case CommandType.AlterJob:
@@ -375,9 +425,15 @@ public static partial class MetadataCommandCodec
         }
 
         IReadOnlyList<PartitionImage> added = from.ReadPartitions([], firstIndex);
-        return new AddPartitionsCommand(topic, expectedVersion, narrowed, added) { AddedAt = version < 2 ? UnixMillis.None : new UnixMillis(from.ReadInt64()) };
+        return new AddPartitionsCommand(topic, expectedVersion, narrowed, added)
+        {
+            AddedAt = version < 2 ? UnixMillis.None : new UnixMillis(from.ReadInt64()),
+        };
     }
 
     private static Error Newer(string what) =>
-        new(ErrorCode.UnsupportedBatchVersion, what + "; the data was written by a newer goqueue-server: start that version or a later one");
+        new(
+            ErrorCode.UnsupportedBatchVersion,
+            what + "; the data was written by a newer goqueue-server: start that version or a later one"
+        );
 }

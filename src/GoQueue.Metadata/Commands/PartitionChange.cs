@@ -33,7 +33,8 @@ public sealed record PartitionChange
 
     internal Error? Validate()
     {
-        bool fits = Partition.Topic.Value != Guid.Empty
+        bool fits =
+            Partition.Topic.Value != Guid.Empty
             && Partition.Partition.Value is >= 0 and < Topics.PartitionLayout.MaxPartitions
             && Expected >= PartitionEpoch.Zero
             && InSync.Count <= Topics.PartitionImage.MaxReplicas
@@ -41,7 +42,8 @@ public sealed record PartitionChange
             && (Leader is { } leader ? InSync.Contains(leader) : Election == ElectionKind.Clean)
             && (Election == ElectionKind.Clean || InSync.Count == 1)
             && Enum.IsDefined(Election)
-            && AtRisk is null or { First.Value: >= 0 } && (AtRisk is not { } range || range.End >= range.First)
+            && AtRisk is null or { First.Value: >= 0 }
+            && (AtRisk is not { } range || range.End >= range.First)
             && (Assignment?.Fits() ?? true);
         return fits ? null : new Error(ErrorCode.InvalidArgument, $"the change of partition {Partition} is inconsistent: {this}");
     }

@@ -8,5 +8,6 @@ namespace GoQueue.Metadata.Commands;
 /// </summary>
 public sealed record RaiseLevelCommand(byte Level) : MetadataCommand
 {
-    public override Error? Validate() => Level > 0 ? null : new Error(ErrorCode.InvalidArgument, "the new format level must be greater than 0");
+    public override Error? Validate() =>
+        Level > 0 ? null : new Error(ErrorCode.InvalidArgument, "the new format level must be greater than 0");
 }

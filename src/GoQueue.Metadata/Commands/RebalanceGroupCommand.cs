@@ -26,7 +26,8 @@ public sealed record RebalanceGroupCommand(
     string Reason,
     IReadOnlyList<int> Left,
     IReadOnlyList<MemberImage> Joined,
-    IReadOnlyList<TopicAssignment> Topics) : MetadataCommand
+    IReadOnlyList<TopicAssignment> Topics
+) : MetadataCommand
 {
     /// <summary>
     /// The maximum length of each list. At about 30 bytes per member and 8 per partition, a command stays far below the log's size limits.
@@ -37,7 +38,8 @@ public sealed record RebalanceGroupCommand(
 
     public override Error? Validate()
     {
-        bool fits = Id.Value != Guid.Empty
+        bool fits =
+            Id.Value != Guid.Empty
             && ExpectedVersion > 0
             && !At.IsNone
             && Reason.Length <= MaxReasonLength
@@ -50,10 +52,17 @@ public sealed record RebalanceGroupCommand(
             && AreRising(Joined.Select(member => member.Id.Number).Prepend(0));
         if (!fits)
         {
-            return new Error(ErrorCode.InvalidArgument, $"the rebalance of group {Id} is inconsistent: {Left.Count} left, {Joined.Count} joined, {Topics.Count} topics, '{Reason}'");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the rebalance of group {Id} is inconsistent: {Left.Count} left, {Joined.Count} joined, {Topics.Count} topics, '{Reason}'"
+            );
         }
 
-        return Joined.Select(member => member.Id.Group == Id ? member.Validate() : new Error(ErrorCode.InvalidArgument, $"{member.Id} belongs to another group")).FirstOrDefault(wrong => wrong is not null)
+        return Joined
+            .Select(member =>
+                member.Id.Group == Id ? member.Validate() : new Error(ErrorCode.InvalidArgument, $"{member.Id} belongs to another group")
+            )
+            .FirstOrDefault(wrong => wrong is not null)
             ?? ValidateTopics();
     }
 
@@ -114,7 +123,12 @@ public sealed record TopicAssignment(TopicId Id, string Name, int PartitionCount
             previous = change.Partition;
         }
 
-        return fits ? null : new Error(ErrorCode.InvalidArgument, $"the assignment of topic {Name} is inconsistent: {PartitionCount} partitions, {Changes.Count} changes");
+        return fits
+            ? null
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"the assignment of topic {Name} is inconsistent: {PartitionCount} partitions, {Changes.Count} changes"
+            );
     }
 }
 

@@ -10,7 +10,8 @@ namespace GoQueue.Metadata.Commands;
 /// incarnation of the node is fenced.
 /// </summary>
 /// <param name="Previous">The epoch from the clean-shutdown marker; None if there is no marker.</param>
-public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, BrokerEndpoints Endpoints, string? Rack, BrokerEpoch Previous) : MetadataCommand
+public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, BrokerEndpoints Endpoints, string? Rack, BrokerEpoch Previous)
+    : MetadataCommand
 {
     public const int MaxRackLength = 64;
 
@@ -27,7 +28,10 @@ public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, Broker
         }
 
         return Incarnation == Guid.Empty || Previous.Value < 0
-            ? new Error(ErrorCode.InvalidArgument, $"broker {Node} registers with incarnation {Incarnation} and the epoch {Previous} before")
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                $"broker {Node} registers with incarnation {Incarnation} and the epoch {Previous} before"
+            )
             : Endpoints.Validate();
     }
 }

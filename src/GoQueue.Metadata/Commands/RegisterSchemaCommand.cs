@@ -10,7 +10,13 @@ namespace GoQueue.Metadata.Commands;
 /// <param name="ExpectedRevision">The subject's revision; 0 if the subject did not exist.</param>
 /// <param name="Fingerprint">See <see cref="SchemaImage.Fingerprint"/>.</param>
 public sealed record RegisterSchemaCommand(
-    string Subject, long ExpectedRevision, Guid Fingerprint, SchemaType Type, string Text, IReadOnlyList<SchemaReference> References) : MetadataCommand
+    string Subject,
+    long ExpectedRevision,
+    Guid Fingerprint,
+    SchemaType Type,
+    string Text,
+    IReadOnlyList<SchemaReference> References
+) : MetadataCommand
 {
     /// <summary>The schema id to preserve in import mode; 0 assigns the next id.</summary>
     public int Id { get; init; }
@@ -26,7 +32,12 @@ public sealed record RegisterSchemaCommand(
 
     public override Error? Validate() =>
         SubjectName.Validate(Subject) is { } error ? error
-        : SchemaImage.CheckFields(Fingerprint, Type, Text, References) is { } reason ? new Error(Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema, "the schema cannot be stored: " + reason)
-        : ExpectedRevision < 0 || Id < 0 || SubjectVersion < 0 ? new Error(ErrorCode.InvalidArgument, $"a schema cannot have the id {Id} or the version {SubjectVersion}")
+        : SchemaImage.CheckFields(Fingerprint, Type, Text, References) is { } reason
+            ? new Error(
+                Text.Length > SchemaImage.MaxTextLength ? ErrorCode.SchemaTooLarge : ErrorCode.InvalidSchema,
+                "the schema cannot be stored: " + reason
+            )
+        : ExpectedRevision < 0 || Id < 0 || SubjectVersion < 0
+            ? new Error(ErrorCode.InvalidArgument, $"a schema cannot have the id {Id} or the version {SubjectVersion}")
         : null;
 }

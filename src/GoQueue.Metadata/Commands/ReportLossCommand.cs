@@ -13,7 +13,8 @@ public sealed record ReportLossCommand(TopicPartition Partition, LeaderEpoch Lea
 {
     public override Error? Validate()
     {
-        bool fits = Partition.Topic.Value != Guid.Empty
+        bool fits =
+            Partition.Topic.Value != Guid.Empty
             && Partition.Partition.Value is >= 0 and < Topics.PartitionLayout.MaxPartitions
             && LeaderEpoch >= LeaderEpoch.Zero
             && Range.First.Value >= 0

@@ -9,5 +9,7 @@ namespace GoQueue.Metadata.Commands;
 public sealed record RestoreTopicCommand(TopicId Id, string Name, UnixMillis At) : MetadataCommand
 {
     public override Error? Validate() =>
-        TopicIds.Validate(Id) ?? TopicName.ValidateQualified(Name) ?? (At.IsNone ? new Error(ErrorCode.InvalidArgument, "the restore time is missing") : null);
+        TopicIds.Validate(Id)
+        ?? TopicName.ValidateQualified(Name)
+        ?? (At.IsNone ? new Error(ErrorCode.InvalidArgument, "the restore time is missing") : null);
 }

@@ -11,8 +11,11 @@ public sealed record SetReassignmentRateCommand(long BytesPerSecond) : MetadataC
     /// <summary>The minimum rate. A lower one would not keep up even with an idle cluster's state records.</summary>
     public const long MinBytesPerSecond = 64 << 10;
 
-    public override Error? Validate() => BytesPerSecond is 0 or >= MinBytesPerSecond
-        ? null
-        : new Error(ErrorCode.InvalidArgument,
-            $"a reassignment rate of {BytesPerSecond} bytes/s: use 0 for no limit or at least {MinBytesPerSecond}");
+    public override Error? Validate() =>
+        BytesPerSecond is 0 or >= MinBytesPerSecond
+            ? null
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"a reassignment rate of {BytesPerSecond} bytes/s: use 0 for no limit or at least {MinBytesPerSecond}"
+            );
 }

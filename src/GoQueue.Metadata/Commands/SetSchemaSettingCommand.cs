@@ -10,14 +10,18 @@ public sealed record SetSchemaSettingCommand(string Subject, SchemaSetting Setti
 {
     public override Error? Validate()
     {
-        bool isFine = Value == 0 || Setting switch
-        {
-            SchemaSetting.Compatibility => Enum.IsDefined((CompatibilityLevel)Value),
-            SchemaSetting.Mode => Enum.IsDefined((SchemaMode)Value) && (Subject.Length == 0 || Value != (int)SchemaMode.ReadOnlyOverride),
-            _ => false,
-        };
-        return !isFine || !Enum.IsDefined(Setting) ? new Error(ErrorCode.InvalidArgument,
-            $"{Setting} {Value} is not a valid schema registry setting")
-            : Subject.Length == 0 ? null : SubjectName.Validate(Subject);
+        bool isFine =
+            Value == 0
+            || Setting switch
+            {
+                SchemaSetting.Compatibility => Enum.IsDefined((CompatibilityLevel)Value),
+                SchemaSetting.Mode => Enum.IsDefined((SchemaMode)Value)
+                    && (Subject.Length == 0 || Value != (int)SchemaMode.ReadOnlyOverride),
+                _ => false,
+            };
+        return !isFine || !Enum.IsDefined(Setting)
+                ? new Error(ErrorCode.InvalidArgument, $"{Setting} {Value} is not a valid schema registry setting")
+            : Subject.Length == 0 ? null
+            : SubjectName.Validate(Subject);
     }
 }

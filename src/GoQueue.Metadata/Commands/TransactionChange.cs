@@ -7,9 +7,7 @@ namespace GoQueue.Metadata.Commands;
 /// <summary>A change to one transaction, with its preconditions; a closed hierarchy.</summary>
 public abstract record TransactionChange
 {
-    private TransactionChange()
-    {
-    }
+    private TransactionChange() { }
 
     internal abstract bool IsValid { get; }
 
@@ -30,7 +28,10 @@ public abstract record TransactionChange
         public Creator Creator { get; init; } = Creator.None;
 
         internal override bool IsValid =>
-            TransactionName.Validate(Name) is null && Creator.IsValid && TransactionImage.IsHost(ClientHost) && TimeoutMillis is >= TransactionImage.MinTimeoutMillis and <= TransactionImage.MaxTimeoutMillis
+            TransactionName.Validate(Name) is null
+            && Creator.IsValid
+            && TransactionImage.IsHost(ClientHost)
+            && TimeoutMillis is >= TransactionImage.MinTimeoutMillis and <= TransactionImage.MaxTimeoutMillis
             && (Exchanges == TransactionId.None || IsTransaction(Exchanges));
     }
 
@@ -51,7 +52,10 @@ public abstract record TransactionChange
                 bool isFine = IsTransaction(Id) && Partitions.Count <= TransactionImage.MaxPartitions && (Opens || Partitions.Count > 0);
                 for (int i = 0; isFine && i < Partitions.Count; i++)
                 {
-                    isFine = Partitions[i].Partition.Value >= 0 && Partitions[i].Topic.Value != Guid.Empty && (i == 0 || Partitions[i - 1].CompareTo(Partitions[i]) < 0);
+                    isFine =
+                        Partitions[i].Partition.Value >= 0
+                        && Partitions[i].Topic.Value != Guid.Empty
+                        && (i == 0 || Partitions[i - 1].CompareTo(Partitions[i]) < 0);
                 }
 
                 return isFine;
@@ -68,7 +72,11 @@ public abstract record TransactionChange
         /// <summary>True if the client continues with its current producer id and epoch.</summary>
         public bool KeepsIdentity { get; init; }
 
-        internal override bool IsValid => IsTransaction(Id) && How != TransactionEnd.None && Enum.IsDefined(How) && (!(KeepsPartitions || KeepsIdentity) || How is TransactionEnd.Committed or TransactionEnd.Aborted);
+        internal override bool IsValid =>
+            IsTransaction(Id)
+            && How != TransactionEnd.None
+            && Enum.IsDefined(How)
+            && (!(KeepsPartitions || KeepsIdentity) || How is TransactionEnd.Committed or TransactionEnd.Aborted);
     }
 
     /// <summary>Completes a transaction after every partition has its marker.</summary>

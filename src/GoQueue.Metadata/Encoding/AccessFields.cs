@@ -188,15 +188,16 @@ internal static class AccessFields
         to.WriteText(rule.GrantedRole ?? string.Empty);
     }
 
-    private static AccessRule ReadRule(ref FieldReader from) => new()
-    {
-        Id = from.ReadInt64(),
-        Subject = new AccessSubject((SubjectKind)from.ReadByte(), from.ReadText(AccessSubject.MaxLength)),
-        IsDenied = from.ReadBoolean(),
-        Actions = (AccessActions)from.ReadInt16(),
-        Resource = (ResourceKind)from.ReadByte(),
-        Name = from.ReadName(AccessSubject.MaxLength),
-        IsPrefix = from.ReadBoolean(),
-        GrantedRole = from.ReadText(AccessSubject.MaxLength) is { Length: > 0 } role ? role : null,
-    };
+    private static AccessRule ReadRule(ref FieldReader from) =>
+        new()
+        {
+            Id = from.ReadInt64(),
+            Subject = new AccessSubject((SubjectKind)from.ReadByte(), from.ReadText(AccessSubject.MaxLength)),
+            IsDenied = from.ReadBoolean(),
+            Actions = (AccessActions)from.ReadInt16(),
+            Resource = (ResourceKind)from.ReadByte(),
+            Name = from.ReadName(AccessSubject.MaxLength),
+            IsPrefix = from.ReadBoolean(),
+            GrantedRole = from.ReadText(AccessSubject.MaxLength) is { Length: > 0 } role ? role : null,
+        };
 }

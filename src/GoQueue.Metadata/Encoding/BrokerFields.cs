@@ -29,7 +29,8 @@ internal static class BrokerFields
     }
 
     /// <summary>Writes the Kafka endpoint, which is stored separately from the others. Port 0 means none.</summary>
-    public static void WriteKafka(this IBufferWriter<byte> to, BrokerEndpoints endpoints) => to.WriteEndpoint(endpoints.Kafka ?? new Endpoint(string.Empty, 0));
+    public static void WriteKafka(this IBufferWriter<byte> to, BrokerEndpoints endpoints) =>
+        to.WriteEndpoint(endpoints.Kafka ?? new Endpoint(string.Empty, 0));
 
     public static BrokerEndpoints ReadKafka(this ref FieldReader from, BrokerEndpoints endpoints)
     {
@@ -42,10 +43,12 @@ internal static class BrokerFields
         return kafka.Port == 0 ? endpoints : endpoints with { Kafka = kafka };
     }
 
-    public static BrokerEndpoints ReadEndpoints(this ref FieldReader from) => new(from.ReadEndpoint(), from.ReadEndpoint(), from.ReadEndpoint());
+    public static BrokerEndpoints ReadEndpoints(this ref FieldReader from) =>
+        new(from.ReadEndpoint(), from.ReadEndpoint(), from.ReadEndpoint());
 
     /// <summary>Reads the rack. An empty string means none.</summary>
-    public static string? ReadRack(this ref FieldReader from) => from.ReadName(RegisterBrokerCommand.MaxRackLength) is { Length: > 0 } rack ? rack : null;
+    public static string? ReadRack(this ref FieldReader from) =>
+        from.ReadName(RegisterBrokerCommand.MaxRackLength) is { Length: > 0 } rack ? rack : null;
 
     public static void WriteBrokers(this IBufferWriter<byte> to, IReadOnlyList<BrokerImage> brokers, byte level)
     {
@@ -62,7 +65,13 @@ internal static class BrokerFields
             }
 
             to.WriteName(broker.Rack ?? string.Empty);
-            to.WriteByte((byte)((broker.IsFenced ? Flags.Fenced : 0) | (broker.IsDraining ? Flags.Draining : 0) | (broker.IsStopping ? Flags.Stopping : 0)));
+            to.WriteByte(
+                (byte)(
+                    (broker.IsFenced ? Flags.Fenced : 0)
+                    | (broker.IsDraining ? Flags.Draining : 0)
+                    | (broker.IsStopping ? Flags.Stopping : 0)
+                )
+            );
         }
     }
 
@@ -85,8 +94,12 @@ internal static class BrokerFields
             BrokerEndpoints endpoints = hasKafka ? from.ReadKafka(from.ReadEndpoints()) : from.ReadEndpoints();
             string? rack = from.ReadRack();
             Flags flags = (Flags)from.ReadByte();
-            bool isFine = !from.IsBroken && new RegisterBrokerCommand(node, incarnation, endpoints, rack, epoch).Validate() is null
-                && !epoch.IsNone && epoch.Value <= version && flags <= (Flags.Fenced | Flags.Draining | Flags.Stopping)
+            bool isFine =
+                !from.IsBroken
+                && new RegisterBrokerCommand(node, incarnation, endpoints, rack, epoch).Validate() is null
+                && !epoch.IsNone
+                && epoch.Value <= version
+                && flags <= (Flags.Fenced | Flags.Draining | Flags.Stopping)
                 && (previous is not { } before || before.CompareTo(node) < 0);
             if (!isFine)
             {
@@ -94,17 +107,19 @@ internal static class BrokerFields
             }
 
             previous = node;
-            brokers = brokers.With(new BrokerImage
-            {
-                Node = node,
-                Incarnation = incarnation,
-                Epoch = epoch,
-                Endpoints = endpoints,
-                Rack = rack,
-                IsFenced = flags.HasFlag(Flags.Fenced),
-                IsDraining = flags.HasFlag(Flags.Draining),
-                IsStopping = flags.HasFlag(Flags.Stopping),
-            });
+            brokers = brokers.With(
+                new BrokerImage
+                {
+                    Node = node,
+                    Incarnation = incarnation,
+                    Epoch = epoch,
+                    Endpoints = endpoints,
+                    Rack = rack,
+                    IsFenced = flags.HasFlag(Flags.Fenced),
+                    IsDraining = flags.HasFlag(Flags.Draining),
+                    IsStopping = flags.HasFlag(Flags.Stopping),
+                }
+            );
         }
 
         return from.IsBroken ? null : brokers;

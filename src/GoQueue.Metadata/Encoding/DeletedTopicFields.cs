@@ -76,7 +76,13 @@ internal static class DeletedTopicFields
     /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
     /// <param name="version">The image version.</param>
     /// <param name="topics">The live topics and the ids of permanently deleted topics.</param>
-    public static DeletedTopics? ReadDeletedTopics(this ref FieldReader from, Dictionary<string, NodeId> nodes, long version, byte format, TopicRegistry topics)
+    public static DeletedTopics? ReadDeletedTopics(
+        this ref FieldReader from,
+        Dictionary<string, NodeId> nodes,
+        long version,
+        byte format,
+        TopicRegistry topics
+    )
     {
         ImmutableSortedDictionary<TopicId, DeletedTopic>.Builder byId = DeletedTopics.None.ById.ToBuilder();
         TopicId last = default;
@@ -84,9 +90,18 @@ internal static class DeletedTopicFields
         {
             TopicImage? topic = from.ReadTopic(nodes, format);
             DeletedTopic deleted = new(topic!, from.ReadInt64(), new UnixMillis(from.ReadInt64()), new UnixMillis(from.ReadInt64()));
-            bool fits = topic is not null && !from.IsBroken && topic.CheckTopic(version) is null && topic.Partitions.All(static partition => partition.IsOffline)
-                && deleted.Version >= topic.Version && deleted.Version <= topic.LastChange && !deleted.DeletedAt.IsNone && deleted.KeptUntil > deleted.DeletedAt
-                && last.CompareTo(topic.Id) < 0 && !topics.TryGet(topic.Id, out _) && !topics.IsDeleted(topic.Id);
+            bool fits =
+                topic is not null
+                && !from.IsBroken
+                && topic.CheckTopic(version) is null
+                && topic.Partitions.All(static partition => partition.IsOffline)
+                && deleted.Version >= topic.Version
+                && deleted.Version <= topic.LastChange
+                && !deleted.DeletedAt.IsNone
+                && deleted.KeptUntil > deleted.DeletedAt
+                && last.CompareTo(topic.Id) < 0
+                && !topics.TryGet(topic.Id, out _)
+                && !topics.IsDeleted(topic.Id);
             if (!fits)
             {
                 return null;
@@ -98,7 +113,14 @@ internal static class DeletedTopicFields
 
         ImmutableSortedSet<MissedMarker>? markers = ReadMarkers(ref from, IsKnown);
         ImmutableSortedDictionary<TopicId, RetentionPause>? pauses = markers is null ? null : ReadPauses(ref from, IsKnown);
-        return pauses is null ? null : new DeletedTopics { ById = byId.ToImmutable(), MissedMarkers = markers!, Pauses = pauses };
+        return pauses is null
+            ? null
+            : new DeletedTopics
+            {
+                ById = byId.ToImmutable(),
+                MissedMarkers = markers!,
+                Pauses = pauses,
+            };
 
         bool IsKnown(TopicId id) => byId.ContainsKey(id) || topics.TryGet(id, out _);
     }
@@ -109,8 +131,17 @@ internal static class DeletedTopicFields
         for (int i = 0; i < markers.Length; i++)
         {
             TopicPartition partition = new(from.ReadTopicId(), new PartitionIndex(from.ReadInt32()));
-            markers[i] = new MissedMarker(partition, new TransactionId(new ProducerId(from.ReadInt64()), from.ReadInt16()), from.ReadBoolean(), from.ReadBoolean());
-            bool fits = isKnown(partition.Topic) && partition.Partition.Value >= 0 && !markers[i].Markers.Producer.IsNone && markers[i].Markers.Epoch >= 0;
+            markers[i] = new MissedMarker(
+                partition,
+                new TransactionId(new ProducerId(from.ReadInt64()), from.ReadInt16()),
+                from.ReadBoolean(),
+                from.ReadBoolean()
+            );
+            bool fits =
+                isKnown(partition.Topic)
+                && partition.Partition.Value >= 0
+                && !markers[i].Markers.Producer.IsNone
+                && markers[i].Markers.Epoch >= 0;
             if (from.IsBroken || !fits || (i > 0 && markers[i - 1].CompareTo(markers[i]) >= 0))
             {
                 return null;

@@ -47,9 +47,14 @@ internal static class EventFields
                 table.ReadNode(ref from),
                 table.ReadNodeOrNone(ref from),
                 new LeaderEpoch(from.ReadInt32()),
-                from.ReadRange());
-            bool isFine = events[i].Version >= previous && events[i].Version <= version && Enum.IsDefined(events[i].Kind)
-                && events[i].Partition.Partition.Value is >= 0 and < PartitionLayout.MaxPartitions && events[i].LeaderEpoch >= LeaderEpoch.Zero;
+                from.ReadRange()
+            );
+            bool isFine =
+                events[i].Version >= previous
+                && events[i].Version <= version
+                && Enum.IsDefined(events[i].Kind)
+                && events[i].Partition.Partition.Value is >= 0 and < PartitionLayout.MaxPartitions
+                && events[i].LeaderEpoch >= LeaderEpoch.Zero;
             if (from.IsBroken || !isFine)
             {
                 return null;

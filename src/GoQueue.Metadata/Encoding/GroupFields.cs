@@ -19,7 +19,8 @@ internal static class GroupFields
     public static GroupId ReadGroupId(this ref FieldReader from) => new(from.ReadGuid());
 
     /// <summary>Packs the group type and ordering into one byte, because ordering was added after the format was in use.</summary>
-    public static void WriteGroupKind(this IBufferWriter<byte> to, GroupType type, GroupOrder order) => to.WriteByte((byte)((int)type | ((int)order << 1)));
+    public static void WriteGroupKind(this IBufferWriter<byte> to, GroupType type, GroupOrder order) =>
+        to.WriteByte((byte)((int)type | ((int)order << 1)));
 
     /// <summary>Reads the group type and ordering. The caller must reject undefined values.</summary>
     public static (GroupType Type, GroupOrder Order) ReadGroupKind(this ref FieldReader from)
@@ -141,7 +142,15 @@ internal static class GroupFields
             left[i] = from.ReadInt32();
         }
 
-        return new RebalanceGroupCommand(id, expectedVersion, at, reason, left, from.ReadMembers(id, RebalanceGroupCommand.MaxItems, withEpochs: false), from.ReadAssignments());
+        return new RebalanceGroupCommand(
+            id,
+            expectedVersion,
+            at,
+            reason,
+            left,
+            from.ReadMembers(id, RebalanceGroupCommand.MaxItems, withEpochs: false),
+            from.ReadAssignments()
+        );
     }
 
     private static void WriteAssignments(this IBufferWriter<byte> to, IReadOnlyList<TopicAssignment> topics)

@@ -46,10 +46,13 @@ internal static class GroupImageFields
         for (int i = 0; i < count; i++)
         {
             GroupImage group = ReadGroup(ref from);
-            bool isFine = !from.IsBroken
-                && group.Version >= 1 && group.Version <= version
+            bool isFine =
+                !from.IsBroken
+                && group.Version >= 1
+                && group.Version <= version
                 && string.CompareOrdinal(previous, group.Name) < 0
-                && groups.SpellingOf(group.Name) is null && !groups.TryGet(group.Id, out _)
+                && groups.SpellingOf(group.Name) is null
+                && !groups.TryGet(group.Id, out _)
                 && Fits(group);
             if (!isFine)
             {
@@ -144,8 +147,10 @@ internal static class GroupImageFields
         HashSet<JoinId> joins = [];
         foreach (MemberImage member in group.Members)
         {
-            bool isFine = member.Id.Number > previous
-                && member.Epoch >= 1 && member.Epoch <= group.Epoch
+            bool isFine =
+                member.Id.Number > previous
+                && member.Epoch >= 1
+                && member.Epoch <= group.Epoch
                 && member.Validate() is null
                 && joins.Add(member.JoinId)
                 && (member.InstanceId is null || instances.Add(member.InstanceId));
@@ -165,7 +170,8 @@ internal static class GroupImageFields
         TopicId previous = default;
         foreach (GroupTopic topic in group.Topics)
         {
-            bool isFine = previous.CompareTo(topic.Id) < 0
+            bool isFine =
+                previous.CompareTo(topic.Id) < 0
                 && TopicName.ValidateQualified(topic.Name) is null
                 && topic.Partitions.Count > 0
                 && topic.Partitions.All(owner => IsFine(group, owner));
@@ -180,9 +186,13 @@ internal static class GroupImageFields
         return group.Topics.Count == 0 || group.Members.Count > 0;
     }
 
-    private static bool IsFine(GroupImage group, PartitionOwner owner) => owner == default
-        || (group.Type == GroupType.Exclusive
+    private static bool IsFine(GroupImage group, PartitionOwner owner) =>
+        owner == default
+        || (
+            group.Type == GroupType.Exclusive
             && group.TryGetMember(owner.Member, out _)
-            && owner.Epoch >= 1 && owner.Epoch <= group.Epoch
-            && (!owner.IsRevoked || (owner.RevokedAt > owner.Epoch && owner.RevokedAt <= group.Epoch)));
+            && owner.Epoch >= 1
+            && owner.Epoch <= group.Epoch
+            && (!owner.IsRevoked || (owner.RevokedAt > owner.Epoch && owner.RevokedAt <= group.Epoch))
+        );
 }

@@ -38,8 +38,20 @@ internal static class OriginFields
         for (int i = 0; i < count; i++)
         {
             int index = from.ReadInt32();
-            PartitionOrigin origin = new(new PartitionIndex(from.ReadInt32()), new UnixMillis(from.ReadInt64()), new Offset(from.ReadInt64()));
-            if (from.IsBroken || index <= previous || index >= with.Length || origin.Parent.Value < 0 || origin.Parent.Value >= index || origin.AddedAt.IsNone || origin.End < Offset.None)
+            PartitionOrigin origin = new(
+                new PartitionIndex(from.ReadInt32()),
+                new UnixMillis(from.ReadInt64()),
+                new Offset(from.ReadInt64())
+            );
+            if (
+                from.IsBroken
+                || index <= previous
+                || index >= with.Length
+                || origin.Parent.Value < 0
+                || origin.Parent.Value >= index
+                || origin.AddedAt.IsNone
+                || origin.End < Offset.None
+            )
             {
                 from.Break();
                 return partitions;

@@ -75,7 +75,8 @@ internal static class PartitionChangeFields
 
     private static void Write(NodeTableWriter table, PartitionChange change)
     {
-        Parts parts = (change.Assignment is null ? 0 : Parts.Assignment)
+        Parts parts =
+            (change.Assignment is null ? 0 : Parts.Assignment)
             | (change.Distrusted.Count == 0 ? 0 : Parts.Distrusted)
             | (change.AtRisk is null ? 0 : Parts.AtRisk)
             | (Parts)((byte)change.Election << 3);

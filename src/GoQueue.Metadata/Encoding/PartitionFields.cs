@@ -38,7 +38,11 @@ internal static class PartitionFields
     }
 
     /// <summary>Reads partitions. The caller must validate them with <see cref="PartitionLayout"/>.</summary>
-    public static IReadOnlyList<PartitionImage> ReadPartitions(this ref FieldReader from, Dictionary<string, NodeId> names, int firstIndex = 0)
+    public static IReadOnlyList<PartitionImage> ReadPartitions(
+        this ref FieldReader from,
+        Dictionary<string, NodeId> names,
+        int firstIndex = 0
+    )
     {
         NodeTableReader table = NodeTableReader.Read(ref from, names);
         PartitionImage[] partitions = new PartitionImage[from.ReadCount(SmallestPartition, PartitionLayout.MaxPartitions)];

@@ -59,7 +59,14 @@ internal static class SchemaFields
         long expected = from.ReadInt64();
         int id = from.ReadInt32();
         int version = from.ReadInt32();
-        return new RegisterSchemaCommand(subject, expected, from.ReadGuid(), (SchemaType)from.ReadByte(), from.ReadText(SchemaImage.MaxTextLength), from.ReadReferences())
+        return new RegisterSchemaCommand(
+            subject,
+            expected,
+            from.ReadGuid(),
+            (SchemaType)from.ReadByte(),
+            from.ReadText(SchemaImage.MaxTextLength),
+            from.ReadReferences()
+        )
         {
             Id = id < 0 ? ~id : id,
             BypassesIdCounter = id < 0,
@@ -115,7 +122,10 @@ internal static class SchemaFields
                 Text = from.ReadText(SchemaImage.MaxTextLength),
                 References = from.ReadReferences(),
             };
-            bool isFine = !from.IsBroken && schema.Id > lastId && SchemaImage.CheckFields(schema.Fingerprint, schema.Type, schema.Text, schema.References) is null
+            bool isFine =
+                !from.IsBroken
+                && schema.Id > lastId
+                && SchemaImage.CheckFields(schema.Fingerprint, schema.Type, schema.Text, schema.References) is null
                 && !registry.TryGetSchema(schema.Fingerprint, out _);
             if (!isFine)
             {
@@ -132,7 +142,12 @@ internal static class SchemaFields
         for (int i = 0; i < subjects; i++)
         {
             SubjectImage? subject = ReadSubject(ref from, registry, used);
-            if (subject is null || subject.Revision < 1 || subject.Revision > imageVersion || string.CompareOrdinal(previous, subject.Name) >= 0)
+            if (
+                subject is null
+                || subject.Revision < 1
+                || subject.Revision > imageVersion
+                || string.CompareOrdinal(previous, subject.Name) >= 0
+            )
             {
                 return null;
             }
@@ -141,7 +156,12 @@ internal static class SchemaFields
             registry = registry.With(subject);
         }
 
-        bool isWhole = !from.IsBroken && Enum.IsDefined(level) && Enum.IsDefined(mode) && nextId >= registry.NextId && used.Count == registry.SchemaCount;
+        bool isWhole =
+            !from.IsBroken
+            && Enum.IsDefined(level)
+            && Enum.IsDefined(mode)
+            && nextId >= registry.NextId
+            && used.Count == registry.SchemaCount;
         return isWhole ? registry.With(level, mode, nextId) : null;
     }
 
@@ -173,11 +193,21 @@ internal static class SchemaFields
             Mode = mode == 0 ? null : mode,
             Revision = revision,
         };
-        bool isFine = !from.IsBroken && SubjectName.Validate(name) is null && (level == 0 || Enum.IsDefined(level)) && (mode == 0 || (Enum.IsDefined(mode) && mode != SchemaMode.ReadOnlyOverride));
+        bool isFine =
+            !from.IsBroken
+            && SubjectName.Validate(name) is null
+            && (level == 0 || Enum.IsDefined(level))
+            && (mode == 0 || (Enum.IsDefined(mode) && mode != SchemaMode.ReadOnlyOverride));
         return isFine && subject.IsNeeded ? subject : null;
     }
 
-    private static void WriteSchema(this IBufferWriter<byte> to, Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references)
+    private static void WriteSchema(
+        this IBufferWriter<byte> to,
+        Guid fingerprint,
+        SchemaType type,
+        string text,
+        IReadOnlyList<SchemaReference> references
+    )
     {
         to.WriteGuid(fingerprint);
         to.WriteByte((byte)type);
@@ -196,7 +226,11 @@ internal static class SchemaFields
         SchemaReference[] references = new SchemaReference[from.ReadCount(SmallestReference, SchemaImage.MaxReferences)];
         for (int i = 0; i < references.Length; i++)
         {
-            references[i] = new SchemaReference(from.ReadText(SchemaImage.MaxReferenceLength), from.ReadText(SubjectName.MaxLength), from.ReadInt32());
+            references[i] = new SchemaReference(
+                from.ReadText(SchemaImage.MaxReferenceLength),
+                from.ReadText(SubjectName.MaxLength),
+                from.ReadInt32()
+            );
         }
 
         return references;

@@ -29,7 +29,10 @@ internal static class SettingFields
         SettingChange[] changes = new SettingChange[from.ReadCount(itemSize: 4, AlterSettingsCommand.MaxChanges)];
         for (int i = 0; i < changes.Length; i++)
         {
-            changes[i] = new SettingChange(from.ReadName(AlterSettingsCommand.MaxKeyLength), from.ReadName(AlterSettingsCommand.MaxValueLength) is { Length: > 0 } value ? value : null);
+            changes[i] = new SettingChange(
+                from.ReadName(AlterSettingsCommand.MaxKeyLength),
+                from.ReadName(AlterSettingsCommand.MaxValueLength) is { Length: > 0 } value ? value : null
+            );
         }
 
         return new AlterSettingsCommand(node, changes);
@@ -58,8 +61,14 @@ internal static class SettingFields
             (string Node, string Key) at = (node?.Value ?? string.Empty, from.ReadName(AlterSettingsCommand.MaxKeyLength));
             string value = from.ReadName(AlterSettingsCommand.MaxValueLength);
             int order = string.CompareOrdinal(previous.Node, at.Node);
-            if (from.IsBroken || order > 0 || (order == 0 && string.CompareOrdinal(previous.Key, at.Key) >= 0)
-                || (node is { } named && ClusterName.Validate(named.Value, "node id") is not null) || AlterSettingsCommand.ValidateKey(at.Key) is not null || !AlterSettingsCommand.IsValue(value))
+            if (
+                from.IsBroken
+                || order > 0
+                || (order == 0 && string.CompareOrdinal(previous.Key, at.Key) >= 0)
+                || (node is { } named && ClusterName.Validate(named.Value, "node id") is not null)
+                || AlterSettingsCommand.ValidateKey(at.Key) is not null
+                || !AlterSettingsCommand.IsValue(value)
+            )
             {
                 return null;
             }
@@ -71,5 +80,6 @@ internal static class SettingFields
         return from.IsBroken ? null : settings;
     }
 
-    private static NodeId? ReadNodeOrNone(this ref FieldReader from) => from.ReadName(ClusterName.MaxLength) is { Length: > 0 } name ? new NodeId(name) : null;
+    private static NodeId? ReadNodeOrNone(this ref FieldReader from) =>
+        from.ReadName(ClusterName.MaxLength) is { Length: > 0 } name ? new NodeId(name) : null;
 }

@@ -110,7 +110,12 @@ internal static class TenantFields
         for (int left = from.ReadCount(itemSize: 13, QuotaRegistry.MaxCount); left > 0; left--)
         {
             (QuotaSubject subject, Quota quota) = from.ReadQuota();
-            if (from.IsBroken || previous.CompareTo(subject) >= 0 || quota == Quota.None || new TenantChange.SetQuota(subject, quota).Validate() is not null)
+            if (
+                from.IsBroken
+                || previous.CompareTo(subject) >= 0
+                || quota == Quota.None
+                || new TenantChange.SetQuota(subject, quota).Validate() is not null
+            )
             {
                 return null;
             }

@@ -90,12 +90,23 @@ internal static class TopicFields
         };
         if (version >= 2)
         {
-            settings = settings with { ReplicationFactor = from.ReadByte(), MinInSyncReplicas = from.ReadByte(), UncleanLeaderElection = from.ReadBoolean() };
+            settings = settings with
+            {
+                ReplicationFactor = from.ReadByte(),
+                MinInSyncReplicas = from.ReadByte(),
+                UncleanLeaderElection = from.ReadBoolean(),
+            };
         }
 
         if (version >= 3)
         {
-            settings = settings with { MaxAttempts = from.ReadInt16(), VisibilityMillis = from.ReadInt32(), RetryBackoffMillis = from.ReadInt32(), DeadLetter = from.ReadBoolean() };
+            settings = settings with
+            {
+                MaxAttempts = from.ReadInt16(),
+                VisibilityMillis = from.ReadInt32(),
+                RetryBackoffMillis = from.ReadInt32(),
+                DeadLetter = from.ReadBoolean(),
+            };
         }
 
         if (version < 4)

@@ -77,14 +77,22 @@ internal static class TopicImageFields
     /// <param name="version">The image version.</param>
     public static string? CheckTopic(this TopicImage topic, long version)
     {
-        Error? broken = TopicIds.Validate(topic.Id) ?? TopicName.ValidateQualified(topic.Name) ?? topic.Settings.Validate() ?? PartitionLayout.Validate(topic.Partitions);
+        Error? broken = TopicIds.Validate(topic.Id)
+            ?? TopicName.ValidateQualified(topic.Name)
+            ?? topic.Settings.Validate()
+            ?? PartitionLayout.Validate(topic.Partitions);
         if (broken is { } rule)
         {
             return rule.Detail;
         }
 
-        return topic.Version >= 1 && topic.LastChange >= topic.Version && topic.LastChange <= version
-            && topic.FlushedSince >= -1 && topic.FlushedSince <= version && topic.FlushedSince < 0 == (topic.Settings.FlushMode != TopicFlushMode.Flush)
+        return
+            topic.Version >= 1
+            && topic.LastChange >= topic.Version
+            && topic.LastChange <= version
+            && topic.FlushedSince >= -1
+            && topic.FlushedSince <= version
+            && topic.FlushedSince < 0 == (topic.Settings.FlushMode != TopicFlushMode.Flush)
             ? null
             : "its versions are out of bounds";
     }

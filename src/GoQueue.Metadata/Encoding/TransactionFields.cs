@@ -58,7 +58,9 @@ internal static class TransactionFields
                     break;
                 case TransactionChange.End end:
                     to.WriteHead(ChangeKind.End, end.Id);
-                    to.WriteByte((byte)((int)end.How | (end.KeepsPartitions ? KeepsPartitions : 0) | (end.KeepsIdentity ? KeepsIdentity : 0)));
+                    to.WriteByte(
+                        (byte)((int)end.How | (end.KeepsPartitions ? KeepsPartitions : 0) | (end.KeepsIdentity ? KeepsIdentity : 0))
+                    );
                     break;
                 case TransactionChange.Complete complete:
                     to.WriteHead(ChangeKind.Complete, complete.Markers);
@@ -129,7 +131,8 @@ internal static class TransactionFields
         {
             TransactionImage transaction = ReadTransaction(ref from);
             transaction = haveCreators ? transaction with { Creator = from.ReadCreator(mayBeNone: true) } : transaction;
-            bool isFine = !from.IsBroken
+            bool isFine =
+                !from.IsBroken
                 && string.CompareOrdinal(previous, transaction.Name) < 0
                 && transaction.Version >= 1
                 && transaction.Fits(nextProducerId)
@@ -152,7 +155,15 @@ internal static class TransactionFields
         ChangeKind kind = (ChangeKind)from.ReadByte();
         if (kind == ChangeKind.Begin)
         {
-            TransactionChange.Begin begin = new(from.ReadName(TransactionName.MaxLength), from.ReadInt32(), from.ReadBoolean(), from.ReadName(TransactionImage.MaxHostLength)) { Exchanges = from.ReadId() };
+            TransactionChange.Begin begin = new(
+                from.ReadName(TransactionName.MaxLength),
+                from.ReadInt32(),
+                from.ReadBoolean(),
+                from.ReadName(TransactionImage.MaxHostLength)
+            )
+            {
+                Exchanges = from.ReadId(),
+            };
             return haveCreators ? begin with { Creator = from.ReadCreator(mayBeNone: true) } : begin;
         }
 
@@ -164,7 +175,11 @@ internal static class TransactionFields
                 return new TransactionChange.Register(id, from.ReadPartitionIds()) { Opens = opens };
             case ChangeKind.End:
                 int how = from.ReadByte();
-                return new TransactionChange.End(id, (TransactionEnd)(how & ~(KeepsPartitions | KeepsIdentity))) { KeepsPartitions = (how & KeepsPartitions) != 0, KeepsIdentity = (how & KeepsIdentity) != 0 };
+                return new TransactionChange.End(id, (TransactionEnd)(how & ~(KeepsPartitions | KeepsIdentity)))
+                {
+                    KeepsPartitions = (how & KeepsPartitions) != 0,
+                    KeepsIdentity = (how & KeepsIdentity) != 0,
+                };
             case ChangeKind.Complete:
                 return new TransactionChange.Complete(id);
             case ChangeKind.Hear:

@@ -18,7 +18,8 @@ public sealed record ClusterEvent(
     NodeId Leader,
     NodeId? Before,
     LeaderEpoch LeaderEpoch,
-    OffsetRange? AtRisk)
+    OffsetRange? AtRisk
+)
 {
     /// <summary>True if the event is the election of a leader that may lack records.</summary>
     public bool IsElection => Kind is ClusterEventKind.UncleanElection or ClusterEventKind.ForcedElection;

@@ -103,16 +103,21 @@ public sealed record GroupImage
     public Result<MemberImage> FindMember(string? id)
     {
         bool isId = MemberId.TryParse(Id, id, out MemberId known) && known.Number < NextMember;
-        if ((isId && TryGetMember(known.Number, out MemberImage? member)) || (id is { Length: > 0 and <= JoinId.MaxLength } && TryGetMember(JoinId.Of(id), out member)))
+        if (
+            (isId && TryGetMember(known.Number, out MemberImage? member))
+            || (id is { Length: > 0 and <= JoinId.MaxLength } && TryGetMember(JoinId.Of(id), out member))
+        )
         {
             return member;
         }
 
         return !isId
             ? new Error(ErrorCode.UnknownMember, $"group {Name} has no member '{id}'; join the group to get a member id")
-            : new Error(ErrorCode.FencedMember,
+            : new Error(
+                ErrorCode.FencedMember,
                 $"member {id} left group {Name}, missed its session timeout, or was removed for an offset reset; stop reading and join "
-                + "again");
+                    + "again"
+            );
     }
 
     /// <summary>Returns the partition's owner, or no owner if the group does not consume the partition.</summary>

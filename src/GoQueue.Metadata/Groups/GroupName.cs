@@ -12,14 +12,17 @@ public static class GroupName
     public const int MaxLength = TopicName.MaxLength;
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => TopicName.CheckName(name, "group") is { } fault ? new Error(ErrorCode.InvalidGroupName, fault) : null;
+    public static Error? Validate(string? name) =>
+        TopicName.CheckName(name, "group") is { } fault ? new Error(ErrorCode.InvalidGroupName, fault) : null;
 
     /// <summary>Validates a group name that may have a tenant prefix.</summary>
     public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Unqualified(name) : name);
 
     /// <summary>Returns the error message for a name that differs only in case from an existing group's.</summary>
-    internal static string OtherCase(string name, string spelling) => $"group {spelling} exists, and {name} differs from it only in case; use the existing name or a clearly different one";
+    internal static string OtherCase(string name, string spelling) =>
+        $"group {spelling} exists, and {name} differs from it only in case; use the existing name or a clearly different one";
 
     /// <summary>Validates the instance id of a static member.</summary>
-    public static Error? ValidateInstance(string? id) => TopicName.CheckName(id, "instance") is { } fault ? new Error(ErrorCode.InvalidArgument, fault) : null;
+    public static Error? ValidateInstance(string? id) =>
+        TopicName.CheckName(id, "instance") is { } fault ? new Error(ErrorCode.InvalidArgument, fault) : null;
 }

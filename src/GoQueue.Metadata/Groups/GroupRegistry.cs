@@ -18,7 +18,8 @@ internal sealed class GroupRegistry
         ImmutableSortedDictionary.Create<string, GroupImage>(StringComparer.Ordinal),
         ImmutableSortedDictionary<GroupId, string>.Empty,
         ImmutableSortedDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase),
-        []);
+        []
+    );
 
     private readonly ImmutableSortedDictionary<string, GroupImage> byName;
     private readonly ImmutableSortedDictionary<GroupId, string> names;
@@ -30,7 +31,8 @@ internal sealed class GroupRegistry
         ImmutableSortedDictionary<string, GroupImage> byName,
         ImmutableSortedDictionary<GroupId, string> names,
         ImmutableSortedDictionary<string, string> spellings,
-        ImmutableSortedSet<(long Version, string Name)> byChange)
+        ImmutableSortedSet<(long Version, string Name)> byChange
+    )
     {
         this.byName = byName;
         this.names = names;
@@ -65,11 +67,21 @@ internal sealed class GroupRegistry
     }
 
     public GroupRegistry Add(GroupImage group) =>
-        new(byName.Add(group.Name, group), names.Add(group.Id, group.Name), spellings.Add(group.Name, group.Name), byChange.Add((group.Version, group.Name)));
+        new(
+            byName.Add(group.Name, group),
+            names.Add(group.Id, group.Name),
+            spellings.Add(group.Name, group.Name),
+            byChange.Add((group.Version, group.Name))
+        );
 
     /// <summary>Returns the registry with an existing group updated.</summary>
     public GroupRegistry Replace(GroupImage after) =>
-        new(byName.SetItem(after.Name, after), names, spellings, byChange.Remove((byName[after.Name].Version, after.Name)).Add((after.Version, after.Name)));
+        new(
+            byName.SetItem(after.Name, after),
+            names,
+            spellings,
+            byChange.Remove((byName[after.Name].Version, after.Name)).Add((after.Version, after.Name))
+        );
 
     public GroupRegistry Remove(GroupImage group) =>
         new(byName.Remove(group.Name), names.Remove(group.Id), spellings.Remove(group.Name), byChange.Remove((group.Version, group.Name)));

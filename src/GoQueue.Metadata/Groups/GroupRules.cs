@@ -13,7 +13,10 @@ internal static class GroupRules
     {
         if (before.Version != command.ExpectedVersion)
         {
-            return new Error(ErrorCode.PreconditionFailed, $"group {before.Name} is at version {before.Version}, the change was based on {command.ExpectedVersion}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"group {before.Name} is at version {before.Version}, the change was based on {command.ExpectedVersion}"
+            );
         }
 
         int epoch = checked(before.Epoch + 1);
@@ -32,7 +35,12 @@ internal static class GroupRules
             LastRebalance = command.Reason.Length > 0 ? command.Reason : before.LastRebalance,
             LastRebalanceAt = command.Reason.Length > 0 ? command.At : before.LastRebalanceAt,
         };
-        return NextTopics(before, after, command).TryGet(out GroupTopic[]? topics, out Error misplaced) ? after with { Topics = topics } : misplaced;
+        return NextTopics(before, after, command).TryGet(out GroupTopic[]? topics, out Error misplaced)
+            ? after with
+            {
+                Topics = topics,
+            }
+            : misplaced;
     }
 
     private static Error? CheckMembers(GroupImage before, RebalanceGroupCommand command)
@@ -54,7 +62,8 @@ internal static class GroupRules
         {
             return Refused(
                 $"group {before.Name} has {before.Members.Count} members; adding {command.Joined.Count} would exceed the limit of "
-                + $"{GroupImage.MaxMembers}");
+                    + $"{GroupImage.MaxMembers}"
+            );
         }
 
         HashSet<int> left = [.. command.Left];
@@ -67,7 +76,12 @@ internal static class GroupRules
             }
         }
 
-        HashSet<string> instances = [.. command.Joined.Count == 0 ? [] : before.Members.Where(member => !left.Contains(member.Id.Number)).Select(member => member.InstanceId).OfType<string>()];
+        HashSet<string> instances =
+        [
+            .. command.Joined.Count == 0
+                ? []
+                : before.Members.Where(member => !left.Contains(member.Id.Number)).Select(member => member.InstanceId).OfType<string>(),
+        ];
         return command.Joined.FirstOrDefault(member => member.InstanceId is not null && !instances.Add(member.InstanceId)) is { } second
             ? new Error(ErrorCode.DuplicateInstance, $"group {before.Name} already has a member with the instance id {second.InstanceId}")
             : null;
@@ -81,7 +95,11 @@ internal static class GroupRules
         }
 
         HashSet<int> left = [.. command.Left];
-        return [.. before.Members.Where(member => !left.Contains(member.Id.Number)), .. command.Joined.Select(member => member with { Epoch = epoch })];
+        return
+        [
+            .. before.Members.Where(member => !left.Contains(member.Id.Number)),
+            .. command.Joined.Select(member => member with { Epoch = epoch }),
+        ];
     }
 
     private static Result<GroupTopic[]> NextTopics(GroupImage before, GroupImage after, RebalanceGroupCommand command)
@@ -96,7 +114,15 @@ internal static class GroupRules
         foreach (GroupTopic topic in before.Topics)
         {
             bool isFreed = left.Count > 0 && topic.Partitions.Any(owner => left.Contains(owner.Member));
-            topics.Add(topic.Id, isFreed ? topic with { Partitions = [.. topic.Partitions.Select(owner => left.Contains(owner.Member) ? default : owner)] } : topic);
+            topics.Add(
+                topic.Id,
+                isFreed
+                    ? topic with
+                    {
+                        Partitions = [.. topic.Partitions.Select(owner => left.Contains(owner.Member) ? default : owner)],
+                    }
+                    : topic
+            );
         }
 
         foreach (TopicAssignment change in command.Topics)
@@ -130,12 +156,18 @@ internal static class GroupRules
         {
             PartitionOwner owner = owners[each.Partition];
             bool isRevocation = each.Member == OwnerChange.Revoke;
-            if (after.Type == GroupType.Shared || (isRevocation ? owner.IsUnassigned : each.Member > 0 && !after.TryGetMember(each.Member, out _)))
+            if (
+                after.Type == GroupType.Shared
+                || (isRevocation ? owner.IsUnassigned : each.Member > 0 && !after.TryGetMember(each.Member, out _))
+            )
             {
                 return Refused($"partition {each.Partition} of topic {change.Name} cannot go to {each.Member} in group {after.Name}");
             }
 
-            owners[each.Partition] = isRevocation ? owner with { RevokedAt = after.Epoch } : each.Member == 0 ? default : new PartitionOwner(each.Member, after.Epoch, 0);
+            owners[each.Partition] =
+                isRevocation ? owner with { RevokedAt = after.Epoch }
+                : each.Member == 0 ? default
+                : new PartitionOwner(each.Member, after.Epoch, 0);
         }
 
         return new GroupTopic(change.Id, change.Name, owners);

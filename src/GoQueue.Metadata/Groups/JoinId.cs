@@ -11,5 +11,6 @@ public readonly record struct JoinId(Guid Value)
     public const int MaxLength = 249;
 
     /// <param name="chosen">Any text chosen by the client.</param>
-    public static JoinId Of(string chosen) => new(new Guid(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(chosen)).AsSpan(0, 16), bigEndian: true));
+    public static JoinId Of(string chosen) =>
+        new(new Guid(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(chosen)).AsSpan(0, 16), bigEndian: true));
 }

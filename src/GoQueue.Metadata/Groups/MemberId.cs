@@ -20,7 +20,10 @@ public readonly record struct MemberId(GroupId Group, int Number) : IComparable<
     public static bool TryParse(GroupId group, string? text, out MemberId id)
     {
         string[] parts = text is { Length: <= 32 } ? text.Split('-') : [];
-        MemberId meant = new(group, parts.Length == 3 && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0);
+        MemberId meant = new(
+            group,
+            parts.Length == 3 && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0
+        );
         bool isId = meant.Number > 0 && meant.ToString() == text;
         id = isId ? meant : default;
         return isId;

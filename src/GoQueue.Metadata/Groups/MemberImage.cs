@@ -70,14 +70,19 @@ public sealed record MemberImage
             }
         }
 
-        bool fits = JoinId != default
+        bool fits =
+            JoinId != default
             && ClientHost.Length <= MaxHostLength
             && Ascii.IsValid(ClientHost)
             && SessionTimeout >= MinSessionTimeout
             && SessionTimeout <= MaxSessionTimeout
             && SessionTimeout.Ticks % TimeSpan.TicksPerMillisecond == 0;
-        return fits ? null : new Error(ErrorCode.InvalidArgument,
-            $"a member needs a session timeout of {MinSessionTimeout.TotalSeconds} s to {MaxSessionTimeout.TotalMinutes} min and an "
-            + $"ASCII host name, not {SessionTimeout.TotalSeconds} s and '{ClientHost}'");
+        return fits
+            ? null
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"a member needs a session timeout of {MinSessionTimeout.TotalSeconds} s to {MaxSessionTimeout.TotalMinutes} min and an "
+                    + $"ASCII host name, not {SessionTimeout.TotalSeconds} s and '{ClientHost}'"
+            );
     }
 }

@@ -36,10 +36,14 @@ internal sealed class MemberIndex
 
     public MemberPartitions Of(int member) => byMember.GetValueOrDefault(member, MemberPartitions.None);
 
-    public bool TryGet(JoinId joinId, [MaybeNullWhen(false)] out MemberImage member) => (byJoinId ??= members.ToDictionary(static one => one.JoinId)).TryGetValue(joinId, out member);
+    public bool TryGet(JoinId joinId, [MaybeNullWhen(false)] out MemberImage member) =>
+        (byJoinId ??= members.ToDictionary(static one => one.JoinId)).TryGetValue(joinId, out member);
 
     public bool TryGet(string instanceId, [MaybeNullWhen(false)] out MemberImage member) =>
-        (byInstance ??= members.Where(static one => one.InstanceId is not null).ToDictionary(static one => one.InstanceId!)).TryGetValue(instanceId, out member);
+        (byInstance ??= members.Where(static one => one.InstanceId is not null).ToDictionary(static one => one.InstanceId!)).TryGetValue(
+            instanceId,
+            out member
+        );
 
     private void Distribute()
     {
@@ -78,9 +82,21 @@ internal sealed class MemberIndex
         {
             if (!bySubscription.TryGetValue(member.Topics, out MemberPartitions? all))
             {
-                bySubscription.Add(member.Topics, all = new MemberPartitions(
-                    [.. topics.Where(topic => TopicPattern.Selects(member.Topics, topic.Name)).SelectMany(topic => Enumerable.Range(0, topic.Partitions.Count).Select(i => new TopicPartition(topic.Id, new PartitionIndex(i))))],
-                    []));
+                bySubscription.Add(
+                    member.Topics,
+                    all = new MemberPartitions(
+                        [
+                            .. topics
+                                .Where(topic => TopicPattern.Selects(member.Topics, topic.Name))
+                                .SelectMany(topic =>
+                                    Enumerable
+                                        .Range(0, topic.Partitions.Count)
+                                        .Select(i => new TopicPartition(topic.Id, new PartitionIndex(i)))
+                                ),
+                        ],
+                        []
+                    )
+                );
             }
 
             byMember.Add(member.Id.Number, all);

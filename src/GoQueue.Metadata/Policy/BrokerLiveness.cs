@@ -74,16 +74,22 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         }
     }
 
-    public bool IsGone(NodeId node, TimeSpan now) => known.TryGetValue(node, out LivenessEntry? broker) && (broker.IsRefused || (broker.LastHeartbeat is { } heard && now - heard >= timeOut));
+    public bool IsGone(NodeId node, TimeSpan now) =>
+        known.TryGetValue(node, out LivenessEntry? broker)
+        && (broker.IsRefused || (broker.LastHeartbeat is { } heard && now - heard >= timeOut));
 
     /// <summary>
     /// Returns true if the broker may be unfenced: it sent a heartbeat in its current epoch and has applied its registration.
     /// </summary>
     public bool IsReady(BrokerImage broker, TimeSpan now) =>
-        known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch && heard.Applied >= broker.Epoch.Value && !IsGone(broker.Node, now);
+        known.TryGetValue(broker.Node, out LivenessEntry? heard)
+        && heard.HeartbeatEpoch == broker.Epoch
+        && heard.Applied >= broker.Epoch.Value
+        && !IsGone(broker.Node, now);
 
     /// <summary>Returns true if the broker requested a controlled shutdown in its current epoch.</summary>
-    public bool WantsToStop(BrokerImage broker) => known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch && heard.WantsToStop;
+    public bool WantsToStop(BrokerImage broker) =>
+        known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch && heard.WantsToStop;
 
     /// <summary>The incarnation of each connected node, as verified by the peer handshake.</summary>
     public IReadOnlyDictionary<NodeId, Guid> Incarnations

@@ -11,9 +11,7 @@ public sealed class ClusterView
 
     /// <summary>Creates the view of a node other than the controller, in which every unfenced broker is alive.</summary>
     public ClusterView(MetadataImage image)
-        : this(image, static _ => false)
-    {
-    }
+        : this(image, static _ => false) { }
 
     /// <param name="isGone">Called once for each broker.</param>
     public ClusterView(MetadataImage image, Func<BrokerImage, bool> isGone)
@@ -28,14 +26,20 @@ public sealed class ClusterView
     public MetadataImage Image { get; }
 
     /// <summary>Returns true if the broker can be elected leader now.</summary>
-    public bool MayLead(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && !brokerAvailability.IsGone && !brokerAvailability.IsStopping;
+    public bool MayLead(NodeId node) =>
+        availability.TryGetValue(node, out BrokerAvailability brokerAvailability)
+        && !brokerAvailability.IsGone
+        && !brokerAvailability.IsStopping;
 
     /// <summary>Returns true if the broker is fenced, about to be fenced, or unregistered.</summary>
-    public bool IsGone(NodeId node) => !availability.TryGetValue(node, out BrokerAvailability brokerAvailability) || brokerAvailability.IsGone;
+    public bool IsGone(NodeId node) =>
+        !availability.TryGetValue(node, out BrokerAvailability brokerAvailability) || brokerAvailability.IsGone;
 
-    public bool IsStopping(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsStopping;
+    public bool IsStopping(NodeId node) =>
+        availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsStopping;
 
-    public bool IsDraining(NodeId node) => availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsDraining;
+    public bool IsDraining(NodeId node) =>
+        availability.TryGetValue(node, out BrokerAvailability brokerAvailability) && brokerAvailability.IsDraining;
 
     /// <summary>
     /// Returns true if the partition needs no change: its leader is staying, all in-sync replicas are alive and staying, and no

@@ -96,6 +96,10 @@ public static class ControllerPolicy
     /// Returns true if a stopping broker may shut down, because none of its remaining leaderships can move. Those partitions unavoidably go
     /// offline.
     /// </summary>
-    public static bool MayStop(BrokerImage broker, ClusterView view) => broker.IsStopping && view.Image.TopicsOn(broker.Node).All(topic =>
-        topic.Partitions.All(partition => partition.Leader != broker.Node || PartitionPolicy.Next(topic, partition, view) is null));
+    public static bool MayStop(BrokerImage broker, ClusterView view) =>
+        broker.IsStopping
+        && view.Image.TopicsOn(broker.Node)
+            .All(topic =>
+                topic.Partitions.All(partition => partition.Leader != broker.Node || PartitionPolicy.Next(topic, partition, view) is null)
+            );
 }

@@ -44,14 +44,16 @@ public static class PartitionPolicy
 
         inSync = election == ElectionKind.Clean && present.Count > 0 ? WithoutStopping(inSync, leader, view) : inSync;
         bool isSame = leader == partition.Leader && inSync.Equals(partition.InSync);
-        return isSame ? null : new PartitionChange
-        {
-            Partition = new TopicPartition(topic.Id, partition.Index),
-            Expected = partition.PartitionEpoch,
-            Leader = leader,
-            InSync = inSync,
-            Election = election,
-        };
+        return isSame
+            ? null
+            : new PartitionChange
+            {
+                Partition = new TopicPartition(topic.Id, partition.Index),
+                Expected = partition.PartitionEpoch,
+                Leader = leader,
+                InSync = inSync,
+                Election = election,
+            };
     }
 
     /// <summary>
@@ -60,8 +62,13 @@ public static class PartitionPolicy
     public static PartitionChange? Prefer(TopicImage topic, PartitionImage partition, ClusterView view)
     {
         NodeId preferred = partition.PreferredLeader;
-        bool isDue = partition.Leader is { } leader && leader != preferred && !partition.IsReassigning
-            && partition.InSync.Contains(preferred) && view.MayLead(preferred) && !view.IsDraining(preferred);
+        bool isDue =
+            partition.Leader is { } leader
+            && leader != preferred
+            && !partition.IsReassigning
+            && partition.InSync.Contains(preferred)
+            && view.MayLead(preferred)
+            && !view.IsDraining(preferred);
         return isDue ? Lead(topic, partition, preferred) : null;
     }
 
@@ -74,14 +81,18 @@ public static class PartitionPolicy
     {
         if (!partition.Replicas.Contains(to))
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"{to} is not a replica of partition {partition.Index} of topic {topic.Name}, whose replicas are {partition.Replicas}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"{to} is not a replica of partition {partition.Index} of topic {topic.Name}, whose replicas are {partition.Replicas}"
+            );
         }
 
         if (!view.MayLead(to))
         {
-            return new Error(ErrorCode.PreconditionFailed,
-                $"{to} is not available to lead partition {partition.Index} of topic {topic.Name}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"{to} is not available to lead partition {partition.Index} of topic {topic.Name}"
+            );
         }
 
         if (partition.InSync.Contains(to))
@@ -91,8 +102,15 @@ public static class PartitionPolicy
 
         bool isEligible = partition.EligibleLeaders.Contains(to) && partition.Leader is null;
         return isEligible || isForced
-            ? Lead(topic, partition, to) with { InSync = NodeList.Of(to), Election = isEligible ? ElectionKind.Clean : ElectionKind.Forced }
-            : new Error(ErrorCode.PreconditionFailed, $"{to} is not in sync with partition {partition.Index} of topic {topic.Name}, whose ISR is {partition.InSync}");
+            ? Lead(topic, partition, to) with
+            {
+                InSync = NodeList.Of(to),
+                Election = isEligible ? ElectionKind.Clean : ElectionKind.Forced,
+            }
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"{to} is not in sync with partition {partition.Index} of topic {topic.Name}, whose ISR is {partition.InSync}"
+            );
     }
 
     /// <summary>
@@ -170,11 +188,12 @@ public static class PartitionPolicy
         return staying.Count > 0 ? staying : inSync;
     }
 
-    private static PartitionChange Lead(TopicImage topic, PartitionImage partition, NodeId leader) => new()
-    {
-        Partition = new TopicPartition(topic.Id, partition.Index),
-        Expected = partition.PartitionEpoch,
-        Leader = leader,
-        InSync = partition.InSync,
-    };
+    private static PartitionChange Lead(TopicImage topic, PartitionImage partition, NodeId leader) =>
+        new()
+        {
+            Partition = new TopicPartition(topic.Id, partition.Index),
+            Expected = partition.PartitionEpoch,
+            Leader = leader,
+            InSync = partition.InSync,
+        };
 }

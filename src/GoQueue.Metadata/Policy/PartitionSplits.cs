@@ -12,7 +12,10 @@ public static class PartitionSplits
 {
     /// <summary>Returns the ranges of the new partitions by index, and the remaining ranges of the split ones.</summary>
     /// <param name="added">The number of partitions to add: at least 1, up to a topic total of 10000.</param>
-    public static (IReadOnlyList<HashRange> Added, IReadOnlyList<NarrowedRange> Narrowed) Split(IReadOnlyList<PartitionImage> partitions, int added)
+    public static (IReadOnlyList<HashRange> Added, IReadOnlyList<NarrowedRange> Narrowed) Split(
+        IReadOnlyList<PartitionImage> partitions,
+        int added
+    )
     {
         List<HashRange> ranges = [.. partitions.Select(partition => partition.Keys)];
         PriorityQueue<int, (uint, int)> widest = new();

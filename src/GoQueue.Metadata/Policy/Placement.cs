@@ -15,7 +15,13 @@ public static class Placement
     /// the ISR. Errors: <c>InvalidReplicationFactor</c>, <c>MetadataUnavailable</c> (no broker can lead).
     /// </summary>
     /// <param name="seed">Any number that differs from topic to topic, such as bits of the topic's id.</param>
-    public static Result<IReadOnlyList<PartitionImage>> Place(MetadataImage image, int firstIndex, IReadOnlyList<HashRange> ranges, int replicationFactor, int seed)
+    public static Result<IReadOnlyList<PartitionImage>> Place(
+        MetadataImage image,
+        int firstIndex,
+        IReadOnlyList<HashRange> ranges,
+        int replicationFactor,
+        int seed
+    )
     {
         List<BrokerImage> brokers = [.. image.Brokers.Where(broker => broker.MayHostNew)];
         int usable = brokers.Count;
@@ -27,9 +33,11 @@ public static class Placement
 
         if (brokers.Count < replicationFactor)
         {
-            return new Error(ErrorCode.InvalidReplicationFactor,
+            return new Error(
+                ErrorCode.InvalidReplicationFactor,
                 $"a replication factor of {replicationFactor} requires as many brokers that accept new replicas; the cluster has "
-                + $"{brokers.Count}");
+                    + $"{brokers.Count}"
+            );
         }
 
         if (usable == 0)
@@ -122,8 +130,18 @@ public static class Placement
         {
             BrokerImage broker = topic.Brokers[place];
             bool leads = chosen.Count == 0;
-            int first = leads ? topic.LeadersOf(place) : broker.Rack is { } rack ? racks.Count(taken => taken == rack) : 0;
-            return (broker.IsFenced ? 1 : 0, first, topic.ReplicasOf(place), leads ? cluster.LeadersOf(place) : 0, cluster.ReplicasOf(place), tieBreak[place]);
+            int first =
+                leads ? topic.LeadersOf(place)
+                : broker.Rack is { } rack ? racks.Count(taken => taken == rack)
+                : 0;
+            return (
+                broker.IsFenced ? 1 : 0,
+                first,
+                topic.ReplicasOf(place),
+                leads ? cluster.LeadersOf(place) : 0,
+                cluster.ReplicasOf(place),
+                tieBreak[place]
+            );
         }
     }
 }

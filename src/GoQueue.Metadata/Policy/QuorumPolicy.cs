@@ -48,9 +48,7 @@ public static class QuorumPolicy
 /// <summary>One change to quorum membership; a closed hierarchy.</summary>
 public abstract record QuorumStep
 {
-    private QuorumStep()
-    {
-    }
+    private QuorumStep() { }
 
     public sealed record Promote(QuorumMember Member) : QuorumStep;
 

@@ -66,9 +66,16 @@ public sealed class ReassignmentPlan
     }
 
     private List<ReplicaMove> Moves() =>
-        [.. partitions
-            .Where(entry => !entry.Target.Equals(entry.Partition.Target))
-            .Select(entry => new ReplicaMove(new TopicPartition(entry.Topic.Id, entry.Partition.Index), entry.Topic.Name, entry.Partition.Target, entry.Target))];
+        [
+            .. partitions
+                .Where(entry => !entry.Target.Equals(entry.Partition.Target))
+                .Select(entry => new ReplicaMove(
+                    new TopicPartition(entry.Topic.Id, entry.Partition.Index),
+                    entry.Topic.Name,
+                    entry.Partition.Target,
+                    entry.Target
+                )),
+        ];
 
     private Error? Fill(TopicImage topic, Func<PartitionImage, bool> isMeant, NodeId? without = null)
     {
@@ -88,9 +95,11 @@ public sealed class ReassignmentPlan
             {
                 if (LeastLoaded(kept, without) is not { } node)
                 {
-                    return new Error(ErrorCode.InvalidReplicationFactor,
+                    return new Error(
+                        ErrorCode.InvalidReplicationFactor,
                         $"partition {partition.Index} of topic {topic.Name} requires {count} brokers that accept new replicas; the "
-                        + $"cluster has {loads.Brokers.Count(broker => broker.Node != without)}");
+                            + $"cluster has {loads.Brokers.Count(broker => broker.Node != without)}"
+                    );
                 }
 
                 kept = kept.With(node);
@@ -154,9 +163,11 @@ public sealed class ReassignmentPlan
                 foreach (NodeId full in target)
                 {
                     NodeList others = target.Without(full);
-                    if (LeastLoaded(target, null) is { } empty
+                    if (
+                        LeastLoaded(target, null) is { } empty
                         && loads.ReplicasOf(loads.IndexOf(full)) - loads.ReplicasOf(loads.IndexOf(empty)) > 1
-                        && CountOnSameRack(others, empty) <= CountOnSameRack(others, full))
+                        && CountOnSameRack(others, empty) <= CountOnSameRack(others, full)
+                    )
                     {
                         Retarget(i, NodeList.From(target.Select(node => node == full ? empty : node)));
                         moved = true;

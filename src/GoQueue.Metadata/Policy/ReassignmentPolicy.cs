@@ -28,20 +28,29 @@ public static class ReassignmentPolicy
 
         if (target.Count < topic.Settings.MinInSyncReplicas || target.Count > TopicSettings.MaxReplicationFactor)
         {
-            return new Error(ErrorCode.InvalidReplicationFactor, $"partition {partition.Index} of topic {topic.Name} cannot have {target.Count} replicas: use {topic.Settings.MinInSyncReplicas} to {TopicSettings.MaxReplicationFactor}");
+            return new Error(
+                ErrorCode.InvalidReplicationFactor,
+                $"partition {partition.Index} of topic {topic.Name} cannot have {target.Count} replicas: use {topic.Settings.MinInSyncReplicas} to {TopicSettings.MaxReplicationFactor}"
+            );
         }
 
         NodeList original = partition.Replicas.Without(partition.Adding);
         ReplicaAssignment assignment = new(target.With(original), target.Without(original), original.Without(target));
-        if (assignment.Replicas.Equals(partition.Replicas) && assignment.Adding.Equals(partition.Adding) && assignment.Removing.Equals(partition.Removing))
+        if (
+            assignment.Replicas.Equals(partition.Replicas)
+            && assignment.Adding.Equals(partition.Adding)
+            && assignment.Removing.Equals(partition.Removing)
+        )
         {
             return (PartitionChange?)null;
         }
 
         return assignment.Replicas.Count > PartitionImage.MaxReplicas
-            ? new Error(ErrorCode.InvalidReplicationFactor,
+            ? new Error(
+                ErrorCode.InvalidReplicationFactor,
                 $"partition {partition.Index} of topic {topic.Name} would have {assignment.Replicas.Count} replicas during the "
-                + "reassignment")
+                    + "reassignment"
+            )
             : Change(topic, partition, assignment, view);
     }
 
@@ -56,8 +65,10 @@ public static class ReassignmentPolicy
 
         NodeList original = partition.Replicas.Without(partition.Adding);
         return original.Count == 0
-            ? new Error(ErrorCode.PreconditionFailed,
-                $"partition {partition.Index} of topic {topic.Name} has only replicas that are still being added")
+            ? new Error(
+                ErrorCode.PreconditionFailed,
+                $"partition {partition.Index} of topic {topic.Name} has only replicas that are still being added"
+            )
             : Change(topic, partition, new ReplicaAssignment(original, NodeList.Empty, NodeList.Empty), view);
     }
 
@@ -75,29 +86,50 @@ public static class ReassignmentPolicy
         NodeList target = partition.Target;
         NodeList inSync = target.Where(partition.InSync.Contains);
         bool isEnough = inSync.Count >= Math.Min(topic.Settings.MinInSyncReplicas, target.Count) && inSync.Any(view.MayLead);
-        return isEnough && Change(topic, partition, new ReplicaAssignment(target, NodeList.Empty, NodeList.Empty), view).TryGet(out PartitionChange? change, out _)
+        return
+            isEnough
+            && Change(topic, partition, new ReplicaAssignment(target, NodeList.Empty, NodeList.Empty), view)
+                .TryGet(out PartitionChange? change, out _)
             ? change
             : null;
     }
 
     /// <summary>Changes the replica assignment, keeping the leader and ISR members that are still replicas.</summary>
-    private static Result<PartitionChange?> Change(TopicImage topic, PartitionImage partition, ReplicaAssignment assignment, ClusterView view)
+    private static Result<PartitionChange?> Change(
+        TopicImage topic,
+        PartitionImage partition,
+        ReplicaAssignment assignment,
+        ClusterView view
+    )
     {
         NodeList inSync = assignment.Replicas.Where(partition.InSync.Contains);
         if (inSync.Count == 0 && partition.InSync.Count > 0)
         {
-            return new Error(ErrorCode.PreconditionFailed,
-                $"partition {partition.Index} of topic {topic.Name} would lose all in-sync replicas: {partition.InSync}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"partition {partition.Index} of topic {topic.Name} would lose all in-sync replicas: {partition.InSync}"
+            );
         }
 
         NodeId? leader = partition.Leader;
         if (leader is { } led && !assignment.Replicas.Contains(led))
         {
-            leader = PartitionPolicy.ElectInSync(partition with { Replicas = assignment.Replicas, Removing = assignment.Removing }, inSync, view, mayDrain: true);
+            leader = PartitionPolicy.ElectInSync(
+                partition with
+                {
+                    Replicas = assignment.Replicas,
+                    Removing = assignment.Removing,
+                },
+                inSync,
+                view,
+                mayDrain: true
+            );
             if (leader is null)
             {
-                return new Error(ErrorCode.PreconditionFailed,
-                    $"none of {inSync} is currently eligible to lead partition {partition.Index} of topic {topic.Name}");
+                return new Error(
+                    ErrorCode.PreconditionFailed,
+                    $"none of {inSync} is currently eligible to lead partition {partition.Index} of topic {topic.Name}"
+                );
             }
         }
 

@@ -6,4 +6,10 @@ namespace GoQueue.Metadata.Quorum;
 /// The time since the leader's last contact with the member; null if unknown, and zero for the leader itself.
 /// </param>
 /// <param name="IsCaughtUp">True if the member is responsive and its lag is small enough for promotion.</param>
-public sealed record QuorumMemberStatus(QuorumMember Member, QuorumRole Role, long? MatchIndex, TimeSpan? SinceLastContact, bool IsCaughtUp);
+public sealed record QuorumMemberStatus(
+    QuorumMember Member,
+    QuorumRole Role,
+    long? MatchIndex,
+    TimeSpan? SinceLastContact,
+    bool IsCaughtUp
+);

@@ -28,11 +28,15 @@ public sealed record SchemaImage
     /// <summary>Returns null if the fields form a valid schema entry, or else the reason.</summary>
     internal static string? CheckFields(Guid fingerprint, SchemaType type, string text, IReadOnlyList<SchemaReference> references) =>
         fingerprint == Guid.Empty || !Enum.IsDefined(type) ? "its type or fingerprint is invalid"
-        : text.Length is 0 or > MaxTextLength || !SubjectName.IsText(text) ? $"it has {text.Length} characters; use 1 to {MaxTextLength}, in valid Unicode"
+        : text.Length is 0 or > MaxTextLength || !SubjectName.IsText(text)
+            ? $"it has {text.Length} characters; use 1 to {MaxTextLength}, in valid Unicode"
         : references.Count > MaxReferences ? $"it has {references.Count} references; the limit is {MaxReferences}"
         : references.Any(static reference => !IsFine(reference)) ? "a reference has no name, subject or version"
         : null;
 
     private static bool IsFine(SchemaReference reference) =>
-        reference.Name.Length is >= 1 and <= MaxReferenceLength && SubjectName.IsText(reference.Name) && SubjectName.Validate(reference.Subject) is null && reference.Version >= 1;
+        reference.Name.Length is >= 1 and <= MaxReferenceLength
+        && SubjectName.IsText(reference.Name)
+        && SubjectName.Validate(reference.Subject) is null
+        && reference.Version >= 1;
 }

@@ -23,9 +23,7 @@ public sealed class SchemaRegistry
 
     private Ownership? ownership;
 
-    private SchemaRegistry()
-    {
-    }
+    private SchemaRegistry() { }
 
     private SchemaRegistry(SchemaRegistry from)
     {
@@ -63,7 +61,8 @@ public sealed class SchemaRegistry
     /// <summary>The default mode for subjects.</summary>
     public SchemaMode Mode { get; internal init; } = SchemaMode.ReadWrite;
 
-    private ImmutableSortedDictionary<string, SubjectImage> Subjects { get; init; } = ImmutableSortedDictionary.Create<string, SubjectImage>(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, SubjectImage> Subjects { get; init; } =
+        ImmutableSortedDictionary.Create<string, SubjectImage>(StringComparer.Ordinal);
 
     private ImmutableSortedDictionary<int, SchemaImage> ById { get; init; } = ImmutableSortedDictionary<int, SchemaImage>.Empty;
 
@@ -91,7 +90,9 @@ public sealed class SchemaRegistry
         if (ownership is not { } index || index.Tenants != tenants)
         {
             ownership = index = new Ownership(
-                tenants, [.. All.SelectMany(subject => subject.Versions.Select(one => (one.SchemaId, tenants.OwnerOf(subject.Name))))]);
+                tenants,
+                [.. All.SelectMany(subject => subject.Versions.Select(one => (one.SchemaId, tenants.OwnerOf(subject.Name))))]
+            );
         }
 
         return index.Owners.Contains((schemaId, tenant));
@@ -101,35 +102,45 @@ public sealed class SchemaRegistry
 
     /// <summary>Returns the subject versions that use a schema, sorted by subject name.</summary>
     public IEnumerable<(SubjectImage Subject, SubjectVersion Version)> VersionsOf(int schemaId) =>
-        Subjects.Values.SelectMany(subject => subject.Versions.Where(version => version.SchemaId == schemaId).Select(version => (subject, version)));
+        Subjects.Values.SelectMany(subject =>
+            subject.Versions.Where(version => version.SchemaId == schemaId).Select(version => (subject, version))
+        );
 
     /// <summary>Returns the schemas that reference a subject version, sorted by id.</summary>
     /// <param name="version">0 for any.</param>
     public IEnumerable<SchemaImage> ReferencesTo(string subject, int version) =>
-        ById.Values.Where(schema => schema.References.Any(reference => reference.Subject == subject && (version == 0 || reference.Version == version)));
+        ById.Values.Where(schema =>
+            schema.References.Any(reference => reference.Subject == subject && (version == 0 || reference.Version == version))
+        );
 
-    internal SchemaRegistry With(SchemaImage schema) => new(this)
-    {
-        ById = ById.Add(schema.Id, schema),
-        Ids = Ids.Add(schema.Fingerprint, schema.Id),
-        TextLength = TextLength + schema.Text.Length,
-        NextId = Math.Max(NextId, schema.Id == int.MaxValue ? schema.Id : schema.Id + 1),
-    };
+    internal SchemaRegistry With(SchemaImage schema) =>
+        new(this)
+        {
+            ById = ById.Add(schema.Id, schema),
+            Ids = Ids.Add(schema.Fingerprint, schema.Id),
+            TextLength = TextLength + schema.Text.Length,
+            NextId = Math.Max(NextId, schema.Id == int.MaxValue ? schema.Id : schema.Id + 1),
+        };
 
-    internal SchemaRegistry Without(SchemaImage schema) => new(this)
-    {
-        ById = ById.Remove(schema.Id),
-        Ids = Ids.Remove(schema.Fingerprint),
-        TextLength = TextLength - schema.Text.Length,
-    };
+    internal SchemaRegistry Without(SchemaImage schema) =>
+        new(this)
+        {
+            ById = ById.Remove(schema.Id),
+            Ids = Ids.Remove(schema.Fingerprint),
+            TextLength = TextLength - schema.Text.Length,
+        };
 
     /// <summary>Adds or replaces a subject, or removes it if it has no versions or settings.</summary>
-    internal SchemaRegistry With(SubjectImage subject) => new(this)
-    {
-        Subjects = subject.IsNeeded ? Subjects.SetItem(subject.Name, subject) : Subjects.Remove(subject.Name),
-    };
+    internal SchemaRegistry With(SubjectImage subject) =>
+        new(this) { Subjects = subject.IsNeeded ? Subjects.SetItem(subject.Name, subject) : Subjects.Remove(subject.Name) };
 
-    internal SchemaRegistry With(CompatibilityLevel compatibility, SchemaMode mode, int nextId) => new(this) { Compatibility = compatibility, Mode = mode, NextId = nextId };
+    internal SchemaRegistry With(CompatibilityLevel compatibility, SchemaMode mode, int nextId) =>
+        new(this)
+        {
+            Compatibility = compatibility,
+            Mode = mode,
+            NextId = nextId,
+        };
 
     private sealed record Ownership(TenantRegistry Tenants, HashSet<(int SchemaId, string Tenant)> Owners);
 }

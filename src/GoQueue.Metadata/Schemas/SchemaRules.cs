@@ -10,7 +10,11 @@ internal static class SchemaRules
     /// Registers a schema under a subject and returns the new registry and the version. An already registered schema returns its existing
     /// version.
     /// </summary>
-    public static Result<(SchemaRegistry After, SubjectVersion Version)> Register(SchemaRegistry before, RegisterSchemaCommand command, long revision)
+    public static Result<(SchemaRegistry After, SubjectVersion Version)> Register(
+        SchemaRegistry before,
+        RegisterSchemaCommand command,
+        long revision
+    )
     {
         before.TryGetSubject(command.Subject, out SubjectImage? subject);
         subject ??= new SubjectImage { Name = command.Subject };
@@ -35,7 +39,10 @@ internal static class SchemaRules
         {
             schema = new SchemaImage
             {
-                Id = command.Id > 0 ? command.Id : before.IsIdCounterExhausted ? SpareId(before, revision) : before.NextId,
+                Id =
+                    command.Id > 0 ? command.Id
+                    : before.IsIdCounterExhausted ? SpareId(before, revision)
+                    : before.NextId,
                 Fingerprint = command.Fingerprint,
                 Type = command.Type,
                 Text = command.Text,
@@ -44,13 +51,23 @@ internal static class SchemaRules
             after = after.With(schema);
         }
 
-        SubjectVersion made = new(command.SubjectVersion > 0 ? command.SubjectVersion : subject.Versions is [.., var last] ? last.Version + 1 : 1, schema.Id, IsDeleted: false);
+        SubjectVersion made = new(
+            command.SubjectVersion > 0 ? command.SubjectVersion
+                : subject.Versions is [.., var last] ? last.Version + 1
+                : 1,
+            schema.Id,
+            IsDeleted: false
+        );
         SubjectVersion[] versions = [.. subject.Versions.Append(made).OrderBy(static version => version.Version)];
         return (after.With(subject with { Versions = versions, Revision = revision }), made);
     }
 
     /// <summary>Deletes versions and returns the new registry and the deleted version numbers.</summary>
-    public static Result<(SchemaRegistry After, IReadOnlyList<int> Versions)> Delete(SchemaRegistry before, DeleteSchemasCommand command, long revision)
+    public static Result<(SchemaRegistry After, IReadOnlyList<int> Versions)> Delete(
+        SchemaRegistry before,
+        DeleteSchemasCommand command,
+        long revision
+    )
     {
         if (!before.TryGetSubject(command.Subject, out SubjectImage? subject) || subject.Versions.Count == 0)
         {
@@ -84,7 +101,9 @@ internal static class SchemaRules
             return new Error(ErrorCode.SchemaReferenced, $"{what} is referenced by the schema with the id {user.Id}; delete that first");
         }
 
-        return command.IsPermanent ? Remove(before, subject, meant, revision) : SoftDelete(before, subject, meant, isWhole: command.Version == 0, revision);
+        return command.IsPermanent
+            ? Remove(before, subject, meant, revision)
+            : SoftDelete(before, subject, meant, isWhole: command.Version == 0, revision);
     }
 
     public static Result<SchemaRegistry> Set(SchemaRegistry before, SetSchemaSettingCommand command, long revision)
@@ -93,14 +112,25 @@ internal static class SchemaRules
         bool isEmpty = command.Subject.Length == 0 ? before.SchemaCount == 0 : subject is null or { Versions.Count: 0 };
         if (command.Setting == SchemaSetting.Mode && command.Value == (int)SchemaMode.Import && !isEmpty && !command.IsForced)
         {
-            return new Error(ErrorCode.SchemaReadOnly, "existing schema ids could conflict with imported ids; delete the schemas permanently, or set force=true");
+            return new Error(
+                ErrorCode.SchemaReadOnly,
+                "existing schema ids could conflict with imported ids; delete the schemas permanently, or set force=true"
+            );
         }
 
         if (command.Subject.Length == 0)
         {
             return command.Setting == SchemaSetting.Compatibility
-                ? before.With(command.Value == 0 ? SchemaRegistry.Empty.Compatibility : (CompatibilityLevel)command.Value, before.Mode, before.NextId)
-                : before.With(before.Compatibility, command.Value == 0 ? SchemaRegistry.Empty.Mode : (SchemaMode)command.Value, before.NextId);
+                ? before.With(
+                    command.Value == 0 ? SchemaRegistry.Empty.Compatibility : (CompatibilityLevel)command.Value,
+                    before.Mode,
+                    before.NextId
+                )
+                : before.With(
+                    before.Compatibility,
+                    command.Value == 0 ? SchemaRegistry.Empty.Mode : (SchemaMode)command.Value,
+                    before.NextId
+                );
         }
 
         if (subject is null && before.SubjectCount >= SchemaRegistry.MaxSubjects)
@@ -109,9 +139,17 @@ internal static class SchemaRules
         }
 
         subject = (subject ?? new SubjectImage { Name = command.Subject }) with { Revision = revision };
-        return before.With(command.Setting == SchemaSetting.Compatibility
-            ? subject with { Compatibility = command.Value == 0 ? null : (CompatibilityLevel)command.Value }
-            : subject with { Mode = command.Value == 0 ? null : (SchemaMode)command.Value });
+        return before.With(
+            command.Setting == SchemaSetting.Compatibility
+                ? subject with
+                {
+                    Compatibility = command.Value == 0 ? null : (CompatibilityLevel)command.Value,
+                }
+                : subject with
+                {
+                    Mode = command.Value == 0 ? null : (SchemaMode)command.Value,
+                }
+        );
     }
 
     /// <summary>
@@ -141,19 +179,28 @@ internal static class SchemaRules
 
         if ((command.Id > 0) != (mode == SchemaMode.Import))
         {
-            return new Error(ErrorCode.SchemaReadOnly, mode == SchemaMode.Import
-                ? $"subject '{subject.Name}' is in mode IMPORT; specify the schema id from the source registry"
-                : $"subject '{subject.Name}' is in mode {mode.ToString().ToUpperInvariant()}; a schema id can only be specified in mode IMPORT");
+            return new Error(
+                ErrorCode.SchemaReadOnly,
+                mode == SchemaMode.Import
+                    ? $"subject '{subject.Name}' is in mode IMPORT; specify the schema id from the source registry"
+                    : $"subject '{subject.Name}' is in mode {mode.ToString().ToUpperInvariant()}; a schema id can only be specified in mode IMPORT"
+            );
         }
 
         if (subject.Revision != command.ExpectedRevision)
         {
-            return new Error(ErrorCode.PreconditionFailed, $"subject '{subject.Name}' is at revision {subject.Revision}, the decision was based on {command.ExpectedRevision}");
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"subject '{subject.Name}' is at revision {subject.Revision}, the decision was based on {command.ExpectedRevision}"
+            );
         }
 
         if (command.Id > 0 && (schema is not null ? schema.Id != command.Id : before.TryGetSchema(command.Id, out _)))
         {
-            return new Error(ErrorCode.SchemaIdMismatch, schema is not null ? $"this schema has the id {schema.Id}, not {command.Id}" : $"another schema has the id {command.Id}");
+            return new Error(
+                ErrorCode.SchemaIdMismatch,
+                schema is not null ? $"this schema has the id {schema.Id}, not {command.Id}" : $"another schema has the id {command.Id}"
+            );
         }
 
         if (command.SubjectVersion > 0 && subject.Find(command.SubjectVersion) is not null)
@@ -163,17 +210,30 @@ internal static class SchemaRules
 
         foreach (SchemaReference reference in command.References)
         {
-            if (!before.TryGetSubject(reference.Subject, out SubjectImage? other) || other.Find(reference.Version) is not { IsDeleted: false })
+            if (
+                !before.TryGetSubject(reference.Subject, out SubjectImage? other)
+                || other.Find(reference.Version) is not { IsDeleted: false }
+            )
             {
-                return new Error(ErrorCode.InvalidSchema, $"the schema references version {reference.Version} of subject '{reference.Subject}', which does not exist");
+                return new Error(
+                    ErrorCode.InvalidSchema,
+                    $"the schema references version {reference.Version} of subject '{reference.Subject}', which does not exist"
+                );
             }
         }
 
-        bool isFull = (subject.Revision == 0 && before.SubjectCount >= SchemaRegistry.MaxSubjects) || subject.Versions.Count >= SchemaRegistry.MaxVersions
+        bool isFull =
+            (subject.Revision == 0 && before.SubjectCount >= SchemaRegistry.MaxSubjects)
+            || subject.Versions.Count >= SchemaRegistry.MaxVersions
             || subject.Versions is [.., { Version: int.MaxValue }]
-            || (schema is null && (before.SchemaCount >= SchemaRegistry.MaxSchemas
-                || (before.IsIdCounterExhausted && !command.BypassesIdCounter)
-                || before.TextLength + command.Text.Length > SchemaRegistry.MaxTextLength));
+            || (
+                schema is null
+                && (
+                    before.SchemaCount >= SchemaRegistry.MaxSchemas
+                    || (before.IsIdCounterExhausted && !command.BypassesIdCounter)
+                    || before.TextLength + command.Text.Length > SchemaRegistry.MaxTextLength
+                )
+            );
         return isFull ? TooMany() : null;
     }
 
@@ -181,20 +241,41 @@ internal static class SchemaRules
     /// Returns a schema that references the versions being deleted, or null. Soft-deleted referrers count only for a permanent deletion.
     /// </summary>
     private static SchemaImage? FindReferrer(SchemaRegistry before, DeleteSchemasCommand command) =>
-        before.ReferencesTo(command.Subject, command.Version).FirstOrDefault(user => before.VersionsOf(user.Id)
-            .Any(place => (command.IsPermanent || !place.Version.IsDeleted) && (command.Version > 0 || place.Subject.Name != command.Subject)));
+        before
+            .ReferencesTo(command.Subject, command.Version)
+            .FirstOrDefault(user =>
+                before
+                    .VersionsOf(user.Id)
+                    .Any(place =>
+                        (command.IsPermanent || !place.Version.IsDeleted) && (command.Version > 0 || place.Subject.Name != command.Subject)
+                    )
+            );
 
     /// <summary>Soft-deletes versions. Deleting a whole subject also clears its settings.</summary>
-    private static (SchemaRegistry After, IReadOnlyList<int> Versions) SoftDelete(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, bool isWhole, long revision)
+    private static (SchemaRegistry After, IReadOnlyList<int> Versions) SoftDelete(
+        SchemaRegistry before,
+        SubjectImage subject,
+        SubjectVersion[] meant,
+        bool isWhole,
+        long revision
+    )
     {
         int[] hidden = [.. meant.Where(static version => !version.IsDeleted).Select(static version => version.Version)];
-        SubjectVersion[] versions = [.. subject.Versions.Select(version => version with { IsDeleted = version.IsDeleted || hidden.Contains(version.Version) })];
+        SubjectVersion[] versions =
+        [
+            .. subject.Versions.Select(version => version with { IsDeleted = version.IsDeleted || hidden.Contains(version.Version) }),
+        ];
         SubjectImage after = subject with { Versions = versions, Revision = revision };
         return (before.With(isWhole ? after with { Compatibility = null, Mode = null } : after), hidden);
     }
 
     /// <summary>Permanently deletes versions, and any schemas that no remaining version uses.</summary>
-    private static (SchemaRegistry After, IReadOnlyList<int> Versions) Remove(SchemaRegistry before, SubjectImage subject, SubjectVersion[] meant, long revision)
+    private static (SchemaRegistry After, IReadOnlyList<int> Versions) Remove(
+        SchemaRegistry before,
+        SubjectImage subject,
+        SubjectVersion[] meant,
+        long revision
+    )
     {
         SchemaRegistry after = before.With(subject with { Versions = [.. subject.Versions.Except(meant)], Revision = revision });
         foreach (int id in meant.Select(static version => version.SchemaId).Distinct())
@@ -208,9 +289,12 @@ internal static class SchemaRules
         return (after, [.. meant.Select(static version => version.Version)]);
     }
 
-    private static Error ReadOnly(string subject) => new(ErrorCode.SchemaReadOnly, $"subject '{subject}' is read-only because of its mode or the mode of the registry");
+    private static Error ReadOnly(string subject) =>
+        new(ErrorCode.SchemaReadOnly, $"subject '{subject}' is read-only because of its mode or the mode of the registry");
 
-    private static Error TooMany() => new(
-        ErrorCode.SchemaTooLarge,
-        $"the registry is limited to {SchemaRegistry.MaxSubjects} subjects, {SchemaRegistry.MaxVersions} versions per subject, {SchemaRegistry.MaxSchemas} schemas and {SchemaRegistry.MaxTextLength >> 20} Mi characters; delete unused schemas permanently");
+    private static Error TooMany() =>
+        new(
+            ErrorCode.SchemaTooLarge,
+            $"the registry is limited to {SchemaRegistry.MaxSubjects} subjects, {SchemaRegistry.MaxVersions} versions per subject, {SchemaRegistry.MaxSchemas} schemas and {SchemaRegistry.MaxTextLength >> 20} Mi characters; delete unused schemas permanently"
+        );
 }

@@ -12,13 +12,16 @@ public static class SubjectName
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string name) =>
-        name.Length is 0 or > MaxLength ? new Error(ErrorCode.InvalidSubject,
-            $"a subject name must have 1 to {MaxLength} characters, not {name.Length}")
-        : name.Any(char.IsControl) || !IsText(name) ? new Error(ErrorCode.InvalidSubject,
-            "the subject name contains a control character or an unpaired surrogate")
-        : name.StartsWith(ContextMark, StringComparison.Ordinal) ? new Error(ErrorCode.InvalidSubject,
-            $"subject '{name}' specifies a context, but this registry supports only the default context: omit the part between the "
-            + "colons")
+        name.Length is 0 or > MaxLength
+            ? new Error(ErrorCode.InvalidSubject, $"a subject name must have 1 to {MaxLength} characters, not {name.Length}")
+        : name.Any(char.IsControl) || !IsText(name)
+            ? new Error(ErrorCode.InvalidSubject, "the subject name contains a control character or an unpaired surrogate")
+        : name.StartsWith(ContextMark, StringComparison.Ordinal)
+            ? new Error(
+                ErrorCode.InvalidSubject,
+                $"subject '{name}' specifies a context, but this registry supports only the default context: omit the part between the "
+                    + "colons"
+            )
         : null;
 
     /// <summary>Returns true if the text has no unpaired surrogate and therefore round-trips through UTF-8.</summary>

@@ -13,7 +13,9 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
     /// <summary>The maximum total number of cluster-wide and per-node settings.</summary>
     public const int MaxSettings = 100_000;
 
-    internal static readonly SettingRegistry Empty = new(ImmutableSortedDictionary.Create<ScopedSettingKey, string>(Comparer<ScopedSettingKey>.Create(Compare)));
+    internal static readonly SettingRegistry Empty = new(
+        ImmutableSortedDictionary.Create<ScopedSettingKey, string>(Comparer<ScopedSettingKey>.Create(Compare))
+    );
 
     private readonly ImmutableSortedDictionary<ScopedSettingKey, string> values;
 
@@ -22,7 +24,13 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
     public int Count => values.Count;
 
     public IEnumerator<StoredSetting> GetEnumerator() =>
-        values.Select(static pair => new StoredSetting(pair.Key.Node.Length == 0 ? null : new NodeId(pair.Key.Node), pair.Key.Key, pair.Value)).GetEnumerator();
+        values
+            .Select(static pair => new StoredSetting(
+                pair.Key.Node.Length == 0 ? null : new NodeId(pair.Key.Node),
+                pair.Key.Key,
+                pair.Value
+            ))
+            .GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
@@ -30,13 +38,17 @@ public sealed class SettingRegistry : IReadOnlyCollection<StoredSetting>
     internal SettingRegistry With(NodeId? node, string key, string? value)
     {
         ScopedSettingKey position = new(node?.Value ?? string.Empty, key);
-        ImmutableSortedDictionary<ScopedSettingKey, string> next = value is null ? values.Remove(position) : values.SetItem(position, value);
+        ImmutableSortedDictionary<ScopedSettingKey, string> next = value is null
+            ? values.Remove(position)
+            : values.SetItem(position, value);
         return next == values ? this : new SettingRegistry(next);
     }
 
     internal SettingRegistry Without(NodeId node)
     {
-        ImmutableSortedDictionary<ScopedSettingKey, string> next = values.RemoveRange(values.Keys.Where(position => position.Node == node.Value));
+        ImmutableSortedDictionary<ScopedSettingKey, string> next = values.RemoveRange(
+            values.Keys.Where(position => position.Node == node.Value)
+        );
         return next == values ? this : new SettingRegistry(next);
     }
 

@@ -100,7 +100,8 @@ internal static class MetadataSnapshotCodec
             return new Error(
                 ErrorCode.UnsupportedBatchVersion,
                 $"the metadata snapshot has format version {snapshot[3]} and this program supports {OldestVersion} to {Version}; "
-                    + "start the goqueue-server version that wrote it or a later one");
+                    + "start the goqueue-server version that wrote it or a later one"
+            );
         }
 
         if (BinaryPrimitives.ReadUInt32BigEndian(snapshot[4..]) != Crc32C.Compute(snapshot[HeaderSize..]))
@@ -111,20 +112,23 @@ internal static class MetadataSnapshotCodec
         return ReadImage(new FieldReader(snapshot[HeaderSize..]), format: snapshot[3]);
     }
 
-    private static byte VersionOf(MetadataImage image) => image.Level switch
-    {
-        FormatLevel.First => FirstLevelVersion,
-        FormatLevel.One => (byte)(HaveCreators(image) ? CreatorsVersion : CreatorsVersion - 1),
-        _ => Version,
-    };
+    private static byte VersionOf(MetadataImage image) =>
+        image.Level switch
+        {
+            FormatLevel.First => FirstLevelVersion,
+            FormatLevel.One => (byte)(HaveCreators(image) ? CreatorsVersion : CreatorsVersion - 1),
+            _ => Version,
+        };
 
     /// <summary>
     /// Returns true if the image needs version 6: it records a creator, or a user or client has a limit that previously existed only for
     /// tenants.
     /// </summary>
     private static bool HaveCreators(MetadataImage image) =>
-        image.Topics.Any(static topic => topic.Creator != Creator.None) || image.DeletedTopics.All.Any(static deleted => deleted.Topic.Creator != Creator.None)
-        || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None) || image.Quotas.All.Any(static quota => quota.Value.HasNonTenantUsageLimits(quota.Key));
+        image.Topics.Any(static topic => topic.Creator != Creator.None)
+        || image.DeletedTopics.All.Any(static deleted => deleted.Topic.Creator != Creator.None)
+        || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None)
+        || image.Quotas.All.Any(static quota => quota.Value.HasNonTenantUsageLimits(quota.Key));
 
     private static Result<MetadataImage> ReadImage(FieldReader from, byte format)
     {
@@ -134,8 +138,13 @@ internal static class MetadataSnapshotCodec
         ProducerId nextProducerId = new(from.ReadInt64());
         long reassignmentRate = isV1 ? 0 : from.ReadInt64();
         int reassignmentTotal = isV1 ? 0 : from.ReadInt32();
-        if (from.IsBroken || version < 0 || nextProducerId.IsNone || (clusterId.Length > 0 && ClusterName.Validate(clusterId, "cluster id") is not null)
-            || new SetReassignmentRateCommand(reassignmentRate).Validate() is not null)
+        if (
+            from.IsBroken
+            || version < 0
+            || nextProducerId.IsNone
+            || (clusterId.Length > 0 && ClusterName.Validate(clusterId, "cluster id") is not null)
+            || new SetReassignmentRateCommand(reassignmentRate).Validate() is not null
+        )
         {
             return Corrupt("its first fields are truncated or out of bounds");
         }
@@ -159,7 +168,8 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its consumer groups are truncated, out of order or out of bounds");
         }
 
-        TransactionRegistry? transactions = format < 5 ? TransactionRegistry.Empty : from.ReadTransactions(nextProducerId, haveCreators: format >= 6);
+        TransactionRegistry? transactions =
+            format < 5 ? TransactionRegistry.Empty : from.ReadTransactions(nextProducerId, haveCreators: format >= 6);
         if (transactions is null)
         {
             return Corrupt("its transactions are truncated, out of order or out of bounds");
@@ -201,19 +211,24 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its deleted topics are truncated, out of order or out of bounds");
         }
 
-        ImmutableSortedDictionary<long, JobImage>? jobs = format < 5 ? ImmutableSortedDictionary<long, JobImage>.Empty : from.ReadJobs(version);
+        ImmutableSortedDictionary<long, JobImage>? jobs =
+            format < 5 ? ImmutableSortedDictionary<long, JobImage>.Empty : from.ReadJobs(version);
         if (jobs is null)
         {
             return Corrupt("its jobs are truncated, out of order or out of bounds");
         }
 
-        byte level = format <= FirstLevelVersion ? FormatLevel.First : format < Version ? FormatLevel.One : from.ReadByte();
+        byte level =
+            format <= FirstLevelVersion ? FormatLevel.First
+            : format < Version ? FormatLevel.One
+            : from.ReadByte();
         if (level > FormatLevel.Newest)
         {
             return new Error(
                 ErrorCode.UnsupportedBatchVersion,
-                $"the metadata snapshot has format level {level}, and this program supports up to {FormatLevel.Newest}; " +
-                "start a newer goqueue-server");
+                $"the metadata snapshot has format level {level}, and this program supports up to {FormatLevel.Newest}; "
+                    + "start a newer goqueue-server"
+            );
         }
 
         if (!from.IsAtEnd)
@@ -241,10 +256,18 @@ internal static class MetadataSnapshotCodec
             DeletedTopics = deletedTopics,
             Jobs = jobs,
         };
-        return format < 5 || VersionOf(image) == format ? image : Corrupt($"it uses version {format} although its content requires an older version");
+        return format < 5 || VersionOf(image) == format
+            ? image
+            : Corrupt($"it uses version {format} although its content requires an older version");
     }
 
-    private static Result<TopicRegistry> ReadTopics(ref FieldReader from, Dictionary<string, NodeId> nodes, long version, int reassignmentTotal, byte format)
+    private static Result<TopicRegistry> ReadTopics(
+        ref FieldReader from,
+        Dictionary<string, NodeId> nodes,
+        long version,
+        int reassignmentTotal,
+        byte format
+    )
     {
         bool isV1 = format == OldestVersion;
         TopicRegistry.Builder topics = new();
@@ -283,7 +306,9 @@ internal static class MetadataSnapshotCodec
             }
         }
 
-        return topics.Build(reassignmentTotal) is { } registry ? registry : Corrupt($"{reassignmentTotal} reassignments do not fit the partitions");
+        return topics.Build(reassignmentTotal) is { } registry
+            ? registry
+            : Corrupt($"{reassignmentTotal} reassignments do not fit the partitions");
     }
 
     private static Error Corrupt(string reason) => new(ErrorCode.CorruptLog, "the metadata snapshot cannot be used: " + reason);

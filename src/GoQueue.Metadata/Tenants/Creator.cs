@@ -30,5 +30,6 @@ public sealed record Creator(string User, string Client)
 
     internal bool IsValid => this == Of(User, Client);
 
-    private static string Limitable(QuotaKind kind, string name) => name.Length == 0 || new QuotaSubject(kind, name).Validate() is null ? name : string.Empty;
+    private static string Limitable(QuotaKind kind, string name) =>
+        name.Length == 0 || new QuotaSubject(kind, name).Validate() is null ? name : string.Empty;
 }

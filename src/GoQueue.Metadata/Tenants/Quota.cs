@@ -15,7 +15,8 @@ public sealed record Quota
     public long LimitOf(QuotaResource resource) => limits[(int)resource];
 
     /// <summary>The limits that are set, sorted by resource number.</summary>
-    public IEnumerable<KeyValuePair<QuotaResource, long>> Limits => QuotaResources.All.Where(resource => LimitOf(resource) != 0).Select(resource => KeyValuePair.Create(resource, LimitOf(resource)));
+    public IEnumerable<KeyValuePair<QuotaResource, long>> Limits =>
+        QuotaResources.All.Where(resource => LimitOf(resource) != 0).Select(resource => KeyValuePair.Create(resource, LimitOf(resource)));
 
     public Quota With(QuotaResource resource, long limit)
     {
@@ -29,16 +30,20 @@ public sealed record Quota
     public override int GetHashCode() => Limits.Aggregate(0, static (hash, limit) => HashCode.Combine(hash, limit.Key, limit.Value));
 
     /// <summary>Returns the error for a request that would exceed a limit.</summary>
-    public static Error Exceeded(QuotaSubject subject, QuotaResource resource, long limit, long used) => new(
-        ErrorCode.QuotaExceeded,
-        $"{subject} has a quota of {limit} {resource.Name()} and uses {used}, so this request exceeds the quota; "
-            + $"{resource.Remedy()}, or ask an admin to raise the quota (goqueue tenant set-quota)");
+    public static Error Exceeded(QuotaSubject subject, QuotaResource resource, long limit, long used) =>
+        new(
+            ErrorCode.QuotaExceeded,
+            $"{subject} has a quota of {limit} {resource.Name()} and uses {used}, so this request exceeds the quota; "
+                + $"{resource.Remedy()}, or ask an admin to raise the quota (goqueue tenant set-quota)"
+        );
 
     /// <summary>Returns null if the limits are valid, or else the error.</summary>
-    public Error? Validate() => limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit must be 0 or more; 0 means unlimited") : null;
+    public Error? Validate() =>
+        limits.Any(static limit => limit < 0) ? new Error(ErrorCode.InvalidArgument, "a limit must be 0 or more; 0 means unlimited") : null;
 
     /// <summary>Returns true if a user or client has a limit that format version 1 allowed only for tenants.</summary>
-    internal bool HasNonTenantUsageLimits(QuotaSubject subject) => subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
+    internal bool HasNonTenantUsageLimits(QuotaSubject subject) =>
+        subject.Kind != QuotaKind.Tenant && Limits.Any(static limit => limit.Key >= QuotaResource.Topics);
 }
 
 /// <summary>The tenant, user or client that a quota applies to.</summary>
@@ -55,8 +60,10 @@ public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : ICompa
     public Error? Validate() =>
         Kind == QuotaKind.Tenant ? TenantName.Validate(Name)
         : Enum.IsDefined(Kind) && Name.Length is > 0 and <= MaxLength && Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0 ? null
-        : new Error(ErrorCode.InvalidArgument,
-            $"a quota applies to a tenant, or to a user or client whose name has 1 to {MaxLength} printable ASCII characters");
+        : new Error(
+            ErrorCode.InvalidArgument,
+            $"a quota applies to a tenant, or to a user or client whose name has 1 to {MaxLength} printable ASCII characters"
+        );
 }
 
 /// <summary>The type of a quota subject. The numbers are part of the stored format.</summary>

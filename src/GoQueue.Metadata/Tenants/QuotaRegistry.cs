@@ -21,5 +21,6 @@ public sealed class QuotaRegistry
     /// <summary>Returns the subject's quota, or an unlimited one if none is set.</summary>
     public Quota Of(QuotaSubject subject) => quotas.TryGetValue(subject, out Quota? quota) ? quota : Quota.None;
 
-    internal QuotaRegistry With(QuotaSubject subject, Quota quota) => new(quota == Quota.None ? quotas.Remove(subject) : quotas.SetItem(subject, quota));
+    internal QuotaRegistry With(QuotaSubject subject, Quota quota) =>
+        new(quota == Quota.None ? quotas.Remove(subject) : quotas.SetItem(subject, quota));
 }

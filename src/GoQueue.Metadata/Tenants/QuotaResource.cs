@@ -39,25 +39,27 @@ public static class QuotaResources
     public static bool IsRate(this QuotaResource resource) => resource <= QuotaResource.RequestRate;
 
     /// <summary>Returns the name used in metrics and error messages.</summary>
-    public static string Name(this QuotaResource resource) => resource switch
-    {
-        QuotaResource.PublishRate => "published bytes/s",
-        QuotaResource.ReadRate => "read bytes/s",
-        QuotaResource.RequestRate => "requests/s",
-        QuotaResource.Connections => "connections",
-        QuotaResource.Topics => "topics",
-        QuotaResource.Partitions => "partitions",
-        QuotaResource.StoredBytes => "stored bytes",
-        QuotaResource.OpenTransactions => "open transactions",
-        _ => "delayed messages",
-    };
+    public static string Name(this QuotaResource resource) =>
+        resource switch
+        {
+            QuotaResource.PublishRate => "published bytes/s",
+            QuotaResource.ReadRate => "read bytes/s",
+            QuotaResource.RequestRate => "requests/s",
+            QuotaResource.Connections => "connections",
+            QuotaResource.Topics => "topics",
+            QuotaResource.Partitions => "partitions",
+            QuotaResource.StoredBytes => "stored bytes",
+            QuotaResource.OpenTransactions => "open transactions",
+            _ => "delayed messages",
+        };
 
-    internal static string Remedy(this QuotaResource resource) => resource switch
-    {
-        QuotaResource.Connections => "close or share connections",
-        QuotaResource.StoredBytes => "delete topics or shorten their retention",
-        QuotaResource.OpenTransactions => "commit or abort open transactions",
-        QuotaResource.DelayedMessages => "cancel delayed messages or wait for their delivery",
-        _ => "delete unused resources",
-    };
+    internal static string Remedy(this QuotaResource resource) =>
+        resource switch
+        {
+            QuotaResource.Connections => "close or share connections",
+            QuotaResource.StoredBytes => "delete topics or shorten their retention",
+            QuotaResource.OpenTransactions => "commit or abort open transactions",
+            QuotaResource.DelayedMessages => "cancel delayed messages or wait for their delivery",
+            _ => "delete unused resources",
+        };
 }

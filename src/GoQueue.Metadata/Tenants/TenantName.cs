@@ -17,11 +17,14 @@ public static class TenantName
     public const char Separator = '/';
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => name is not null && IsValid(name) ? null : new Error(ErrorCode.InvalidArgument,
-        $"a tenant name must have 1 to {MaxLength} characters from a-z 0-9 -");
+    public static Error? Validate(string? name) =>
+        name is not null && IsValid(name)
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"a tenant name must have 1 to {MaxLength} characters from a-z 0-9 -");
 
     /// <summary>Returns the tenant in a name's prefix; null if there is none.</summary>
-    public static string? Of(string name) => name.IndexOf(Separator) is var end and > 0 && IsValid(name.AsSpan(0, end)) ? name[..end] : null;
+    public static string? Of(string name) =>
+        name.IndexOf(Separator) is var end and > 0 && IsValid(name.AsSpan(0, end)) ? name[..end] : null;
 
     /// <summary>Returns the name without its tenant prefix.</summary>
     public static string Unqualified(string name) => Of(name) is { } tenant ? name[(tenant.Length + 1)..] : name;

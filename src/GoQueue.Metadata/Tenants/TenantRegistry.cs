@@ -23,7 +23,8 @@ public sealed class TenantRegistry
     public bool Contains(string tenant) => tenant == TenantName.Default || tenants.ContainsKey(tenant);
 
     /// <summary>Returns the tenant whose namespace contains the name. The resource need not exist.</summary>
-    public string OwnerOf(string name) => Count > 0 && TenantName.Of(name) is { } tenant && tenants.ContainsKey(tenant) ? tenant : TenantName.Default;
+    public string OwnerOf(string name) =>
+        Count > 0 && TenantName.Of(name) is { } tenant && tenants.ContainsKey(tenant) ? tenant : TenantName.Default;
 
     internal TenantRegistry With(TenantImage tenant) => new(tenants.SetItem(tenant.Name, tenant));
 
@@ -34,12 +35,19 @@ public sealed class TenantRegistry
     {
         for (int i = 0; i < all.Count; i++)
         {
-            if (TenantName.Validate(all[i].Name) is not null || all[i].Name == TenantName.Default || all[i].Created.IsNone || (i > 0 && string.CompareOrdinal(all[i - 1].Name, all[i].Name) >= 0))
+            if (
+                TenantName.Validate(all[i].Name) is not null
+                || all[i].Name == TenantName.Default
+                || all[i].Created.IsNone
+                || (i > 0 && string.CompareOrdinal(all[i - 1].Name, all[i].Name) >= 0)
+            )
             {
                 return null;
             }
         }
 
-        return all.Count == 0 ? Empty : new TenantRegistry(Empty.tenants.AddRange(all.Select(static tenant => KeyValuePair.Create(tenant.Name, tenant))));
+        return all.Count == 0
+            ? Empty
+            : new TenantRegistry(Empty.tenants.AddRange(all.Select(static tenant => KeyValuePair.Create(tenant.Name, tenant))));
     }
 }

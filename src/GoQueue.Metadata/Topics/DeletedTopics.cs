@@ -13,9 +13,7 @@ public sealed record DeletedTopics
 
     internal static readonly DeletedTopics None = new();
 
-    internal DeletedTopics()
-    {
-    }
+    internal DeletedTopics() { }
 
     internal ImmutableSortedDictionary<TopicId, DeletedTopic> ById { get; init; } = ImmutableSortedDictionary<TopicId, DeletedTopic>.Empty;
 
@@ -23,7 +21,8 @@ public sealed record DeletedTopics
     public ImmutableSortedSet<MissedMarker> MissedMarkers { get; internal init; } = [];
 
     /// <summary>The retention pauses of restored topics, including those deleted again.</summary>
-    public ImmutableSortedDictionary<TopicId, RetentionPause> Pauses { get; internal init; } = ImmutableSortedDictionary<TopicId, RetentionPause>.Empty;
+    public ImmutableSortedDictionary<TopicId, RetentionPause> Pauses { get; internal init; } =
+        ImmutableSortedDictionary<TopicId, RetentionPause>.Empty;
 
     public int Count => ById.Count;
 
@@ -34,7 +33,8 @@ public sealed record DeletedTopics
     public bool TryGet(TopicId id, [MaybeNullWhen(false)] out DeletedTopic topic) => ById.TryGetValue(id, out topic);
 
     /// <summary>Returns the soft-deleted topics with this case-sensitive name, most recently deleted first.</summary>
-    public IEnumerable<DeletedTopic> Named(string name) => All.Where(topic => topic.Name == name).OrderByDescending(static topic => topic.Version);
+    public IEnumerable<DeletedTopic> Named(string name) =>
+        All.Where(topic => topic.Name == name).OrderByDescending(static topic => topic.Version);
 
     /// <summary>Returns a topic's retention pause; zero if it was never deleted.</summary>
     public RetentionPause PauseOf(TopicId id) => Pauses.TryGetValue(id, out RetentionPause pause) ? pause : default;
@@ -42,15 +42,26 @@ public sealed record DeletedTopics
     internal DeletedTopics With(DeletedTopic topic) => this with { ById = ById.SetItem(topic.Topic.Id, topic) };
 
     /// <summary>Removes a restored topic, and records its missed markers and retention pause.</summary>
-    internal DeletedTopics Restored(DeletedTopic topic, UnixMillis at, IEnumerable<MissedMarker> missed) => this with
-    {
-        ById = ById.Remove(topic.Topic.Id),
-        MissedMarkers = MissedMarkers.Union(missed),
-        Pauses = Pauses.SetItem(topic.Topic.Id, new RetentionPause(PauseOf(topic.Topic.Id).Millis + Math.Max(0, at.Value - topic.DeletedAt.Value), at)),
-    };
+    internal DeletedTopics Restored(DeletedTopic topic, UnixMillis at, IEnumerable<MissedMarker> missed) =>
+        this with
+        {
+            ById = ById.Remove(topic.Topic.Id),
+            MissedMarkers = MissedMarkers.Union(missed),
+            Pauses = Pauses.SetItem(
+                topic.Topic.Id,
+                new RetentionPause(PauseOf(topic.Topic.Id).Millis + Math.Max(0, at.Value - topic.DeletedAt.Value), at)
+            ),
+        };
 
     /// <summary>Removes all state for a topic, whether or not it is soft-deleted.</summary>
-    internal DeletedTopics Without(TopicId id) => this with { ById = ById.Remove(id), Pauses = Pauses.Remove(id), MissedMarkers = WithoutMarkers(id) };
+    internal DeletedTopics Without(TopicId id) =>
+        this with
+        {
+            ById = ById.Remove(id),
+            Pauses = Pauses.Remove(id),
+            MissedMarkers = WithoutMarkers(id),
+        };
 
-    internal ImmutableSortedSet<MissedMarker> WithoutMarkers(TopicId id) => MissedMarkers.IsEmpty ? MissedMarkers : MissedMarkers.Except(MissedMarkers.Where(marker => marker.Partition.Topic == id));
+    internal ImmutableSortedSet<MissedMarker> WithoutMarkers(TopicId id) =>
+        MissedMarkers.IsEmpty ? MissedMarkers : MissedMarkers.Except(MissedMarkers.Where(marker => marker.Partition.Topic == id));
 }

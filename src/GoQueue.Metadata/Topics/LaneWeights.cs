@@ -12,7 +12,8 @@ public readonly record struct LaneWeights(short Critical, short High, short Norm
 {
     public const short Largest = 1000;
 
-    public const string Expected = "use five weights of 1 to 1000 for critical, high, normal, low and background, such as 50/25/15/7/3, or strict";
+    public const string Expected =
+        "use five weights of 1 to 1000 for critical, high, normal, low and background, such as 50/25/15/7/3, or strict";
 
     public static readonly LaneWeights Default = new(50, 25, 15, 7, 3);
 
@@ -38,7 +39,12 @@ public readonly record struct LaneWeights(short Critical, short High, short Norm
         }
 
         string[] parts = text?.Split(['/', ',', ':'], StringSplitOptions.TrimEntries) ?? [];
-        short[] numbers = [.. parts.Select(static part => short.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out short number) ? number : (short)-1)];
+        short[] numbers =
+        [
+            .. parts.Select(static part =>
+                short.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out short number) ? number : (short)-1
+            ),
+        ];
         if (numbers.Length != 5)
         {
             return false;
@@ -48,14 +54,15 @@ public readonly record struct LaneWeights(short Critical, short High, short Norm
         return weights is { IsValid: true, IsStrict: false };
     }
 
-    public int Of(PriorityLane lane) => lane switch
-    {
-        PriorityLane.Critical => Critical,
-        PriorityLane.High => High,
-        PriorityLane.Low => Low,
-        PriorityLane.Background => Background,
-        _ => Normal,
-    };
+    public int Of(PriorityLane lane) =>
+        lane switch
+        {
+            PriorityLane.Critical => Critical,
+            PriorityLane.High => High,
+            PriorityLane.Low => Low,
+            PriorityLane.Background => Background,
+            _ => Normal,
+        };
 
     public override string ToString() => IsStrict ? StrictWord : $"{Critical}/{High}/{Normal}/{Low}/{Background}";
 

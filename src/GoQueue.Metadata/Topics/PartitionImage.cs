@@ -64,14 +64,15 @@ public sealed record PartitionImage
     public NodeId PreferredLeader => Replicas[0];
 
     /// <summary>Creates a new partition with all replicas in sync and the first as leader.</summary>
-    public static PartitionImage New(PartitionIndex index, HashRange keys, NodeList replicas) => new()
-    {
-        Index = index,
-        Keys = keys,
-        Replicas = replicas,
-        InSync = replicas,
-        Leader = replicas[0],
-    };
+    public static PartitionImage New(PartitionIndex index, HashRange keys, NodeList replicas) =>
+        new()
+        {
+            Index = index,
+            Keys = keys,
+            Replicas = replicas,
+            InSync = replicas,
+            Leader = replicas[0],
+        };
 
     /// <summary>Returns null if the partition is consistent, or else the violated invariant.</summary>
     public string? CheckConsistency()

@@ -33,8 +33,9 @@ public static class PartitionLayout
 
     /// <summary>Returns null if the partition count is valid, or else the error.</summary>
     public static Error? ValidateCount(int count) =>
-        count is >= 1 and <= MaxPartitions ? null : new Error(ErrorCode.InvalidPartitionCount,
-            $"a topic must have 1 to {MaxPartitions} partitions, not {count}");
+        count is >= 1 and <= MaxPartitions
+            ? null
+            : new Error(ErrorCode.InvalidPartitionCount, $"a topic must have 1 to {MaxPartitions} partitions, not {count}");
 
     /// <summary>Returns null if the layout is valid and complete, or else the error.</summary>
     public static Error? Validate(IReadOnlyList<PartitionImage> partitions)
@@ -90,7 +91,10 @@ public static class PartitionLayout
         {
             if (range.First != next || range.Last < range.First)
             {
-                return new Error(ErrorCode.InvalidArgument, $"key ranges leave a gap or overlap: expected one from {next}, saw {range.First} to {range.Last}");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"key ranges leave a gap or overlap: expected one from {next}, saw {range.First} to {range.Last}"
+                );
             }
 
             next = (long)range.Last + 1;

@@ -11,14 +11,24 @@ internal static class PartitionRules
     /// because nothing can be committed; otherwise the ELR is empty. An unclean election abandons the other replicas' data, so it clears
     /// the ELR.
     /// </summary>
-    public static PartitionImage Next(PartitionImage before, NodeId? leader, NodeList inSync, ReplicaAssignment? assignment, NodeList distrusted, ElectionKind election, int minInSync)
+    public static PartitionImage Next(
+        PartitionImage before,
+        NodeId? leader,
+        NodeList inSync,
+        ReplicaAssignment? assignment,
+        NodeList distrusted,
+        ElectionKind election,
+        int minInSync
+    )
     {
         NodeList replicas = assignment?.Replicas ?? before.Replicas;
         NodeList isr = replicas.Where(inSync.Contains);
         bool mayBeEligible = isr.Count < minInSync && election == ElectionKind.Clean;
         NodeList elr = !mayBeEligible
             ? NodeList.Empty
-            : replicas.Where(node => (before.InSync.Contains(node) || before.EligibleLeaders.Contains(node)) && !isr.Contains(node) && !distrusted.Contains(node));
+            : replicas.Where(node =>
+                (before.InSync.Contains(node) || before.EligibleLeaders.Contains(node)) && !isr.Contains(node) && !distrusted.Contains(node)
+            );
         if (isr.Count == 0 && leader is null)
         {
             (isr, elr) = (elr, NodeList.Empty); // ELR members have every committed record, so they qualify as in sync.
@@ -57,10 +67,22 @@ internal static class PartitionRules
             throw new InvariantViolationException($"partition {after.Index} fits together: {fault}");
         }
 
-        Invariant.Check(after.Leader is null || after.Leader == before.Leader || after.LeaderEpoch > before.LeaderEpoch, "M1: a new leader has a new epoch");
         Invariant.Check(
-            after.Leader is not { } leader || election != ElectionKind.Clean || before.InSync.Contains(leader) || before.EligibleLeaders.Contains(leader),
-            "M3: a leader comes from ISR or ELR unless the election is marked unclean");
-        Invariant.Check(after.EligibleLeaders.Count == 0 || after.InSync.Count < minInSync, "L2: with enough in sync nobody is in the ELR", 0, after.EligibleLeaders.Count);
+            after.Leader is null || after.Leader == before.Leader || after.LeaderEpoch > before.LeaderEpoch,
+            "M1: a new leader has a new epoch"
+        );
+        Invariant.Check(
+            after.Leader is not { } leader
+                || election != ElectionKind.Clean
+                || before.InSync.Contains(leader)
+                || before.EligibleLeaders.Contains(leader),
+            "M3: a leader comes from ISR or ELR unless the election is marked unclean"
+        );
+        Invariant.Check(
+            after.EligibleLeaders.Count == 0 || after.InSync.Count < minInSync,
+            "L2: with enough in sync nobody is in the ELR",
+            0,
+            after.EligibleLeaders.Count
+        );
     }
 }

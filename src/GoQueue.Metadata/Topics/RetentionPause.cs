@@ -12,5 +12,6 @@ public readonly record struct RetentionPause(long Millis, UnixMillis Until)
     /// then on the real time applies.
     /// </summary>
     /// <param name="retentionMillis">The retention time; -1 for unlimited.</param>
-    public UnixMillis TimeFor(UnixMillis now, long retentionMillis) => Millis > 0 && now.Value - retentionMillis < Until.Value ? new UnixMillis(now.Value - Millis) : now;
+    public UnixMillis TimeFor(UnixMillis now, long retentionMillis) =>
+        Millis > 0 && now.Value - retentionMillis < Until.Value ? new UnixMillis(now.Value - Millis) : now;
 }

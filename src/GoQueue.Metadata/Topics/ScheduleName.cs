@@ -8,5 +8,6 @@ public static class ScheduleName
     public const int MaxLength = TopicName.MaxLength;
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => TopicName.CheckName(name, "schedule") is { } fault ? new Error(ErrorCode.InvalidArgument, fault) : null;
+    public static Error? Validate(string? name) =>
+        TopicName.CheckName(name, "schedule") is { } fault ? new Error(ErrorCode.InvalidArgument, fault) : null;
 }

@@ -69,7 +69,9 @@ public sealed class TopicImage
     /// </summary>
     public PartitionIndex PartitionOf(int number)
     {
-        int first = partitions[^1].Origin is null ? partitions.Count : partitions.TakeWhile(static partition => partition.Origin is null).Count();
+        int first = partitions[^1].Origin is null
+            ? partitions.Count
+            : partitions.TakeWhile(static partition => partition.Origin is null).Count();
         int at = number % first;
         if (first == partitions.Count || Settings.Partitioner == Partitioner.Murmur2)
         {
@@ -93,37 +95,42 @@ public sealed class TopicImage
     }
 
     /// <summary>Returns a copy with the given name.</summary>
-    internal TopicImage Renamed(string name, long version) => new()
-    {
-        Id = Id,
-        Name = name,
-        Settings = Settings,
-        Partitions = partitions,
-        Version = version,
-        LastChange = version,
-        FlushedSince = FlushedSince,
-        Created = Created,
-        Creator = Creator,
-        ranges = ranges,
-        hosts = hosts,
-    };
+    internal TopicImage Renamed(string name, long version) =>
+        new()
+        {
+            Id = Id,
+            Name = name,
+            Settings = Settings,
+            Partitions = partitions,
+            Version = version,
+            LastChange = version,
+            FlushedSince = FlushedSince,
+            Created = Created,
+            Creator = Creator,
+            ranges = ranges,
+            hosts = hosts,
+        };
 
     internal TopicVersion Change() => new(LastChange, Id);
 
-    internal TopicImage With(TopicSettings settings, long version) => new()
-    {
-        Id = Id,
-        Name = Name,
-        Settings = settings,
-        Partitions = settings.MinInSyncReplicas == Settings.MinInSyncReplicas ? partitions : WithoutEligibleLeaders(),
-        Version = version,
-        LastChange = version,
-        FlushedSince = settings.FlushMode != TopicFlushMode.Flush ? -1 : Settings.FlushMode == TopicFlushMode.Flush ? FlushedSince : version,
-        Created = Created,
-        Creator = Creator,
-        ranges = ranges,
-        hosts = hosts,
-    };
+    internal TopicImage With(TopicSettings settings, long version) =>
+        new()
+        {
+            Id = Id,
+            Name = Name,
+            Settings = settings,
+            Partitions = settings.MinInSyncReplicas == Settings.MinInSyncReplicas ? partitions : WithoutEligibleLeaders(),
+            Version = version,
+            LastChange = version,
+            FlushedSince =
+                settings.FlushMode != TopicFlushMode.Flush ? -1
+                : Settings.FlushMode == TopicFlushMode.Flush ? FlushedSince
+                : version,
+            Created = Created,
+            Creator = Creator,
+            ranges = ranges,
+            hosts = hosts,
+        };
 
     /// <summary>Returns a copy with updated partitions. The partition count and key ranges must not change.</summary>
     internal TopicImage With(IReadOnlyList<PartitionImage> changed, long version)
@@ -133,9 +140,22 @@ public sealed class TopicImage
         {
             PartitionImage before = partitions[partition.Index.Value];
             Invariant.Check(before.Keys == partition.Keys, "a key range moves only when partitions are added");
-            Invariant.Check(partition.PartitionEpoch > before.PartitionEpoch, "M2: a partition epoch never goes back", before.PartitionEpoch.Value + 1L, partition.PartitionEpoch.Value);
-            Invariant.Check(partition.LeaderEpoch >= before.LeaderEpoch, "M2: a leader epoch never goes back", before.LeaderEpoch.Value, partition.LeaderEpoch.Value);
-            Invariant.Check(partition.Leader == before.Leader || partition.LeaderEpoch > before.LeaderEpoch, "M1: a leader epoch has one leader");
+            Invariant.Check(
+                partition.PartitionEpoch > before.PartitionEpoch,
+                "M2: a partition epoch never goes back",
+                before.PartitionEpoch.Value + 1L,
+                partition.PartitionEpoch.Value
+            );
+            Invariant.Check(
+                partition.LeaderEpoch >= before.LeaderEpoch,
+                "M2: a leader epoch never goes back",
+                before.LeaderEpoch.Value,
+                partition.LeaderEpoch.Value
+            );
+            Invariant.Check(
+                partition.Leader == before.Leader || partition.LeaderEpoch > before.LeaderEpoch,
+                "M1: a leader epoch has one leader"
+            );
             sameHosts &= before.Replicas.Equals(partition.Replicas);
         }
 
@@ -156,18 +176,19 @@ public sealed class TopicImage
     }
 
     /// <summary>Returns a copy with a new key layout, in which existing ranges may be narrower and new partitions follow them.</summary>
-    internal TopicImage WithLayout(IReadOnlyList<PartitionImage> layout, long version) => new()
-    {
-        Id = Id,
-        Name = Name,
-        Settings = Settings,
-        Partitions = layout,
-        Version = version,
-        LastChange = version,
-        FlushedSince = FlushedSince,
-        Created = Created,
-        Creator = Creator,
-    };
+    internal TopicImage WithLayout(IReadOnlyList<PartitionImage> layout, long version) =>
+        new()
+        {
+            Id = Id,
+            Name = Name,
+            Settings = Settings,
+            Partitions = layout,
+            Version = version,
+            LastChange = version,
+            FlushedSince = FlushedSince,
+            Created = Created,
+            Creator = Creator,
+        };
 
     /// <summary>Clears all ELRs, because they were computed with the previous minimum ISR size (L4).</summary>
     private PartitionList WithoutEligibleLeaders()

@@ -12,7 +12,8 @@ public static class TopicName
     public const int MaxLength = 249;
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
-    public static Error? Validate(string? name) => CheckName(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
+    public static Error? Validate(string? name) =>
+        CheckName(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
 
     /// <summary>
     /// Validates a name that may have a tenant prefix, as stored in the metadata log. The length limit includes the prefix.

@@ -15,7 +15,9 @@ public static class TopicPattern
 
     /// <summary>Returns null for a valid name or pattern, or else the error.</summary>
     public static Error? Validate(string? text) =>
-        text?.Length <= TopicName.MaxLength && IsPattern(text) && TopicName.ValidateQualified(text.Replace(Any, '-')) is null ? null : TopicName.ValidateQualified(text);
+        text?.Length <= TopicName.MaxLength && IsPattern(text) && TopicName.ValidateQualified(text.Replace(Any, '-')) is null
+            ? null
+            : TopicName.ValidateQualified(text);
 
     /// <summary>Returns true if any name or pattern in the subscription matches the topic.</summary>
     public static bool Selects(IReadOnlyList<string> subscription, string topic)
@@ -45,7 +47,10 @@ public static class TopicPattern
     /// <summary>Matches a pattern. The worst case is the combined length of both strings times the number of wildcards.</summary>
     private static bool Matches(string pattern, string topic)
     {
-        if ((DeadLetterTopic.IsDeadLetterTopic(topic) && !DeadLetterTopic.IsDeadLetterTopic(pattern)) || !TenantOf(pattern).SequenceEqual(TenantOf(topic)))
+        if (
+            (DeadLetterTopic.IsDeadLetterTopic(topic) && !DeadLetterTopic.IsDeadLetterTopic(pattern))
+            || !TenantOf(pattern).SequenceEqual(TenantOf(topic))
+        )
         {
             return false;
         }
@@ -53,7 +58,7 @@ public static class TopicPattern
         int at = 0;
         int star = -1; // The last wildcard seen, and the topic position that it has matched up to.
         int eaten = 0;
-        for (int i = 0; i < topic.Length;)
+        for (int i = 0; i < topic.Length; )
         {
             if (at < pattern.Length && pattern[at] == Any)
             {

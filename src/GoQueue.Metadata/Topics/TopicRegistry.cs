@@ -33,9 +33,7 @@ internal sealed class TopicRegistry
 
     private IReadOnlyList<TopicImage>? inNameOrder;
 
-    private TopicRegistry()
-    {
-    }
+    private TopicRegistry() { }
 
     private ImmutableSortedDictionary<string, TopicImage> ByName { get; init; } = null!;
 
@@ -86,15 +84,18 @@ internal sealed class TopicRegistry
     {
         if (Spellings.TryGetValue(name, out string? spelling))
         {
-            return new Error(ErrorCode.TopicAlreadyExists, spelling == name
-                ? $"topic {spelling} already exists"
-                : $"topic {spelling} exists, and {name} differs from it only in case");
+            return new Error(
+                ErrorCode.TopicAlreadyExists,
+                spelling == name ? $"topic {spelling} already exists" : $"topic {spelling} exists, and {name} differs from it only in case"
+            );
         }
 
         return PartitionCount + partitions <= MaxPartitions
             ? null
-            : new Error(ErrorCode.InvalidPartitionCount,
-                $"adding {partitions} partitions would exceed the cluster limit of {MaxPartitions}; the cluster has {PartitionCount}");
+            : new Error(
+                ErrorCode.InvalidPartitionCount,
+                $"adding {partitions} partitions would exceed the cluster limit of {MaxPartitions}; the cluster has {PartitionCount}"
+            );
     }
 
     /// <summary>The topics that changed after the image of this version, oldest change first.</summary>
@@ -216,7 +217,9 @@ internal sealed class TopicRegistry
     }
 
     private static IEnumerable<TopicPartition> Moving(TopicImage topic) =>
-        topic.Partitions.Where(static partition => partition.IsReassigning).Select(partition => new TopicPartition(topic.Id, partition.Index));
+        topic
+            .Partitions.Where(static partition => partition.IsReassigning)
+            .Select(partition => new TopicPartition(topic.Id, partition.Index));
 
     private static int FirstAfter(ImmutableSortedSet<TopicVersion> set, long version)
     {
@@ -225,7 +228,11 @@ internal sealed class TopicRegistry
     }
 
     private static ImmutableSortedDictionary<NodeId, ImmutableSortedSet<TopicId>> Rehosted(
-        ImmutableSortedDictionary<NodeId, ImmutableSortedSet<TopicId>> byHost, TopicId topic, NodeList before, NodeList after)
+        ImmutableSortedDictionary<NodeId, ImmutableSortedSet<TopicId>> byHost,
+        TopicId topic,
+        NodeList before,
+        NodeList after
+    )
     {
         foreach (NodeId gone in before.Without(after))
         {
@@ -299,20 +306,21 @@ internal sealed class TopicRegistry
         /// <param name="reassignmentTotal">
         /// At least the number of running reassignments, and 0 if there are none. Otherwise the method returns null.
         /// </param>
-        public TopicRegistry? Build(int reassignmentTotal) => reassignmentTotal < reassigning.Count || (reassigning.Count == 0 && reassignmentTotal != 0)
-            ? null
-            : new TopicRegistry
-            {
-                ByName = byName.ToImmutable(),
-                ById = byId.ToImmutable(),
-                Spellings = spellings.ToImmutable(),
-                ByChange = byChange.ToImmutable(),
-                ByHost = byHost.ToImmutableSortedDictionary(host => host.Key, host => host.Value.ToImmutable()),
-                Reassigning = reassigning.ToImmutable(),
-                ReassignmentTotal = reassignmentTotal,
-                PartitionCount = partitionCount,
-                Deleted = deleted.ToImmutable(),
-                DeletedInOrder = deletedInOrder.ToImmutable(),
-            };
+        public TopicRegistry? Build(int reassignmentTotal) =>
+            reassignmentTotal < reassigning.Count || (reassigning.Count == 0 && reassignmentTotal != 0)
+                ? null
+                : new TopicRegistry
+                {
+                    ByName = byName.ToImmutable(),
+                    ById = byId.ToImmutable(),
+                    Spellings = spellings.ToImmutable(),
+                    ByChange = byChange.ToImmutable(),
+                    ByHost = byHost.ToImmutableSortedDictionary(host => host.Key, host => host.Value.ToImmutable()),
+                    Reassigning = reassigning.ToImmutable(),
+                    ReassignmentTotal = reassignmentTotal,
+                    PartitionCount = partitionCount,
+                    Deleted = deleted.ToImmutable(),
+                    DeletedInOrder = deletedInOrder.ToImmutable(),
+                };
     }
 }

@@ -126,21 +126,40 @@ public sealed record TopicSettings
         Check(RetentionBytes is -1 or >= 1 << 20, $"retention of {RetentionBytes} bytes: use -1 or at least {1 << 20}");
         Check(SegmentBytes is >= 1 << 20 and <= 1 << 30, $"segments of {SegmentBytes} bytes: use {1 << 20} to {1 << 30}");
         Check(SegmentMillis >= 1000, $"segments of {SegmentMillis} ms: use at least 1000");
-        Check(MaxMessageBytes is >= 1 << 10 and <= LargestMessageBytes, $"messages of {MaxMessageBytes} bytes: use {1 << 10} to {LargestMessageBytes}");
+        Check(
+            MaxMessageBytes is >= 1 << 10 and <= LargestMessageBytes,
+            $"messages of {MaxMessageBytes} bytes: use {1 << 10} to {LargestMessageBytes}"
+        );
         Check(FlushIntervalMillis is >= 10 and <= 60_000, $"a flush interval of {FlushIntervalMillis} ms: use 10 to 60000");
         Check(Enum.IsDefined(CleanupPolicy), $"cleanup policy {CleanupPolicy}: use delete or compact");
         Check(Enum.IsDefined(FlushMode), $"flush mode {FlushMode}: use flush, interval or none");
-        Check(ReplicationFactor is >= 1 and <= MaxReplicationFactor, $"a replication factor of {ReplicationFactor}: use 1 to {MaxReplicationFactor}");
-        Check(MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor,
-            $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}");
+        Check(
+            ReplicationFactor is >= 1 and <= MaxReplicationFactor,
+            $"a replication factor of {ReplicationFactor}: use 1 to {MaxReplicationFactor}"
+        );
+        Check(
+            MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor,
+            $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}"
+        );
         Check(MaxAttempts is >= 1 and <= 1000, $"a maximum of {MaxAttempts} attempts: use 1 to 1000");
-        Check(VisibilityMillis is >= 1 and <= LongestLeaseMillis,
-            $"a visibility timeout of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}");
-        Check(RetryBackoffMillis is >= 0 and <= LongestLeaseMillis, $"a retry backoff of {RetryBackoffMillis} ms: use 0 to {LongestLeaseMillis}");
+        Check(
+            VisibilityMillis is >= 1 and <= LongestLeaseMillis,
+            $"a visibility timeout of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}"
+        );
+        Check(
+            RetryBackoffMillis is >= 0 and <= LongestLeaseMillis,
+            $"a retry backoff of {RetryBackoffMillis} ms: use 0 to {LongestLeaseMillis}"
+        );
         Check(Enum.IsDefined(RetryBackoffType), $"retry backoff type {RetryBackoffType}: use exponential or linear");
         Check(Enum.IsDefined(TimestampType), $"timestamp type {TimestampType}: use create or append");
-        Check(TimestampDifferenceMillis is -1 or >= 1000, $"a timestamp difference of {TimestampDifferenceMillis} ms: use -1 or at least 1000");
-        Check(DeduplicationWindowMillis is 0 or (>= 1000 and <= LongestDeduplicationMillis), $"a deduplication window of {DeduplicationWindowMillis} ms: use 1000 (1s) to {LongestDeduplicationMillis} (30d), or 0 for none");
+        Check(
+            TimestampDifferenceMillis is -1 or >= 1000,
+            $"a timestamp difference of {TimestampDifferenceMillis} ms: use -1 or at least 1000"
+        );
+        Check(
+            DeduplicationWindowMillis is 0 or (>= 1000 and <= LongestDeduplicationMillis),
+            $"a deduplication window of {DeduplicationWindowMillis} ms: use 1000 (1s) to {LongestDeduplicationMillis} (30d), or 0 for none"
+        );
         Check(PriorityWeights.IsValid, $"priority weights {PriorityWeights}: {LaneWeights.Expected}");
         Check(Enum.IsDefined(PriorityUnit), $"priority unit {PriorityUnit}: use bytes or messages");
         Check(Enum.IsDefined(SchemaValidation), $"schema validation {SchemaValidation}: use off, warn or enforce");

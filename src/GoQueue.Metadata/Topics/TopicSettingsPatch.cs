@@ -62,33 +62,34 @@ public sealed record TopicSettingsPatch
 
     public TopicSettings ApplyTo(TopicSettings settings) => Below is null ? Change(settings) : Change(Below.ApplyTo(settings));
 
-    private TopicSettings Change(TopicSettings settings) => settings with
-    {
-        RetentionMillis = RetentionMillis ?? settings.RetentionMillis,
-        RetentionBytes = RetentionBytes ?? settings.RetentionBytes,
-        SegmentBytes = SegmentBytes ?? settings.SegmentBytes,
-        SegmentMillis = SegmentMillis ?? settings.SegmentMillis,
-        CleanupPolicy = CleanupPolicy ?? settings.CleanupPolicy,
-        MaxMessageBytes = MaxMessageBytes ?? settings.MaxMessageBytes,
-        FlushMode = FlushMode ?? settings.FlushMode,
-        FlushIntervalMillis = FlushIntervalMillis ?? settings.FlushIntervalMillis,
-        ReplicationFactor = ReplicationFactor ?? settings.ReplicationFactor,
-        MinInSyncReplicas = MinInSyncReplicas ?? settings.MinInSyncReplicas,
-        UncleanLeaderElection = UncleanLeaderElection ?? settings.UncleanLeaderElection,
-        MaxAttempts = MaxAttempts ?? settings.MaxAttempts,
-        VisibilityMillis = VisibilityMillis ?? settings.VisibilityMillis,
-        RetryBackoffMillis = RetryBackoffMillis ?? settings.RetryBackoffMillis,
-        RetryBackoffType = RetryBackoffType ?? settings.RetryBackoffType,
-        DeadLetter = DeadLetter ?? settings.DeadLetter,
-        DeadLetterExpired = DeadLetterExpired ?? settings.DeadLetterExpired,
-        TimestampType = TimestampType ?? settings.TimestampType,
-        TimestampDifferenceMillis = TimestampDifferenceMillis ?? settings.TimestampDifferenceMillis,
-        DeduplicationWindowMillis = DeduplicationWindowMillis ?? settings.DeduplicationWindowMillis,
-        PriorityWeights = PriorityWeights ?? settings.PriorityWeights,
-        PriorityUnit = PriorityUnit ?? settings.PriorityUnit,
-        SchemaValidation = SchemaValidation ?? settings.SchemaValidation,
-        SchemaSubject = SchemaSubject ?? settings.SchemaSubject,
-        Partitioner = Partitioner ?? settings.Partitioner,
-        Tracing = Tracing ?? settings.Tracing,
-    };
+    private TopicSettings Change(TopicSettings settings) =>
+        settings with
+        {
+            RetentionMillis = RetentionMillis ?? settings.RetentionMillis,
+            RetentionBytes = RetentionBytes ?? settings.RetentionBytes,
+            SegmentBytes = SegmentBytes ?? settings.SegmentBytes,
+            SegmentMillis = SegmentMillis ?? settings.SegmentMillis,
+            CleanupPolicy = CleanupPolicy ?? settings.CleanupPolicy,
+            MaxMessageBytes = MaxMessageBytes ?? settings.MaxMessageBytes,
+            FlushMode = FlushMode ?? settings.FlushMode,
+            FlushIntervalMillis = FlushIntervalMillis ?? settings.FlushIntervalMillis,
+            ReplicationFactor = ReplicationFactor ?? settings.ReplicationFactor,
+            MinInSyncReplicas = MinInSyncReplicas ?? settings.MinInSyncReplicas,
+            UncleanLeaderElection = UncleanLeaderElection ?? settings.UncleanLeaderElection,
+            MaxAttempts = MaxAttempts ?? settings.MaxAttempts,
+            VisibilityMillis = VisibilityMillis ?? settings.VisibilityMillis,
+            RetryBackoffMillis = RetryBackoffMillis ?? settings.RetryBackoffMillis,
+            RetryBackoffType = RetryBackoffType ?? settings.RetryBackoffType,
+            DeadLetter = DeadLetter ?? settings.DeadLetter,
+            DeadLetterExpired = DeadLetterExpired ?? settings.DeadLetterExpired,
+            TimestampType = TimestampType ?? settings.TimestampType,
+            TimestampDifferenceMillis = TimestampDifferenceMillis ?? settings.TimestampDifferenceMillis,
+            DeduplicationWindowMillis = DeduplicationWindowMillis ?? settings.DeduplicationWindowMillis,
+            PriorityWeights = PriorityWeights ?? settings.PriorityWeights,
+            PriorityUnit = PriorityUnit ?? settings.PriorityUnit,
+            SchemaValidation = SchemaValidation ?? settings.SchemaValidation,
+            SchemaSubject = SchemaSubject ?? settings.SchemaSubject,
+            Partitioner = Partitioner ?? settings.Partitioner,
+            Tracing = Tracing ?? settings.Tracing,
+        };
 }

@@ -38,8 +38,18 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
             {
                 sampling = sampling with { IsFlagged = true };
             }
-            else if (part.EndsWith('%') && sampling.Millionths == 0 && decimal.TryParse(part[..^1], NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture, out decimal percent)
-                && percent is >= 0 and <= 100 && decimal.IsInteger(percent * (All / 100)))
+            else if (
+                part.EndsWith('%')
+                && sampling.Millionths == 0
+                && decimal.TryParse(
+                    part[..^1],
+                    NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite,
+                    CultureInfo.InvariantCulture,
+                    out decimal percent
+                )
+                && percent is >= 0 and <= 100
+                && decimal.IsInteger(percent * (All / 100))
+            )
             {
                 sampling = sampling with { Millionths = (int)(percent * (All / 100)) };
             }
@@ -85,10 +95,14 @@ public readonly record struct TraceSampling(int Millionths, bool IsFlagged)
         return -1;
     }
 
-    public override string ToString() => (Millionths, IsFlagged) switch
-    {
-        (0, false) => FailuresWord,
-        (0, true) => FlaggedWord,
-        _ => string.Create(CultureInfo.InvariantCulture, $"{(IsFlagged ? FlaggedWord + "+" : string.Empty)}{Millionths / 10_000m:0.####}%"),
-    };
+    public override string ToString() =>
+        (Millionths, IsFlagged) switch
+        {
+            (0, false) => FailuresWord,
+            (0, true) => FlaggedWord,
+            _ => string.Create(
+                CultureInfo.InvariantCulture,
+                $"{(IsFlagged ? FlaggedWord + "+" : string.Empty)}{Millionths / 10_000m:0.####}%"
+            ),
+        };
 }

@@ -99,7 +99,8 @@ public sealed record TransactionImage
     public bool IsRegistered(TopicPartition partition) => IndexOf(partition) >= 0;
 
     /// <summary>Returns true if the partition is sure to get this transaction's marker, so its leader need not register it.</summary>
-    public bool MayWrite(TransactionId id, TopicPartition partition) => id == Current && (KeepsPartitions || State is TransactionState.Ongoing or TransactionState.Ready) && IsRegistered(partition);
+    public bool MayWrite(TransactionId id, TopicPartition partition) =>
+        id == Current && (KeepsPartitions || State is TransactionState.Ongoing or TransactionState.Ready) && IsRegistered(partition);
 
     /// <summary>
     /// Maps an identity that the client keeps across transactions to the current transaction. Returns any other id unchanged.
@@ -117,22 +118,29 @@ public sealed record TransactionImage
     {
         if (id == Current)
         {
-            return IsEnding ? new Error(ErrorCode.ConcurrentTransactions,
-                $"the transaction of {Name} that precedes {id} is "
-                + $"{(State == TransactionState.Committing ? "committed" : "aborted")}, but its markers have not reached every "
-                + "partition yet") : null;
+            return IsEnding
+                ? new Error(
+                    ErrorCode.ConcurrentTransactions,
+                    $"the transaction of {Name} that precedes {id} is "
+                        + $"{(State == TransactionState.Committing ? "committed" : "aborted")}, but its markers have not reached every "
+                        + "partition yet"
+                )
+                : null;
         }
 
         if (id == Ended)
         {
             return new Error(
                 EndedAs == TransactionEnd.Replaced ? ErrorCode.InvalidProducerEpoch : ErrorCode.TransactionEnded,
-                $"transaction {id} of {Name} {DescribeEnd()}");
+                $"transaction {id} of {Name} {DescribeEnd()}"
+            );
         }
 
         return id.Producer.Value < Current.Producer.Value || (id.Producer == Current.Producer && id.Epoch < Current.Epoch)
-            ? new Error(ErrorCode.InvalidProducerEpoch,
-                $"transaction {id} of {Name} has ended or was never used; the current transaction is {Current}")
+            ? new Error(
+                ErrorCode.InvalidProducerEpoch,
+                $"transaction {id} of {Name} has ended or was never used; the current transaction is {Current}"
+            )
             : new Error(ErrorCode.UnknownTransaction, $"{Name} has no transaction {id}; its latest transaction is {Current}");
     }
 
@@ -144,15 +152,25 @@ public sealed record TransactionImage
         bool isLast = Epoch == LastEpoch;
         return TransactionName.Validate(Name) is null
             && TimeoutMillis is >= MinTimeoutMillis and <= MaxTimeoutMillis
-            && Enum.IsDefined(State) && Enum.IsDefined(EndedAs)
-            && !ProducerId.IsNone && ProducerId.Value < nextProducerId.Value
-            && Epoch >= 0 && (!isLast || IsEnding)
+            && Enum.IsDefined(State)
+            && Enum.IsDefined(EndedAs)
+            && !ProducerId.IsNone
+            && ProducerId.Value < nextProducerId.Value
+            && Epoch >= 0
+            && (!isLast || IsEnding)
             && (isLast ? Successor.Value > ProducerId.Value && Successor.Value < nextProducerId.Value : Successor == ProducerId.None)
-            && IsHost(ClientHost) && (State == TransactionState.Ongoing ? LastHeartbeat.Value >= -1 : LastHeartbeat == UnixMillis.None)
-            && !LastUsed.IsNone && (IsOpen ? !StartedAt.IsNone : StartedAt == UnixMillis.None)
+            && IsHost(ClientHost)
+            && (State == TransactionState.Ongoing ? LastHeartbeat.Value >= -1 : LastHeartbeat == UnixMillis.None)
+            && !LastUsed.IsNone
+            && (IsOpen ? !StartedAt.IsNone : StartedAt == UnixMillis.None)
             && (State == TransactionState.Ongoing || Partitions.Count > 0 == (State != TransactionState.Empty))
             && (!KeepsPartitions || (IsEnding && Successor.IsNone))
-            && Enum.IsDefined(KeptAs) && (KeptAs == KeptIdentity.None ? Kept == TransactionId.None : Kept.Producer.Value >= 0 && Kept.Producer.Value < nextProducerId.Value && Kept.Epoch >= 0)
+            && Enum.IsDefined(KeptAs)
+            && (
+                KeptAs == KeptIdentity.None
+                    ? Kept == TransactionId.None
+                    : Kept.Producer.Value >= 0 && Kept.Producer.Value < nextProducerId.Value && Kept.Epoch >= 0
+            )
             && FitsEnd()
             && ArePartitionsInOrder();
     }
@@ -165,15 +183,27 @@ public sealed record TransactionImage
         }
 
         bool isBefore = Ended.Producer == ProducerId ? Ended.Epoch < Epoch : Ended.Producer.Value < ProducerId.Value;
-        return !Ended.IsNone && Ended.Epoch is >= 0 and < LastEpoch && isBefore
-            && (!IsEnding || (Ended == new TransactionId(ProducerId, (short)(Epoch - 1)) && (EndedAs == TransactionEnd.Committed) == (State == TransactionState.Committing)));
+        return !Ended.IsNone
+            && Ended.Epoch is >= 0 and < LastEpoch
+            && isBefore
+            && (
+                !IsEnding
+                || (
+                    Ended == new TransactionId(ProducerId, (short)(Epoch - 1))
+                    && (EndedAs == TransactionEnd.Committed) == (State == TransactionState.Committing)
+                )
+            );
     }
 
     private bool ArePartitionsInOrder()
     {
         for (int i = 0; i < Partitions.Count; i++)
         {
-            if (Partitions[i].Partition.Value < 0 || Partitions[i].Topic.Value == Guid.Empty || (i > 0 && Partitions[i - 1].CompareTo(Partitions[i]) >= 0))
+            if (
+                Partitions[i].Partition.Value < 0
+                || Partitions[i].Topic.Value == Guid.Empty
+                || (i > 0 && Partitions[i - 1].CompareTo(Partitions[i]) >= 0)
+            )
             {
                 return false;
             }
@@ -201,17 +231,18 @@ public sealed record TransactionImage
         return ~low;
     }
 
-    private string DescribeEnd() => EndedAs switch
-    {
-        TransactionEnd.Committed => "was already committed",
-        TransactionEnd.Aborted => "was already aborted",
-        TransactionEnd.TimedOut =>
-            $"was aborted because it exceeded its timeout of {TimeoutMillis} ms; begin a new transaction, with a longer timeoutMs if "
-            + "necessary",
-        TransactionEnd.Replaced =>
-            "was aborted because a newer client began with the same transactional id; give each running client its own id",
-        TransactionEnd.Cancelled => "was aborted by an operator",
-        TransactionEnd.Lapsed => "was opened automatically after the previous one and expired unused; begin a new transaction",
-        _ => "has ended",
-    };
+    private string DescribeEnd() =>
+        EndedAs switch
+        {
+            TransactionEnd.Committed => "was already committed",
+            TransactionEnd.Aborted => "was already aborted",
+            TransactionEnd.TimedOut =>
+                $"was aborted because it exceeded its timeout of {TimeoutMillis} ms; begin a new transaction, with a longer timeoutMs if "
+                    + "necessary",
+            TransactionEnd.Replaced =>
+                "was aborted because a newer client began with the same transactional id; give each running client its own id",
+            TransactionEnd.Cancelled => "was aborted by an operator",
+            TransactionEnd.Lapsed => "was opened automatically after the previous one and expired unused; begin a new transaction",
+            _ => "has ended",
+        };
 }

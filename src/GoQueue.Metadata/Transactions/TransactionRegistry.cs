@@ -18,7 +18,8 @@ public sealed class TransactionRegistry
         ImmutableSortedDictionary<ProducerId, string>.Empty,
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal),
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal),
-        []);
+        []
+    );
 
     private readonly ImmutableSortedDictionary<string, TransactionImage> byName;
     private readonly ImmutableSortedDictionary<ProducerId, string> names;
@@ -31,7 +32,8 @@ public sealed class TransactionRegistry
         ImmutableSortedDictionary<ProducerId, string> names,
         ImmutableSortedSet<string> open,
         ImmutableSortedSet<string> ready,
-        ImmutableSortedSet<(long Version, ProducerId Producer)> idle)
+        ImmutableSortedSet<(long Version, ProducerId Producer)> idle
+    )
     {
         this.byName = byName;
         this.names = names;
@@ -88,7 +90,8 @@ public sealed class TransactionRegistry
 
         public TransactionImage? LongestIdle => idle.Count > 0 ? byName[names[idle.Min.Producer]] : null;
 
-        public bool TryGet(string name, [MaybeNullWhen(false)] out TransactionImage transaction) => byName.TryGetValue(name, out transaction);
+        public bool TryGet(string name, [MaybeNullWhen(false)] out TransactionImage transaction) =>
+            byName.TryGetValue(name, out transaction);
 
         public bool TryGet(ProducerId producer, [MaybeNullWhen(false)] out TransactionImage transaction)
         {
@@ -134,7 +137,8 @@ public sealed class TransactionRegistry
             byName.Remove(transaction.Name);
         }
 
-        public TransactionRegistry Build() => new(byName.ToImmutable(), names.ToImmutable(), open.ToImmutable(), ready.ToImmutable(), idle.ToImmutable());
+        public TransactionRegistry Build() =>
+            new(byName.ToImmutable(), names.ToImmutable(), open.ToImmutable(), ready.ToImmutable(), idle.ToImmutable());
 
         private static void Mark(ImmutableSortedSet<string>.Builder names, string name, bool wasIn, bool isIn)
         {

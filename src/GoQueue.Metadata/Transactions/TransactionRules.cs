@@ -23,26 +23,34 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
     public TransactionRegistry Build() => transactions.Build();
 
     /// <summary>Returns the state after the change, the unchanged state for a retry, or an error.</summary>
-    public Result<TransactionImage> Apply(TransactionChange change) => change switch
-    {
-        TransactionChange.Begin begin => Begin(begin),
-        TransactionChange.Register register => Register(register),
-        TransactionChange.End end => End(end),
-        TransactionChange.Complete complete => Complete(complete.Markers),
-        TransactionChange.RecordHeartbeat hear => ApplyHeartbeat(hear.Id),
-        TransactionChange.Expire expire => Expire(expire.Id),
-        _ => throw new InvariantViolationException($"change {change.GetType().Name} of a transaction has no rule"),
-    };
+    public Result<TransactionImage> Apply(TransactionChange change) =>
+        change switch
+        {
+            TransactionChange.Begin begin => Begin(begin),
+            TransactionChange.Register register => Register(register),
+            TransactionChange.End end => End(end),
+            TransactionChange.Complete complete => Complete(complete.Markers),
+            TransactionChange.RecordHeartbeat hear => ApplyHeartbeat(hear.Id),
+            TransactionChange.Expire expire => Expire(expire.Id),
+            _ => throw new InvariantViolationException($"change {change.GetType().Name} of a transaction has no rule"),
+        };
 
     /// <summary>
     /// Returns the transactional id and creator if the change opens a transaction for an id that has none; otherwise null.
     /// </summary>
-    public (string Name, Creator Creator)? OpenedBy(TransactionChange change) => change switch
-    {
-        TransactionChange.Begin begin => transactions.TryGet(begin.Name, out TransactionImage? known) && known.State != TransactionState.Empty ? null : (begin.Name, begin.Creator),
-        TransactionChange.Register register => transactions.TryGet(register.Id.Producer, out TransactionImage? known) && known.State == TransactionState.Empty ? (known.Name, known.Creator) : null,
-        _ => null,
-    };
+    public (string Name, Creator Creator)? OpenedBy(TransactionChange change) =>
+        change switch
+        {
+            TransactionChange.Begin begin => transactions.TryGet(begin.Name, out TransactionImage? known)
+            && known.State != TransactionState.Empty
+                ? null
+                : (begin.Name, begin.Creator),
+            TransactionChange.Register register => transactions.TryGet(register.Id.Producer, out TransactionImage? known)
+            && known.State == TransactionState.Empty
+                ? (known.Name, known.Creator)
+                : null,
+            _ => null,
+        };
 
     /// <summary>Counts the open and ready transactions that match the predicate.</summary>
     public int CountOpen(Func<TransactionImage, bool> isCounted) => transactions.Busy.Count(isCounted);
@@ -56,9 +64,11 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (!begin.Exchanges.IsNone && !known.MayExchange(begin.Exchanges))
         {
-            return new Error(ErrorCode.InvalidProducerEpoch,
+            return new Error(
+                ErrorCode.InvalidProducerEpoch,
                 $"a newer client with the transactional id {known.Name} has fenced producer {begin.Exchanges}; give each running "
-                + "client its own id");
+                    + "client its own id"
+            );
         }
 
         if (known.IsEnding || known.Partitions.Count > 0)
@@ -69,7 +79,17 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         TransactionImage next = WithNextEpoch(known);
         return next.ProducerId.IsNone
             ? NoProducerId()
-            : Put(Opened(Kept(next, begin.Exchanges, KeptIdentity.Exchanged) with { TimeoutMillis = begin.TimeoutMillis, ClientHost = begin.ClientHost, Creator = begin.Creator }, begin.IsOpened));
+            : Put(
+                Opened(
+                    Kept(next, begin.Exchanges, KeptIdentity.Exchanged) with
+                    {
+                        TimeoutMillis = begin.TimeoutMillis,
+                        ClientHost = begin.ClientHost,
+                        Creator = begin.Creator,
+                    },
+                    begin.IsOpened
+                )
+            );
     }
 
     private Result<TransactionImage> Create(TransactionChange.Begin begin)
@@ -78,9 +98,11 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         {
             if (transactions.LongestIdle is not { } idle)
             {
-                return new Error(ErrorCode.Overloaded,
+                return new Error(
+                    ErrorCode.Overloaded,
                     $"the limit of {TransactionRegistry.MaxCount} open transactions is reached, so {begin.Name} cannot begin one; "
-                    + "commit or abort open transactions");
+                        + "commit or abort open transactions"
+                );
             }
 
             transactions.Remove(idle);
@@ -89,7 +111,22 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         ProducerId producer = TakeProducerId();
         return producer.IsNone
             ? NoProducerId()
-            : Put(Opened(new() { Name = begin.Name, ProducerId = producer, Epoch = 0, TimeoutMillis = begin.TimeoutMillis, ClientHost = begin.ClientHost, Creator = begin.Creator, LastUsed = at, Version = version }, begin.IsOpened));
+            : Put(
+                Opened(
+                    new()
+                    {
+                        Name = begin.Name,
+                        ProducerId = producer,
+                        Epoch = 0,
+                        TimeoutMillis = begin.TimeoutMillis,
+                        ClientHost = begin.ClientHost,
+                        Creator = begin.Creator,
+                        LastUsed = at,
+                        Version = version,
+                    },
+                    begin.IsOpened
+                )
+            );
     }
 
     private Result<TransactionImage> Register(TransactionChange.Register register)
@@ -106,9 +143,11 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (register.Opens && (known.State == TransactionState.Ongoing || known.KeptAs == KeptIdentity.Over))
         {
-            return new Error(ErrorCode.PreconditionFailed,
+            return new Error(
+                ErrorCode.PreconditionFailed,
                 $"transaction {register.Id} of {known.Name} cannot be opened now: its state is {known.State}, and the client's "
-                + $"identity is {known.KeptAs}");
+                    + $"identity is {known.KeptAs}"
+            );
         }
 
         // The client has evidently received the response.
@@ -121,14 +160,23 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
 
         if (known.Partitions.Count + added.Count > TransactionImage.MaxPartitions)
         {
-            return new Error(ErrorCode.InvalidArgument,
+            return new Error(
+                ErrorCode.InvalidArgument,
                 $"transaction {register.Id} of {known.Name} would exceed the limit of {TransactionImage.MaxPartitions} partitions; use "
-                + "smaller transactions");
+                    + "smaller transactions"
+            );
         }
 
         TopicPartition[] partitions = [.. known.Partitions, .. added];
         Array.Sort(partitions);
-        return Put(known with { State = TransactionState.Ongoing, Partitions = partitions, StartedAt = known.StartedAt.IsNone ? at : known.StartedAt });
+        return Put(
+            known with
+            {
+                State = TransactionState.Ongoing,
+                Partitions = partitions,
+                StartedAt = known.StartedAt.IsNone ? at : known.StartedAt,
+            }
+        );
     }
 
     private Result<TransactionImage> End(TransactionChange.End end)
@@ -138,7 +186,11 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             return unknown;
         }
 
-        if (end.Id == known.Ended && end.How == TransactionEnd.Committed == (known.EndedAs == TransactionEnd.Committed) && known.EndedAs != TransactionEnd.Replaced)
+        if (
+            end.Id == known.Ended
+            && end.How == TransactionEnd.Committed == (known.EndedAs == TransactionEnd.Committed)
+            && known.EndedAs != TransactionEnd.Replaced
+        )
         {
             return known; // A retry.
         }
@@ -152,7 +204,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         if (known.Partitions.Count == 0)
         {
             TransactionImage next = WithNextEpoch(ended);
-            return next.ProducerId.IsNone ? NoProducerId() : Put(Opened(UpdateKeptIdentity(next, end, next.ProducerId != known.ProducerId), isOpened: false));
+            return next.ProducerId.IsNone
+                ? NoProducerId()
+                : Put(Opened(UpdateKeptIdentity(next, end, next.ProducerId != known.ProducerId), isOpened: false));
         }
 
         short epoch = (short)(known.Epoch + 1);
@@ -160,15 +214,17 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         TransactionState state = end.How == TransactionEnd.Committed ? TransactionState.Committing : TransactionState.Aborting;
         return epoch == TransactionImage.LastEpoch && successor.IsNone
             ? NoProducerId()
-            : Put(UpdateKeptIdentity(ended, end, !successor.IsNone) with
-            {
-                State = state,
-                Epoch = epoch,
-                Successor = successor,
-                KeepsPartitions = end.KeepsPartitions && successor.IsNone,
-                StartedAt = known.StartedAt.IsNone ? at : known.StartedAt,
-                LastHeartbeat = UnixMillis.None,
-            });
+            : Put(
+                UpdateKeptIdentity(ended, end, !successor.IsNone) with
+                {
+                    State = state,
+                    Epoch = epoch,
+                    Successor = successor,
+                    KeepsPartitions = end.KeepsPartitions && successor.IsNone,
+                    StartedAt = known.StartedAt.IsNone ? at : known.StartedAt,
+                    LastHeartbeat = UnixMillis.None,
+                }
+            );
     }
 
     /// <summary>Completes a transaction after every partition has its marker, so that the next one may write.</summary>
@@ -196,7 +252,18 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         }
 
         TransactionId next = known.Current;
-        return Put(known with { State = TransactionState.Empty, KeepsPartitions = false, Partitions = [], StartedAt = UnixMillis.None, ProducerId = next.Producer, Epoch = next.Epoch, Successor = ProducerId.None });
+        return Put(
+            known with
+            {
+                State = TransactionState.Empty,
+                KeepsPartitions = false,
+                Partitions = [],
+                StartedAt = UnixMillis.None,
+                ProducerId = next.Producer,
+                Epoch = next.Epoch,
+                Successor = ProducerId.None,
+            }
+        );
     }
 
     private Result<TransactionImage> ApplyHeartbeat(TransactionId id)
@@ -206,7 +273,9 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             return unknown;
         }
 
-        return known.CheckUse(id) is { } error ? error : known.State == TransactionState.Ongoing ? Put(known with { LastHeartbeat = at }) : known;
+        return known.CheckUse(id) is { } error ? error
+            : known.State == TransactionState.Ongoing ? Put(known with { LastHeartbeat = at })
+            : known;
     }
 
     private Result<TransactionImage> Expire(TransactionId id)
@@ -226,10 +295,13 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
         return known;
     }
 
-    private Result<TransactionImage> Find(TransactionId id) => transactions.TryGet(id.Producer, out TransactionImage? known)
-        ? known
-        : new Error(ErrorCode.UnknownTransaction,
-            $"no transactional id has the producer id {id.Producer}; the id was never issued or has expired");
+    private Result<TransactionImage> Find(TransactionId id) =>
+        transactions.TryGet(id.Producer, out TransactionImage? known)
+            ? known
+            : new Error(
+                ErrorCode.UnknownTransaction,
+                $"no transactional id has the producer id {id.Producer}; the id was never issued or has expired"
+            );
 
     /// <summary>
     /// Updates the client's kept identity when a transaction ends. It stays valid on request, is cleared by an ordinary commit or abort,
@@ -243,21 +315,35 @@ internal sealed class TransactionRules(TransactionRegistry before, ProducerId fi
             : Kept(known, client, KeptIdentity.Over);
     }
 
-    private static TransactionImage Kept(TransactionImage known, TransactionId client, KeptIdentity good) => known with { Kept = client, KeptAs = client.IsNone ? KeptIdentity.None : good };
+    private static TransactionImage Kept(TransactionImage known, TransactionId client, KeptIdentity good) =>
+        known with
+        {
+            Kept = client,
+            KeptAs = client.IsNone ? KeptIdentity.None : good,
+        };
 
     /// <summary>
     /// Increments the epoch, or allocates a new producer id if the epochs are exhausted. The producer id is None if ids are exhausted too.
     /// </summary>
-    private TransactionImage WithNextEpoch(TransactionImage known) => known.Epoch + 1 < TransactionImage.LastEpoch
-        ? known with { Epoch = (short)(known.Epoch + 1) }
-        : known with { ProducerId = TakeProducerId(), Epoch = 0 };
+    private TransactionImage WithNextEpoch(TransactionImage known) =>
+        known.Epoch + 1 < TransactionImage.LastEpoch
+            ? known with
+            {
+                Epoch = (short)(known.Epoch + 1),
+            }
+            : known with
+            {
+                ProducerId = TakeProducerId(),
+                Epoch = 0,
+            };
 
-    private TransactionImage Opened(TransactionImage known, bool isOpened) => known with
-    {
-        State = isOpened ? TransactionState.Ongoing : TransactionState.Empty,
-        StartedAt = isOpened ? at : UnixMillis.None,
-        LastHeartbeat = UnixMillis.None,
-    };
+    private TransactionImage Opened(TransactionImage known, bool isOpened) =>
+        known with
+        {
+            State = isOpened ? TransactionState.Ongoing : TransactionState.Empty,
+            StartedAt = isOpened ? at : UnixMillis.None,
+            LastHeartbeat = UnixMillis.None,
+        };
 
     private ProducerId TakeProducerId()
     {

@@ -17,9 +17,7 @@ public sealed class CursorPart : IStatePart
     private readonly Dictionary<GroupId, GroupCursor> cursors = [];
     private readonly HiddenOffsets hidden = new();
 
-    internal CursorPart()
-    {
-    }
+    internal CursorPart() { }
 
     /// <summary>The number of groups with a cursor.</summary>
     public int Count => cursors.Count;
@@ -70,7 +68,8 @@ public sealed class CursorPart : IStatePart
     }
 
     /// <summary>Like <see cref="CountUnsettled(GroupCursor, Offset, Offset)"/>, for every group.</summary>
-    public (GroupId Group, long Messages)[] CountUnsettled(Offset logStart, Offset end) => [.. cursors.Select(one => (one.Key, CountUnsettled(one.Value, logStart, end)))];
+    public (GroupId Group, long Messages)[] CountUnsettled(Offset logStart, Offset end) =>
+        [.. cursors.Select(one => (one.Key, CountUnsettled(one.Value, logStart, end)))];
 
     /// <summary>Hides the messages of a transaction that was just aborted.</summary>
     internal void Hide(IReadOnlyList<OffsetRange> messages)
@@ -78,7 +77,11 @@ public sealed class CursorPart : IStatePart
         hidden.Insert(messages);
 
         // Messages of an open transaction are never delivered, but recount in case the log settles some anyway.
-        foreach ((GroupId group, GroupCursor cursor) in cursors.Where(one => !one.Value.Ahead.IsEmpty && one.Value.Ahead.Max.End > messages[0].First).ToArray())
+        foreach (
+            (GroupId group, GroupCursor cursor) in cursors
+                .Where(one => !one.Value.Ahead.IsEmpty && one.Value.Ahead.Max.End > messages[0].First)
+                .ToArray()
+        )
         {
             cursors[group] = cursor with { MessagesAhead = cursor.Ahead.Sum(hidden.CountMessages) };
         }
@@ -88,7 +91,8 @@ public sealed class CursorPart : IStatePart
     internal static bool Concerns(in EnlistedRecord record, GroupId group)
     {
         FieldReader from = new(record.Value.Span);
-        return record.Type is >= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed && new GroupId(from.ReadGuid()) == group;
+        return record.Type is >= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed
+            && new GroupId(from.ReadGuid()) == group;
     }
 
     bool IStatePart.Takes(short recordType) => recordType is >= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed;

@@ -65,7 +65,8 @@ public static class CursorRecords
     }
 
     /// <summary>Builds the record that removes a deleted group's cursor.</summary>
-    public static SharedBuffer Closed(GroupId group, UnixMillis now) => StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);
+    public static SharedBuffer Closed(GroupId group, UnixMillis now) =>
+        StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);
 
     private static ArrayBufferWriter<byte> Begin(GroupId group)
     {

@@ -103,7 +103,13 @@ internal static class CursorSection
         FailedMessages[] failed = new FailedMessages[from.ReadCount(FailureSize, int.MaxValue)];
         for (int i = 0; i < failed.Length; i++)
         {
-            failed[i] = new FailedMessages(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), from.ReadInt32(), new UnixMillis(from.ReadInt64()), from.ReadInt32());
+            failed[i] = new FailedMessages(
+                new Offset(from.ReadNumber()),
+                new Offset(from.ReadNumber()),
+                from.ReadInt32(),
+                new UnixMillis(from.ReadInt64()),
+                from.ReadInt32()
+            );
             if (failed[i].First < end || failed[i].End <= failed[i].First || failed[i].Failures < 1 || failed[i].BackoffMillis < 0)
             {
                 return null;
@@ -112,6 +118,13 @@ internal static class CursorSection
             end = failed[i].End;
         }
 
-        return from.IsBroken || cursor.Epoch < 0 ? null : cursor with { Ahead = cursor.Ahead.Union(settled), MessagesAhead = settled.Sum(hidden.CountMessages), Failed = cursor.Failed.Union(failed) };
+        return from.IsBroken || cursor.Epoch < 0
+            ? null
+            : cursor with
+            {
+                Ahead = cursor.Ahead.Union(settled),
+                MessagesAhead = settled.Sum(hidden.CountMessages),
+                Failed = cursor.Failed.Union(failed),
+            };
     }
 }

@@ -9,5 +9,7 @@ namespace GoQueue.Partitions.Cursors;
 public readonly record struct FailedMessages(Offset First, Offset End, int Failures, UnixMillis RetryAt, int BackoffMillis = 0)
 {
     /// <summary>Ranges never overlap, so the first offset orders them.</summary>
-    internal static readonly Comparer<FailedMessages> ByFirst = Comparer<FailedMessages>.Create(static (one, other) => one.First.CompareTo(other.First));
+    internal static readonly Comparer<FailedMessages> ByFirst = Comparer<FailedMessages>.Create(
+        static (one, other) => one.First.CompareTo(other.First)
+    );
 }

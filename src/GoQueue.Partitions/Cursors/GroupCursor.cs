@@ -6,7 +6,9 @@ namespace GoQueue.Partitions.Cursors;
 /// <summary>A group's state in one partition. Immutable, so it can be used on any thread.</summary>
 public sealed record GroupCursor
 {
-    private static readonly Comparer<OffsetRange> ByFirst = Comparer<OffsetRange>.Create(static (one, other) => one.First.CompareTo(other.First));
+    private static readonly Comparer<OffsetRange> ByFirst = Comparer<OffsetRange>.Create(
+        static (one, other) => one.First.CompareTo(other.First)
+    );
 
     internal GroupCursor(Offset start, int epoch)
     {
@@ -48,7 +50,8 @@ public sealed record GroupCursor
     /// </summary>
     internal long MessagesAhead { get; init; }
 
-    internal ImmutableSortedSet<FailedMessages> Failed { get; init; } = ImmutableSortedSet<FailedMessages>.Empty.WithComparer(FailedMessages.ByFirst);
+    internal ImmutableSortedSet<FailedMessages> Failed { get; init; } =
+        ImmutableSortedSet<FailedMessages>.Empty.WithComparer(FailedMessages.ByFirst);
 
     /// <summary>Settles all messages below the position. Never moves backward.</summary>
     internal GroupCursor Commit(Offset next, HiddenOffsets hidden)
@@ -67,7 +70,13 @@ public sealed record GroupCursor
             ahead.Remove(ahead.Min);
         }
 
-        return this with { Start = next, Ahead = ahead.ToImmutable(), MessagesAhead = ahead.Count == 0 ? 0 : messages, Failed = Without(Failed, Start, next) };
+        return this with
+        {
+            Start = next,
+            Ahead = ahead.ToImmutable(),
+            MessagesAhead = ahead.Count == 0 ? 0 : messages,
+            Failed = Without(Failed, Start, next),
+        };
     }
 
     /// <summary>Settles the messages in a range.</summary>
@@ -103,12 +112,22 @@ public sealed record GroupCursor
         }
 
         OffsetRange whole = new(from, to);
-        return this with { Ahead = ahead.Add(whole), MessagesAhead = messages + hidden.CountMessages(whole), Failed = Without(Failed, first, end) };
+        return this with
+        {
+            Ahead = ahead.Add(whole),
+            MessagesAhead = messages + hidden.CountMessages(whole),
+            Failed = Without(Failed, first, end),
+        };
     }
 
     /// <summary>Records another failure for a run of messages.</summary>
     internal GroupCursor Fail(in FailedMessages run) =>
-        run.End <= Start ? this : this with { Failed = Without(Failed, run.First, run.End).Add(run with { First = Offset.Max(run.First, Start) }) };
+        run.End <= Start
+            ? this
+            : this with
+            {
+                Failed = Without(Failed, run.First, run.End).Add(run with { First = Offset.Max(run.First, Start) }),
+            };
 
     private static ImmutableSortedSet<FailedMessages> Without(ImmutableSortedSet<FailedMessages> failed, Offset first, Offset end)
     {

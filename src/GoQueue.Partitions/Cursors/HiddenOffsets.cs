@@ -102,7 +102,11 @@ internal sealed class HiddenOffsets
     /// <summary>Returns whether every offset in <c>[from, to)</c> is known to be hidden. True for an empty range.</summary>
     public bool Covers(Offset from, Offset to)
     {
-        for (int at = to > from ? LastFrom(from) : -1; at >= 0 && at < stretches.Count && from < to && stretches[at] is { IsExact: true } stretch && stretch.First <= from; at++)
+        for (
+            int at = to > from ? LastFrom(from) : -1;
+            at >= 0 && at < stretches.Count && from < to && stretches[at] is { IsExact: true } stretch && stretch.First <= from;
+            at++
+        )
         {
             from = Offset.Max(from, stretch.End);
         }
@@ -122,7 +126,12 @@ internal sealed class HiddenOffsets
     /// <summary>Appends a range from a snapshot. Returns false if it is invalid or out of order.</summary>
     public bool TryRestore(Offset first, Offset end, long count)
     {
-        bool fits = first < end && count > 0 && count <= end - first && stretches.Count < MaxStretches && (stretches.Count == 0 || stretches[^1].End <= first);
+        bool fits =
+            first < end
+            && count > 0
+            && count <= end - first
+            && stretches.Count < MaxStretches
+            && (stretches.Count == 0 || stretches[^1].End <= first);
         if (fits)
         {
             stretches.Add(new Stretch(first, end, count, Before(first)));
@@ -163,7 +172,12 @@ internal sealed class HiddenOffsets
         }
 
         Stretch stretch = stretches[at];
-        return stretch.Before + (offset >= stretch.End ? stretch.Count : (long)((double)(offset - stretch.First) * stretch.Count / (stretch.End - stretch.First)));
+        return stretch.Before
+            + (
+                offset >= stretch.End
+                    ? stretch.Count
+                    : (long)((double)(offset - stretch.First) * stretch.Count / (stretch.End - stretch.First))
+            );
     }
 
     /// <summary>Returns the index of the last range that starts at or before the offset, or -1.</summary>

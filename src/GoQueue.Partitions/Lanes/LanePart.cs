@@ -27,9 +27,7 @@ public sealed class LanePart : IStatePart
     private volatile bool isUsed;
     private long since = long.MaxValue; // written once, before isUsed
 
-    internal LanePart()
-    {
-    }
+    internal LanePart() { }
 
     /// <summary>Whether any message has had a priority or a fairness key.</summary>
     public bool IsUsed => isUsed;
@@ -41,7 +39,8 @@ public sealed class LanePart : IStatePart
     bool IStatePart.IsUnused => !isUsed;
 
     /// <summary>Returns the lane in which a stored batch is delivered. The result never changes.</summary>
-    public PriorityLane LaneOf(in RecordBatchHeader header) => isUsed && header.BaseOffset.Value >= since ? header.Lane : PriorityLane.Normal;
+    public PriorityLane LaneOf(in RecordBatchHeader header) =>
+        isUsed && header.BaseOffset.Value >= since ? header.Lane : PriorityLane.Normal;
 
     /// <summary>Returns the first offset that may hold a non-normal priority or a fairness key, capped at <paramref name="end"/>.</summary>
     public Offset EndOfPlain(Offset from, Offset end)

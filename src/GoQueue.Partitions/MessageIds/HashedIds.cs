@@ -35,7 +35,11 @@ public sealed class HashedIds : IDisposable
 
         foreach (Record record in reader)
         {
-            if (ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && key.Type == StateRecordTypes.MessageScheduled && ScheduleRecords.IdOf(record.Value) is { IsNone: false } id)
+            if (
+                ControlRecordKey.TryRead(record.Key, out ControlRecordKey key)
+                && key.Type == StateRecordTypes.MessageScheduled
+                && ScheduleRecords.IdOf(record.Value) is { IsNone: false } id
+            )
             {
                 Add(record.Offset, id);
             }

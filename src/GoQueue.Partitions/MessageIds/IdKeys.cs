@@ -15,9 +15,13 @@ public static class IdKeys
     public static PendingKey Of(int bucket, IdHash id) => new(((long)bucket << 32) | id.High, id.Low);
 
     /// <summary>Parses the offset and timestamp of the original message. Returns null if the value is malformed.</summary>
-    public static KnownMessage? Read(ReadOnlySpan<byte> value) => value.Length == ValueBytes
-        ? new KnownMessage(new Offset(BinaryPrimitives.ReadInt64BigEndian(value)), new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(value[sizeof(long)..])))
-        : null;
+    public static KnownMessage? Read(ReadOnlySpan<byte> value) =>
+        value.Length == ValueBytes
+            ? new KnownMessage(
+                new Offset(BinaryPrimitives.ReadInt64BigEndian(value)),
+                new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(value[sizeof(long)..]))
+            )
+            : null;
 
     internal static void Write(Span<byte> value, Offset offset, UnixMillis timestamp)
     {

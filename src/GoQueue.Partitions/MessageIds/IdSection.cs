@@ -54,7 +54,10 @@ internal static class IdSection
 
         for (int left = from.ReadCount(sizeof(int), int.MaxValue); left > 0; left--)
         {
-            if (PackedRows.Unpack(from.ReadBlob(PackedRows.MaxLength(RowsPerPack * RowBytes))) is not { Length: <= RowsPerPack * RowBytes } bytes)
+            if (
+                PackedRows.Unpack(from.ReadBlob(PackedRows.MaxLength(RowsPerPack * RowBytes)))
+                is not { Length: <= RowsPerPack * RowBytes } bytes
+            )
             {
                 return false;
             }

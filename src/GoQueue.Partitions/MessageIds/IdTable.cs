@@ -115,7 +115,14 @@ internal sealed class IdTable
             uint tag = TagOf(id.Low);
             for (int at = SlotOf(id.Low); way[at] is var slot and not 0; at = (at + 1) & (int)places)
             {
-                if ((slot & ~places) == (tag & ~places) && (int)(slot & places) is var place && place > found && entries[place - 1].Key is var key && key.Second == id.Low && (uint)key.First == id.High)
+                if (
+                    (slot & ~places) == (tag & ~places)
+                    && (int)(slot & places) is var place
+                    && place > found
+                    && entries[place - 1].Key is var key
+                    && key.Second == id.Low
+                    && (uint)key.First == id.High
+                )
                 {
                     found = place;
                 }

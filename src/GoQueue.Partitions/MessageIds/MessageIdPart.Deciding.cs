@@ -19,10 +19,14 @@ public sealed partial class MessageIdPart
     /// Returns whether a mark must be appended before deduplicating a batch, because the window is new or changed, or a new bucket is due.
     /// </summary>
     public bool IsMarkDue(UnixMillis now, long windowMillis) =>
-        WindowMillis != windowMillis || buckets.Count == 0 || now >= buckets[^1].Until || now.Value < buckets[^1].Until.Value - (2 * WidthOf(windowMillis));
+        WindowMillis != windowMillis
+        || buckets.Count == 0
+        || now >= buckets[^1].Until
+        || now.Value < buckets[^1].Until.Value - (2 * WidthOf(windowMillis));
 
     /// <summary>Builds a mark, which must be appended in its own group commit. The caller owns the buffer.</summary>
-    public SharedBuffer WriteMark(UnixMillis now, long windowMillis) => WriteMark(now, Math.Max(FirstLive(now), number + 2 - MaxBuckets), windowMillis);
+    public SharedBuffer WriteMark(UnixMillis now, long windowMillis) =>
+        WriteMark(now, Math.Max(FirstLive(now), number + 2 - MaxBuckets), windowMillis);
 
     /// <summary>
     /// Builds the mark that drops all ids once they have all expired or deduplication is disabled. Returns null if none is needed. The

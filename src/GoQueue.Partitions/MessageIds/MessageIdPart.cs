@@ -36,9 +36,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     private int number; // of the newest bucket; 0 before the first
 
     internal MessageIdPart()
-        : base(IdKeys.IsGone)
-    {
-    }
+        : base(IdKeys.IsGone) { }
 
     /// <summary>The deduplication window in ms; 0 if disabled.</summary>
     public long WindowMillis { get; private set; }
@@ -73,7 +71,8 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     /// Returns whether the batch takes part in deduplication. Transactional batches do not, because a transaction applies once as a whole
     /// and may still abort. Delayed messages do, through their state records.
     /// </summary>
-    public static bool IsDeduplicated(in RecordBatchHeader header) => !header.IsTransactional && (!header.IsControl || header.HasMessageIds);
+    public static bool IsDeduplicated(in RecordBatchHeader header) =>
+        !header.IsTransactional && (!header.IsControl || header.HasMessageIds);
 
     internal void Mark()
     {
@@ -155,7 +154,13 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     Action<IBufferWriter<byte>> IStatePart.Freeze()
     {
-        (int last, long window, IdBucket[] frozen, Action<IBufferWriter<byte>> seals, IdTable table) = (number, WindowMillis, [.. buckets], FreezeSeals(), newest);
+        (int last, long window, IdBucket[] frozen, Action<IBufferWriter<byte>> seals, IdTable table) = (
+            number,
+            WindowMillis,
+            [.. buckets],
+            FreezeSeals(),
+            newest
+        );
         ReadOnlyMemory<IdTable.Entry> ids = table.BeginReading(appended);
         return to =>
         {

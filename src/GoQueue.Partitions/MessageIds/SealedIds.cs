@@ -18,6 +18,7 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
     private const int PrefetchedEntries = 12;
 
     private readonly byte[] value = new byte[IdKeys.ValueBytes];
+
     // Entry indexes in key order. The upper 32 bits hold a hash prefix, so that sorting rarely reads the entries.
     private ulong[] sortedIndexes = [];
     private int count = -1; // not sorted yet
@@ -127,7 +128,9 @@ internal sealed class SealedIds(IdTable ids) : IReadOnlyCollection<PendingEntry>
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Compare(ReadOnlySpan<IdTable.Entry> entries, ulong one, ulong other) =>
-        (one ^ other) >> 32 == 0 ? entries[(int)one].Key.CompareTo(entries[(int)other].Key) : one > other ? 1 : -1;
+        (one ^ other) >> 32 == 0 ? entries[(int)one].Key.CompareTo(entries[(int)other].Key)
+        : one > other ? 1
+        : -1;
 
     private static int BinOf(PendingKey key) => (int)((uint)key.First >> (32 - BinBits));
 }

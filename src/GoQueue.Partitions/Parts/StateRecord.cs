@@ -9,7 +9,14 @@ namespace GoQueue.Partitions.Parts;
 /// <param name="time">The leader's clock when it decided.</param>
 /// <param name="value">Valid during the call.</param>
 /// <param name="producer">The producer whose transaction the record belongs to or ends; otherwise None.</param>
-internal readonly ref struct StateRecord(Offset offset, short type, UnixMillis time, ReadOnlySpan<byte> value, ProducerId producer, short producerEpoch)
+internal readonly ref struct StateRecord(
+    Offset offset,
+    short type,
+    UnixMillis time,
+    ReadOnlySpan<byte> value,
+    ProducerId producer,
+    short producerEpoch
+)
 {
     public Offset Offset { get; } = offset;
 

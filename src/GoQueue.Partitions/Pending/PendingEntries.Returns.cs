@@ -23,7 +23,10 @@ public sealed partial class PendingEntries
     /// <summary>The number of rewinds so far. Record it when looking up an entry and pass it to <see cref="IsPending"/> later.</summary>
     public int RewindCount { get; private set; }
 
-    public override PendingLimits FreezeLimits() => rewinds.Count == 0 ? base.FreezeLimits() : new PendingLimits(Rule, Limit, [.. rewinds.Select(static one => (one.Seals, one.Limit))]);
+    public override PendingLimits FreezeLimits() =>
+        rewinds.Count == 0
+            ? base.FreezeLimits()
+            : new PendingLimits(Rule, Limit, [.. rewinds.Select(static one => (one.Seals, one.Limit))]);
 
     /// <summary>Returns whether an entry that was seen at the given rewind count is still pending.</summary>
     internal bool IsPending(PendingKey key, int knownReturns)
@@ -92,7 +95,16 @@ public sealed partial class PendingEntries
         for (int left = from.ReadCount(RewindBytes, MaxRewinds); left > 0; left--)
         {
             (int Number, long Seals, PendingKey Limit) one = (from.ReadInt32(), from.ReadNumber(), ReadKey(ref from));
-            if (from.IsBroken || one.Number > RewindCount || one.Seals > SealCount || one.Limit <= Limit || (rewinds.Count > 0 && (one.Number <= rewinds[^1].Number || one.Seals < rewinds[^1].Seals || one.Limit >= rewinds[^1].Limit)))
+            if (
+                from.IsBroken
+                || one.Number > RewindCount
+                || one.Seals > SealCount
+                || one.Limit <= Limit
+                || (
+                    rewinds.Count > 0
+                    && (one.Number <= rewinds[^1].Number || one.Seals < rewinds[^1].Seals || one.Limit >= rewinds[^1].Limit)
+                )
+            )
             {
                 from.Break();
                 return;

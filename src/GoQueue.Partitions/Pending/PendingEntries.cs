@@ -25,14 +25,26 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     /// <summary>Returns a sorted copy of the in-memory entries in <c>(after, upTo]</c>, including tombstones.</summary>
     public PendingEntry[] Between(PendingKey after, PendingKey upTo) =>
-        Unwritten.Count == 0 ? NewestBetween(after, upTo) : [.. PendingMerge.Of([NewestBetween(after, upTo), .. Unwritten.Reverse().Select(seal => LiveEntriesAfter(seal, after).TakeWhile(entry => entry.Key <= upTo))])];
+        Unwritten.Count == 0
+            ? NewestBetween(after, upTo)
+            :
+            [
+                .. PendingMerge.Of([
+                    NewestBetween(after, upTo),
+                    .. Unwritten.Reverse().Select(seal => LiveEntriesAfter(seal, after).TakeWhile(entry => entry.Key <= upTo)),
+                ]),
+            ];
 
     /// <summary>Returns the lowest in-memory key after the given one, or null.</summary>
     public PendingKey? FirstAfter(PendingKey after) =>
-        Unwritten.Select(seal => LiveEntriesAfter(seal, after)).Append(newest.After(after)).Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
+        Unwritten
+            .Select(seal => LiveEntriesAfter(seal, after))
+            .Append(newest.After(after))
+            .Min(static entries => entries.Select(static entry => (PendingKey?)entry.Key).FirstOrDefault());
 
     /// <summary>Returns the unsealed entries in <c>(after, upTo]</c>.</summary>
-    internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) => [.. newest.After(after).TakeWhile(entry => entry.Key <= upTo)];
+    internal PendingEntry[] NewestBetween(PendingKey after, PendingKey upTo) =>
+        [.. newest.After(after).TakeWhile(entry => entry.Key <= upTo)];
 
     /// <summary>The value of an entry that is in memory; empty when it is not, or removed.</summary>
     internal ReadOnlyMemory<byte> ValueOf(PendingKey key) => newest.Find(key)?.Value ?? default;
@@ -76,7 +88,11 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     /// <summary>Captures the state for a snapshot section. Sealed entries are represented by the seal count.</summary>
     internal Action<IBufferWriter<byte>> Freeze()
     {
-        (Action<IBufferWriter<byte>> seals, Action<IBufferWriter<byte>> times, PendingEntry[] entries) = (FreezeSeals(), FreezeRewinds(), [.. newest]);
+        (Action<IBufferWriter<byte>> seals, Action<IBufferWriter<byte>> times, PendingEntry[] entries) = (
+            FreezeSeals(),
+            FreezeRewinds(),
+            [.. newest]
+        );
         return to =>
         {
             seals(to);
@@ -121,7 +137,8 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     }
 
     /// <summary>Returns an unwritten seal's live entries after a key.</summary>
-    private IEnumerable<PendingEntry> LiveEntriesAfter(SealedEntries seal, PendingKey after) => ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
+    private IEnumerable<PendingEntry> LiveEntriesAfter(SealedEntries seal, PendingKey after) =>
+        ((SortedEntries)seal.Entries).After(after).Where(entry => !IsGone(seal.Number, entry.Key));
 
     private void Set(in PendingEntry entry) => bytes += SizeOf(entry) - SizeOf(newest.Set(entry));
 

@@ -111,7 +111,8 @@ internal sealed class SortedEntries : IReadOnlyCollection<PendingEntry>
     /// <summary>Splits a full page and returns the new insertion point. Ascending inserts leave full pages.</summary>
     private (int Page, int At) Split(int page, int at)
     {
-        List<PendingEntry> full = pages[page], behind = new(PageEntries);
+        List<PendingEntry> full = pages[page],
+            behind = new(PageEntries);
         int kept = Math.Max(at, PageEntries / 2);
         behind.AddRange(CollectionsMarshal.AsSpan(full)[kept..]);
         full.RemoveRange(kept, behind.Count);

@@ -36,7 +36,12 @@ internal struct ProducerEntry
     /// <summary>A producer whose first known batch is this one.</summary>
     public static ProducerEntry StartingWith(ProducerId id, short epoch, in BatchTrace batch)
     {
-        ProducerEntry entry = new() { Id = id, Epoch = epoch, newest = RememberedBatches - 1 };
+        ProducerEntry entry = new()
+        {
+            Id = id,
+            Epoch = epoch,
+            newest = RememberedBatches - 1,
+        };
         entry.Remember(batch);
         return entry;
     }
@@ -91,8 +96,10 @@ internal struct ProducerEntry
 
         if (since >= 0 && epoch == Epoch && Batch(0).BaseSequence == int.MaxValue)
         {
-            return ProducerDecision.Refuse(ErrorCode.UnknownProducer,
-                $"the partition no longer has the state of producer {Id} before sequence {baseSequence}; initialize the producer again");
+            return ProducerDecision.Refuse(
+                ErrorCode.UnknownProducer,
+                $"the partition no longer has the state of producer {Id} before sequence {baseSequence}; initialize the producer again"
+            );
         }
 
         if (epoch < Epoch)
@@ -102,7 +109,10 @@ internal struct ProducerEntry
 
         if (epoch > Epoch)
         {
-            return ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence, $"epoch {epoch} of producer {Id} is new and must start at sequence 0, the batch starts at {baseSequence}");
+            return ProducerDecision.Refuse(
+                ErrorCode.OutOfOrderSequence,
+                $"epoch {epoch} of producer {Id} is new and must start at sequence 0, the batch starts at {baseSequence}"
+            );
         }
 
         for (int age = 0; age < BatchCount; age++)
@@ -116,9 +126,14 @@ internal struct ProducerEntry
 
         int behind = SequenceNumbers.Distance(baseSequence, NextSequence);
         return behind <= UnbrokenLength && behind > lastOffsetDelta
-            ? ProducerDecision.Refuse(ErrorCode.DuplicateSequence,
+            ? ProducerDecision.Refuse(
+                ErrorCode.DuplicateSequence,
                 $"sequences {baseSequence} to {SequenceNumbers.Add(baseSequence, lastOffsetDelta)} of producer {Id} were already "
-                + $"written; the broker retains the offsets of only the last {RememberedBatches} batches")
-            : ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence, $"producer {Id} epoch {Epoch}: expected sequence {NextSequence}, the batch starts at {baseSequence}");
+                    + $"written; the broker retains the offsets of only the last {RememberedBatches} batches"
+            )
+            : ProducerDecision.Refuse(
+                ErrorCode.OutOfOrderSequence,
+                $"producer {Id} epoch {Epoch}: expected sequence {NextSequence}, the batch starts at {baseSequence}"
+            );
     }
 }

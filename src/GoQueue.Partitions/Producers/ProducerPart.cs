@@ -52,7 +52,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         {
             return ProducerDecision.Refuse(
                 ErrorCode.InvalidArgument,
-                $"producer {header.ProducerId} needs an epoch and a base sequence of 0 or more, the batch carries {header.ProducerEpoch} and {header.BaseSequence}");
+                $"producer {header.ProducerId} needs an epoch and a base sequence of 0 or more, the batch carries {header.ProducerEpoch} and {header.BaseSequence}"
+            );
         }
 
         ref readonly ProducerEntry entry = ref producers.Find(header.ProducerId);
@@ -63,18 +64,26 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
 
         if (header.IsTransactional && SequenceOf(header) != 0)
         {
-            return since >= 0 ? ProducerDecision.Refuse(ErrorCode.UnknownProducer,
-                $"the partition has no state for producer {header.ProducerId}, whose batch has sequence "
-                + $"{header.BaseSequence}; initialize the producer again") : ProducerDecision.Refuse(ErrorCode.OutOfOrderSequence,
-                "the first batch of a transaction in a partition must have sequence 0, but the batch of producer "
-                + $"{header.ProducerId} has {header.BaseSequence}"); // T4
+            return since >= 0
+                ? ProducerDecision.Refuse(
+                    ErrorCode.UnknownProducer,
+                    $"the partition has no state for producer {header.ProducerId}, whose batch has sequence "
+                        + $"{header.BaseSequence}; initialize the producer again"
+                )
+                : ProducerDecision.Refuse(
+                    ErrorCode.OutOfOrderSequence,
+                    "the first batch of a transaction in a partition must have sequence 0, but the batch of producer "
+                        + $"{header.ProducerId} has {header.BaseSequence}"
+                ); // T4
         }
 
         // I3: accept any sequence from an unknown producer.
         return producers.Count < maxProducers
             ? ProducerDecision.Accept()
-            : ProducerDecision.Refuse(ErrorCode.Overloaded,
-                $"the partition has reached the limit of {producers.Count} producers; retry after idle producers have expired");
+            : ProducerDecision.Refuse(
+                ErrorCode.Overloaded,
+                $"the partition has reached the limit of {producers.Count} producers; retry after idle producers have expired"
+            );
     }
 
     /// <summary>Applies a batch. Returns false if it was out of sequence.</summary>
@@ -102,7 +111,11 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         }
 
         // A transaction either continues the previous transaction's sequence or restarts at 0.
-        bool goesOn = stamped.IsTransactional && stamped.ProducerEpoch > known.Epoch && batch.BaseSequence > 0 && batch.BaseSequence == known.NextSequence;
+        bool goesOn =
+            stamped.IsTransactional
+            && stamped.ProducerEpoch > known.Epoch
+            && batch.BaseSequence > 0
+            && batch.BaseSequence == known.NextSequence;
         bool inSequence = goesOn || known.IsInSequence(stamped.ProducerEpoch, batch.BaseSequence);
         ref ProducerEntry entry = ref producers.Change(stamped.ProducerId);
         if (goesOn || (inSequence && entry.Epoch == stamped.ProducerEpoch))
@@ -145,7 +158,10 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
             }
         }
 
-        unmarkedSince = !isUnmarked ? UnixMillis.None : unmarkedSince.IsNone ? now : unmarkedSince;
+        unmarkedSince =
+            !isUnmarked ? UnixMillis.None
+            : unmarkedSince.IsNone ? now
+            : unmarkedSince;
         return isUnmarked && Math.Abs(now.Value - unmarkedSince.Value) >= idleMillis / MarksPerIdleTime ? WriteMark(now, forgotten) : null;
     }
 
@@ -203,12 +219,18 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
     {
         if (header.ProducerEpoch < 0)
         {
-            return ProducerDecision.Refuse(ErrorCode.InvalidArgument,
-                $"a transaction of producer {header.ProducerId} must have an epoch of 0 or more, not {header.ProducerEpoch}");
+            return ProducerDecision.Refuse(
+                ErrorCode.InvalidArgument,
+                $"a transaction of producer {header.ProducerId} must have an epoch of 0 or more, not {header.ProducerEpoch}"
+            );
         }
 
         ref readonly ProducerEntry known = ref producers.Find(header.ProducerId);
-        if (Unsafe.IsNullRef(in known) || known.Epoch < header.ProducerEpoch || (known.Epoch == header.ProducerEpoch && !header.IsTransactional))
+        if (
+            Unsafe.IsNullRef(in known)
+            || known.Epoch < header.ProducerEpoch
+            || (known.Epoch == header.ProducerEpoch && !header.IsTransactional)
+        )
         {
             return ProducerDecision.Accept();
         }
@@ -216,9 +238,11 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         BatchTrace oldest = known.Batch(known.BatchCount - 1);
         return header.IsTransactional
             ? ProducerDecision.Duplicate(oldest.BaseOffset, oldest.BaseOffset, oldest.MaxTimestamp)
-            : ProducerDecision.Refuse(ErrorCode.InvalidProducerEpoch,
+            : ProducerDecision.Refuse(
+                ErrorCode.InvalidProducerEpoch,
                 $"the transaction of producer {header.ProducerId} at epoch {header.ProducerEpoch} has ended in this partition; the "
-                + $"producer is at epoch {known.Epoch}");
+                    + $"producer is at epoch {known.Epoch}"
+            );
     }
 
     /// <summary>
@@ -234,7 +258,11 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         }
 
         ref readonly ProducerEntry known = ref producers.Find(marker.ProducerId);
-        ProducerEntry ended = ProducerEntry.StartingWith(marker.ProducerId, marker.ProducerEpoch, new BatchTrace(int.MaxValue, 0, marker.BaseOffset, marker.MaxTimestamp));
+        ProducerEntry ended = ProducerEntry.StartingWith(
+            marker.ProducerId,
+            marker.ProducerEpoch,
+            new BatchTrace(int.MaxValue, 0, marker.BaseOffset, marker.MaxTimestamp)
+        );
         if (Unsafe.IsNullRef(in known))
         {
             producers.Add(ended);
@@ -245,7 +273,11 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         {
             // Forget the previous transaction's batches. A batch with their sequences is now either late or different, and must not be
             // acknowledged as a duplicate.
-            ended = ProducerEntry.StartingWith(marker.ProducerId, marker.ProducerEpoch, new BatchTrace(known.NextSequence, -1, marker.BaseOffset, marker.MaxTimestamp));
+            ended = ProducerEntry.StartingWith(
+                marker.ProducerId,
+                marker.ProducerEpoch,
+                new BatchTrace(known.NextSequence, -1, marker.BaseOffset, marker.MaxTimestamp)
+            );
         }
 
         bool isNewer = known.Epoch < marker.ProducerEpoch;

@@ -32,9 +32,9 @@ internal static class ProducerSection
         (ProducerId Id, int Page, int Index)[] sorted =
         [
             .. from page in Enumerable.Range(0, pages.Length)
-               from index in Enumerable.Range(0, pages[page].Length)
-               where pages[page][index].BatchCount > 0
-               select (pages[page][index].Id, page, index),
+            from index in Enumerable.Range(0, pages[page].Length)
+            where pages[page][index].BatchCount > 0
+            select (pages[page][index].Id, page, index),
         ];
         Array.Sort(sorted, static (one, other) => one.Id.CompareTo(other.Id));
         to.WriteInt32(sorted.Length);
@@ -133,8 +133,17 @@ internal static class ProducerSection
         remembered = 0;
         for (int i = 0; i < batches.Length; i++)
         {
-            batches[i] = new BatchTrace(reader.ReadInt32(), reader.ReadInt32(), new Offset(reader.ReadInt64()), new UnixMillis(reader.ReadInt64()));
-            if (batches[i].BaseSequence < 0 || batches[i].LastOffsetDelta < -1 || (i > 0 && batches[i].BaseSequence != batches[i - 1].NextSequence))
+            batches[i] = new BatchTrace(
+                reader.ReadInt32(),
+                reader.ReadInt32(),
+                new Offset(reader.ReadInt64()),
+                new UnixMillis(reader.ReadInt64())
+            );
+            if (
+                batches[i].BaseSequence < 0
+                || batches[i].LastOffsetDelta < -1
+                || (i > 0 && batches[i].BaseSequence != batches[i - 1].NextSequence)
+            )
             {
                 return false;
             }

@@ -15,4 +15,12 @@ namespace GoQueue.Partitions.Schedule;
 /// <param name="RunBefore">
 /// The previous run's key. That run is still pending if the leader failed between writing the next-run record and the message.
 /// </param>
-public sealed record RecurringSchedule(Offset Id, string Name, ReadOnlyMemory<byte> Rule, ReadOnlyMemory<byte> Batch, UnixMillis DueAt, PendingKey Run, PendingKey RunBefore);
+public sealed record RecurringSchedule(
+    Offset Id,
+    string Name,
+    ReadOnlyMemory<byte> Rule,
+    ReadOnlyMemory<byte> Batch,
+    UnixMillis DueAt,
+    PendingKey Run,
+    PendingKey RunBefore
+);

@@ -43,8 +43,10 @@ public static class ScheduleKeys
     public static PendingKey EndOf(UnixMillis dueAt) => new(dueAt.Value, long.MaxValue);
 
     /// <summary>Returns whether the key's message is at or below the delivery limit. Hash keys are compared by due time only.</summary>
-    internal static bool IsGone(PendingKey key, PendingKey limit) => key.First <= long.MinValue + HashMask ? key.Second < limit.First : (key.First >= 0 ? key : Other(key)) <= limit;
+    internal static bool IsGone(PendingKey key, PendingKey limit) =>
+        key.First <= long.MinValue + HashMask ? key.Second < limit.First : (key.First >= 0 ? key : Other(key)) <= limit;
 
     /// <summary>Converts a message's time key to its offset key, or the reverse.</summary>
-    internal static PendingKey Other(PendingKey key) => key.First >= 0 ? new PendingKey(~key.Second, key.First) : new PendingKey(key.Second, ~key.First);
+    internal static PendingKey Other(PendingKey key) =>
+        key.First >= 0 ? new PendingKey(~key.Second, key.First) : new PendingKey(key.Second, ~key.First);
 }

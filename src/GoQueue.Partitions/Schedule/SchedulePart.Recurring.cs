@@ -19,7 +19,8 @@ public sealed partial class SchedulePart
     private const int RecurringHead = 8 + 2 + 4 + 4 + 8 + 16 + 16;
 
     /// <summary>The schedules by id. Immutable, so it can be used on any thread.</summary>
-    public ImmutableSortedDictionary<long, RecurringSchedule> Recurring { get; private set; } = ImmutableSortedDictionary<long, RecurringSchedule>.Empty;
+    public ImmutableSortedDictionary<long, RecurringSchedule> Recurring { get; private set; } =
+        ImmutableSortedDictionary<long, RecurringSchedule>.Empty;
 
     private bool TryCreate(ref FieldReader from, Offset id)
     {

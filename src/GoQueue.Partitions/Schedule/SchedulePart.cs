@@ -25,6 +25,7 @@ public sealed partial class SchedulePart : IStatePart
     private const int RememberedChanges = 1024;
 
     private readonly Queue<Offset> cancelled = [];
+
     // by offset: messages queued after the delivery limit despite an earlier due time
     private readonly SortedDictionary<long, LateMessage> late = [];
     private readonly Queue<Offset> effective = []; // the newest records that changed a message; not part of the state
@@ -32,9 +33,7 @@ public sealed partial class SchedulePart : IStatePart
     private long deliveredCount;
     private UnixMillis clock = UnixMillis.None; // of the leader that wrote the batch being applied; not part of the state
 
-    internal SchedulePart()
-    {
-    }
+    internal SchedulePart() { }
 
     /// <summary>The pending messages. Only the newest are in memory.</summary>
     public PendingEntries Entries { get; } = new(ScheduleKeys.IsGone);
@@ -77,10 +76,13 @@ public sealed partial class SchedulePart : IStatePart
     internal static PendingKey? ChangedBy(EnlistedRecord record)
     {
         FieldReader from = new(record.Value.Span);
-        return record.Type is StateRecordTypes.MessageMoved or StateRecordTypes.MessageCancelled ? new PendingKey(from.ReadNumber(), from.ReadNumber()) : null;
+        return record.Type is StateRecordTypes.MessageMoved or StateRecordTypes.MessageCancelled
+            ? new PendingKey(from.ReadNumber(), from.ReadNumber())
+            : null;
     }
 
-    bool IStatePart.Takes(short recordType) => recordType is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted) or StateRecordTypes.ScheduleCameBack;
+    bool IStatePart.Takes(short recordType) =>
+        recordType is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted) or StateRecordTypes.ScheduleCameBack;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -110,7 +112,12 @@ public sealed partial class SchedulePart : IStatePart
 
     Action<IBufferWriter<byte>> IStatePart.Freeze()
     {
-        (long scheduled, long delivered, Offset[] remembered, LateMessage[] frozenLate) = (scheduledCount, deliveredCount, [.. cancelled], [.. late.Values]);
+        (long scheduled, long delivered, Offset[] remembered, LateMessage[] frozenLate) = (
+            scheduledCount,
+            deliveredCount,
+            [.. cancelled],
+            [.. late.Values]
+        );
         (ImmutableSortedDictionary<long, RecurringSchedule> recurring, Action<IBufferWriter<byte>> entries) = (Recurring, Entries.Freeze());
         return to =>
         {
@@ -233,7 +240,14 @@ public sealed partial class SchedulePart : IStatePart
     private PendingKey[] KeysOf(PendingKey key)
     {
         ReadOnlyMemory<byte> hash = Entries.ValueOf(ScheduleKeys.Other(key));
-        return hash.IsEmpty ? [key, ScheduleKeys.Other(key)] : [key, ScheduleKeys.Other(key), ScheduleKeys.ByHash(BinaryPrimitives.ReadInt64BigEndian(hash.Span), new UnixMillis(key.First))];
+        return hash.IsEmpty
+            ? [key, ScheduleKeys.Other(key)]
+            :
+            [
+                key,
+                ScheduleKeys.Other(key),
+                ScheduleKeys.ByHash(BinaryPrimitives.ReadInt64BigEndian(hash.Span), new UnixMillis(key.First)),
+            ];
     }
 
     /// <summary>
@@ -250,7 +264,10 @@ public sealed partial class SchedulePart : IStatePart
 
     private void RewindFrom(PendingKey before)
     {
-        (LateMessage Message, ReadOnlyMemory<byte> Batch)[] waiting = [.. late.Values.Select(one => (one, Entries.ValueOf(one.Key))).Where(static one => !one.Item2.IsEmpty)];
+        (LateMessage Message, ReadOnlyMemory<byte> Batch)[] waiting =
+        [
+            .. late.Values.Select(one => (one, Entries.ValueOf(one.Key))).Where(static one => !one.Item2.IsEmpty),
+        ];
         if (Entries.TryRewind(ScheduleKeys.EndOf(clock)))
         {
             foreach ((LateMessage message, ReadOnlyMemory<byte> batch) in waiting)
@@ -271,8 +288,13 @@ public sealed partial class SchedulePart : IStatePart
     /// <param name="known">The key at the time of the lookup.</param>
     /// <param name="returns">The rewind count at the time of the lookup.</param>
     private PendingKey? CurrentKeyOf(PendingKey known, int returns) =>
-        late.TryGetValue(known.Second, out LateMessage one) ? one.Key > Delivered ? one.Key : null
-        : Entries.IsPending(known, returns) ? known : null;
+        late.TryGetValue(known.Second, out LateMessage one)
+            ? one.Key > Delivered
+                ? one.Key
+                : null
+            : Entries.IsPending(known, returns)
+                ? known
+                : null;
 
     /// <summary>
     /// Adds a non-recurring message. Remembers its real due time if the key differs, since a wrong clock may have caused that.

@@ -13,7 +13,11 @@ public static class ScheduleRecords
     /// <param name="replaced">The pending messages to replace. Their cancellation records come first.</param>
     /// <param name="ids">Each message's deduplication id; null if no message has one.</param>
     public static SharedBuffer Scheduled(
-        IReadOnlyList<(UnixMillis DueAt, ReadOnlyMemory<byte> Batch)> messages, UnixMillis now, IReadOnlyList<ScheduledMessage>? replaced = null, IReadOnlyList<IdHash>? ids = null)
+        IReadOnlyList<(UnixMillis DueAt, ReadOnlyMemory<byte> Batch)> messages,
+        UnixMillis now,
+        IReadOnlyList<ScheduledMessage>? replaced = null,
+        IReadOnlyList<IdHash>? ids = null
+    )
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(isControl: true, hasMessageIds: ids is not null);
@@ -64,7 +68,8 @@ public static class ScheduleRecords
     }
 
     /// <summary>Builds the record that cancels a message.</summary>
-    public static SharedBuffer Cancelled(in ScheduledMessage message, UnixMillis now) => StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
+    public static SharedBuffer Cancelled(in ScheduledMessage message, UnixMillis now) =>
+        StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
     public static SharedBuffer Created(string name, ReadOnlySpan<byte> rule, UnixMillis dueAt, ReadOnlySpan<byte> batch, UnixMillis now)

@@ -39,7 +39,9 @@ internal static class SnapshotReader
         if (version == SnapshotLayout.ProducersOnly)
         {
             into.ExpectSections(at, Offset.None); // this format predates state records
-            return into.TryTakeSection(ProducerPart.SectionNumber, ProducerSection.WithAppendTimes, at, reader.ReadRest()) ? null : Corrupt("its producer state is invalid");
+            return into.TryTakeSection(ProducerPart.SectionNumber, ProducerSection.WithAppendTimes, at, reader.ReadRest())
+                ? null
+                : Corrupt("its producer state is invalid");
         }
 
         Offset firstUnknown = new(reader.ReadInt64());

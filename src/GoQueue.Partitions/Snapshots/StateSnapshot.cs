@@ -45,7 +45,10 @@ public sealed class StateSnapshot
             BinaryPrimitives.WriteInt32BigEndian(Written(to)[lengthAt..], to.WrittenCount - lengthAt - sizeof(int));
         }
 
-        BinaryPrimitives.WriteUInt32BigEndian(Written(to)[SnapshotLayout.ChecksumAt..], Crc32C.Compute(to.WrittenSpan[SnapshotLayout.ChecksummedFrom..]));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            Written(to)[SnapshotLayout.ChecksumAt..],
+            Crc32C.Compute(to.WrittenSpan[SnapshotLayout.ChecksummedFrom..])
+        );
         return to.WrittenMemory;
     }
 

@@ -17,7 +17,8 @@ public sealed class StableOffsets
 
     /// <summary>Creates a map that starts at <paramref name="from"/>. For lower high watermarks, nothing is readable.</summary>
     /// <param name="firstOpen">The first message of the earliest open transaction; none without one.</param>
-    public static StableOffsets StartingAt(Offset from, Offset firstOpen) => from == Offset.Zero && firstOpen.IsNone ? All : new([new Step(from, firstOpen)]);
+    public static StableOffsets StartingAt(Offset from, Offset firstOpen) =>
+        from == Offset.Zero && firstOpen.IsNone ? All : new([new Step(from, firstOpen)]);
 
     /// <summary>Returns the last stable offset for a high watermark.</summary>
     public Offset At(Offset highWatermark)
@@ -28,11 +29,14 @@ public sealed class StableOffsets
         }
 
         int at = StepOf(highWatermark);
-        return at < 0 ? Offset.Zero : steps[at].FirstOpen.IsNone ? highWatermark : Offset.Min(highWatermark, steps[at].FirstOpen);
+        return at < 0 ? Offset.Zero
+            : steps[at].FirstOpen.IsNone ? highWatermark
+            : Offset.Min(highWatermark, steps[at].FirstOpen);
     }
 
     /// <summary>Returns a copy that includes the change caused by the record at <paramref name="from"/> - 1.</summary>
-    internal StableOffsets Then(Offset from, Offset firstOpen) => new([.. steps.Length == 0 ? [new Step(Offset.Zero, Offset.None)] : steps, new Step(from, firstOpen)]);
+    internal StableOffsets Then(Offset from, Offset firstOpen) =>
+        new([.. steps.Length == 0 ? [new Step(Offset.Zero, Offset.None)] : steps, new Step(from, firstOpen)]);
 
     /// <summary>Returns a copy without the steps that apply only to lower high watermarks.</summary>
     internal StableOffsets Since(Offset highWatermark)

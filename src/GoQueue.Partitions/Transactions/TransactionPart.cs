@@ -37,9 +37,7 @@ public sealed class TransactionPart : IStatePart
     private Offset firstOpen = Offset.None; // the lowest of firsts
     private Offset changedAt = Offset.Zero; // the offset at which firstOpen last changed
 
-    internal TransactionPart()
-    {
-    }
+    internal TransactionPart() { }
 
     /// <summary>Identifies this part's snapshot section.</summary>
     public const short SectionNumber = 4;
@@ -62,7 +60,10 @@ public sealed class TransactionPart : IStatePart
 
     short IStatePart.SectionVersion => TransactionSection.Version;
 
-    short IStatePart.WrittenVersion => open.Values.Any(static transaction => transaction.Messages.Count > 0) ? TransactionSection.Version : TransactionSection.WithoutMessages;
+    short IStatePart.WrittenVersion =>
+        open.Values.Any(static transaction => transaction.Messages.Count > 0)
+            ? TransactionSection.Version
+            : TransactionSection.WithoutMessages;
 
     bool IStatePart.IsUnused => changedAt == Offset.Zero && open.Count == 0 && aborted.IsEmpty;
 
@@ -71,12 +72,14 @@ public sealed class TransactionPart : IStatePart
     public bool IsOpen(ProducerId producer, short epoch) => open.TryGetValue(producer, out OpenTransaction known) && known.Epoch == epoch;
 
     /// <summary>Returns the open transactions that affect a group's cursor.</summary>
-    public IEnumerable<OpenTransaction> Of(GroupId group) => open.Values.Where(transaction => transaction.Records.Any(record => CursorPart.Concerns(record, group)));
+    public IEnumerable<OpenTransaction> Of(GroupId group) =>
+        open.Values.Where(transaction => transaction.Records.Any(record => CursorPart.Concerns(record, group)));
 
     /// <summary>
     /// The first delayed message that an open transaction cancels or moves, or null. It must not be delivered until that transaction ends.
     /// </summary>
-    public PendingKey? FirstHeld => open.Count == 0 ? null : open.Values.SelectMany(static transaction => transaction.Records).Select(SchedulePart.ChangedBy).Min();
+    public PendingKey? FirstHeld =>
+        open.Count == 0 ? null : open.Values.SelectMany(static transaction => transaction.Records).Select(SchedulePart.ChangedBy).Min();
 
     /// <summary>Discards last-stable-offset history below the high watermark, which is no longer queried.</summary>
     public void Committed(Offset highWatermark)
@@ -111,20 +114,37 @@ public sealed class TransactionPart : IStatePart
     {
         rejection = null;
         bool isMarker = header.IsControl && header.IsTransactional;
-        if (open.Count == 0 || isMarker || header.ProducerId.IsNone || !open.TryGetValue(header.ProducerId, out OpenTransaction transaction))
+        if (
+            open.Count == 0
+            || isMarker
+            || header.ProducerId.IsNone
+            || !open.TryGetValue(header.ProducerId, out OpenTransaction transaction)
+        )
         {
             return false;
         }
 
-        rejection = !header.IsTransactional && !header.IsControl ? ProducerDecision.Refuse(ErrorCode.InvalidArgument,
-            $"producer {header.ProducerId} has an open transaction in this partition; end it before a non-transactional write")
-            : header.ProducerEpoch > transaction.Epoch ? ProducerDecision.Refuse(ErrorCode.ConcurrentTransactions,
-                $"the transaction of producer {header.ProducerId} at epoch {transaction.Epoch} has not ended in this partition yet")
+        rejection =
+            !header.IsTransactional && !header.IsControl
+                ? ProducerDecision.Refuse(
+                    ErrorCode.InvalidArgument,
+                    $"producer {header.ProducerId} has an open transaction in this partition; end it before a non-transactional write"
+                )
+            : header.ProducerEpoch > transaction.Epoch
+                ? ProducerDecision.Refuse(
+                    ErrorCode.ConcurrentTransactions,
+                    $"the transaction of producer {header.ProducerId} at epoch {transaction.Epoch} has not ended in this partition yet"
+                )
             : null;
         return rejection is not null;
     }
 
-    bool IStatePart.Takes(short recordType) => recordType is ControlRecordKey.AbortMarker or ControlRecordKey.CommitMarker or StateRecordTypes.Enlisted or StateRecordTypes.AbortedForgotten;
+    bool IStatePart.Takes(short recordType) =>
+        recordType
+            is ControlRecordKey.AbortMarker
+                or ControlRecordKey.CommitMarker
+                or StateRecordTypes.Enlisted
+                or StateRecordTypes.AbortedForgotten;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -192,7 +212,17 @@ public sealed class TransactionPart : IStatePart
     Action<IBufferWriter<byte>> IStatePart.Freeze()
     {
         (Offset at, ImmutableList<AbortedTransaction> ended) = (changedAt, aborted);
-        OpenTransaction[] frozen = [.. open.Values.Select(static transaction => transaction with { Records = [.. transaction.Records], Messages = [.. transaction.Messages], Ids = transaction.Ids?.ToDictionary() })];
+        OpenTransaction[] frozen =
+        [
+            .. open.Values.Select(static transaction =>
+                transaction with
+                {
+                    Records = [.. transaction.Records],
+                    Messages = [.. transaction.Messages],
+                    Ids = transaction.Ids?.ToDictionary(),
+                }
+            ),
+        ];
         short version = ((IStatePart)this).WrittenVersion;
         return to => TransactionSection.Write(version, at, ended, frozen, to);
     }
@@ -205,13 +235,16 @@ public sealed class TransactionPart : IStatePart
         }
 
         aborted = ended;
-        firsts.UnionWith(open.Values.Where(static transaction => !transaction.First.IsNone).Select(static transaction => transaction.First));
+        firsts.UnionWith(
+            open.Values.Where(static transaction => !transaction.First.IsNone).Select(static transaction => transaction.First)
+        );
         firstOpen = firsts.Count == 0 ? Offset.None : firsts.Min;
         stable = StableOffsets.StartingAt(changedAt, firstOpen);
         return true;
     }
 
-    private OpenTransaction Find(ProducerId producer, short epoch) => open.TryGetValue(producer, out OpenTransaction known) ? known : new OpenTransaction(producer, epoch, Offset.None, []);
+    private OpenTransaction Find(ProducerId producer, short epoch) =>
+        open.TryGetValue(producer, out OpenTransaction known) ? known : new OpenTransaction(producer, epoch, Offset.None, []);
 
     private bool TryEnlist(in StateRecord record)
     {
@@ -221,12 +254,21 @@ public sealed class TransactionPart : IStatePart
         }
 
         OpenTransaction known = Find(record.Producer, record.ProducerEpoch);
-        EnlistedRecord enlisted = new(record.Offset, BinaryPrimitives.ReadInt16BigEndian(record.Value), record.Time, record.Value[sizeof(short)..].ToArray());
+        EnlistedRecord enlisted = new(
+            record.Offset,
+            BinaryPrimitives.ReadInt16BigEndian(record.Value),
+            record.Time,
+            record.Value[sizeof(short)..].ToArray()
+        );
         open[record.Producer] = known with { Epoch = record.ProducerEpoch, Records = Add(known.Records, enlisted) };
         return true;
     }
 
-    private static Dictionary<IdHash, KnownMessage> AddIds(IReadOnlyDictionary<IdHash, KnownMessage>? known, in RecordBatchHeader header, ReadOnlySpan<byte> batch)
+    private static Dictionary<IdHash, KnownMessage> AddIds(
+        IReadOnlyDictionary<IdHash, KnownMessage>? known,
+        in RecordBatchHeader header,
+        ReadOnlySpan<byte> batch
+    )
     {
         Dictionary<IdHash, KnownMessage> ids = known as Dictionary<IdHash, KnownMessage> ?? [];
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
@@ -300,7 +342,9 @@ public sealed class TransactionPart : IStatePart
         else if (!transaction.First.IsNone)
         {
             withdrawn = transaction.Messages;
-            aborted = aborted.Add(new AbortedTransaction(record.Producer, transaction.First, record.Offset, firstOpen.IsNone ? record.Offset.Next : firstOpen));
+            aborted = aborted.Add(
+                new AbortedTransaction(record.Producer, transaction.First, record.Offset, firstOpen.IsNone ? record.Offset.Next : firstOpen)
+            );
         }
 
         return true;

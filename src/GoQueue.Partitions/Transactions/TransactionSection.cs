@@ -22,7 +22,13 @@ internal static class TransactionSection
     private const int IdSize = 4 + 8 + 8 + 8;
     private const int RangeSize = 8 + 8;
 
-    public static void Write(short version, Offset changedAt, ImmutableList<AbortedTransaction> aborted, OpenTransaction[] open, IBufferWriter<byte> to)
+    public static void Write(
+        short version,
+        Offset changedAt,
+        ImmutableList<AbortedTransaction> aborted,
+        OpenTransaction[] open,
+        IBufferWriter<byte> to
+    )
     {
         to.WriteInt64(changedAt.Value);
         to.WriteInt32(aborted.Count);
@@ -50,7 +56,10 @@ internal static class TransactionSection
             }
 
             to.WriteInt32(one.Ids?.Count ?? 0);
-            foreach ((IdHash id, KnownMessage message) in one.Ids?.OrderBy(static known => known.Value.Offset) ?? Enumerable.Empty<KeyValuePair<IdHash, KnownMessage>>())
+            foreach (
+                (IdHash id, KnownMessage message) in one.Ids?.OrderBy(static known => known.Value.Offset)
+                    ?? Enumerable.Empty<KeyValuePair<IdHash, KnownMessage>>()
+            )
             {
                 to.WriteInt32((int)id.High);
                 to.WriteInt64(id.Low);
@@ -72,7 +81,13 @@ internal static class TransactionSection
 
     /// <summary>Reads a section. Returns false if it is truncated or invalid.</summary>
     /// <param name="open">An empty dictionary that receives the open transactions.</param>
-    public static bool TryRead(short version, ReadOnlySpan<byte> section, out Offset changedAt, [NotNullWhen(true)] out ImmutableList<AbortedTransaction>? aborted, SortedDictionary<ProducerId, OpenTransaction> open)
+    public static bool TryRead(
+        short version,
+        ReadOnlySpan<byte> section,
+        out Offset changedAt,
+        [NotNullWhen(true)] out ImmutableList<AbortedTransaction>? aborted,
+        SortedDictionary<ProducerId, OpenTransaction> open
+    )
     {
         FieldReader from = new(section);
         aborted = null;
@@ -80,7 +95,12 @@ internal static class TransactionSection
         AbortedTransaction[] ended = new AbortedTransaction[from.ReadCount(AbortedSize, int.MaxValue)];
         for (int i = 0; i < ended.Length; i++)
         {
-            ended[i] = new AbortedTransaction(new ProducerId(from.ReadNumber()), new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), new Offset(from.ReadNumber()));
+            ended[i] = new AbortedTransaction(
+                new ProducerId(from.ReadNumber()),
+                new Offset(from.ReadNumber()),
+                new Offset(from.ReadNumber()),
+                new Offset(from.ReadNumber())
+            );
             if (ended[i].First >= ended[i].Marker || (i > 0 && ended[i].Marker <= ended[i - 1].Marker))
             {
                 return false;
@@ -90,8 +110,23 @@ internal static class TransactionSection
         ProducerId previous = ProducerId.None;
         for (int left = from.ReadCount(OpenSize, int.MaxValue); left > 0; left--)
         {
-            OpenTransaction transaction = new(new ProducerId(from.ReadNumber()), from.ReadInt16(), new Offset(from.ReadInt64()), ReadRecords(ref from)) { Ids = ReadIds(ref from), Messages = version > WithoutMessages ? ReadMessages(ref from) : [] };
-            if (from.IsBroken || transaction.Producer.Value <= previous.Value || transaction.Epoch < 0 || transaction.First < Offset.None || (transaction.First.IsNone && transaction.Records.Count == 0))
+            OpenTransaction transaction = new(
+                new ProducerId(from.ReadNumber()),
+                from.ReadInt16(),
+                new Offset(from.ReadInt64()),
+                ReadRecords(ref from)
+            )
+            {
+                Ids = ReadIds(ref from),
+                Messages = version > WithoutMessages ? ReadMessages(ref from) : [],
+            };
+            if (
+                from.IsBroken
+                || transaction.Producer.Value <= previous.Value
+                || transaction.Epoch < 0
+                || transaction.First < Offset.None
+                || (transaction.First.IsNone && transaction.Records.Count == 0)
+            )
             {
                 return false;
             }
@@ -110,7 +145,10 @@ internal static class TransactionSection
         Dictionary<IdHash, KnownMessage>? ids = left > 0 ? new(left) : null;
         for (; left > 0; left--)
         {
-            ids!.TryAdd(new IdHash((uint)from.ReadInt32(), from.ReadInt64()), new KnownMessage(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64())));
+            ids!.TryAdd(
+                new IdHash((uint)from.ReadInt32(), from.ReadInt64()),
+                new KnownMessage(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()))
+            );
         }
 
         return ids;
@@ -139,7 +177,14 @@ internal static class TransactionSection
         List<EnlistedRecord> records = [];
         for (int left = from.ReadCount(RecordSize, int.MaxValue); left > 0; left--)
         {
-            records.Add(new EnlistedRecord(new Offset(from.ReadNumber()), from.ReadInt16(), new UnixMillis(from.ReadInt64()), from.ReadBlob(int.MaxValue).ToArray()));
+            records.Add(
+                new EnlistedRecord(
+                    new Offset(from.ReadNumber()),
+                    from.ReadInt16(),
+                    new UnixMillis(from.ReadInt64()),
+                    from.ReadBlob(int.MaxValue).ToArray()
+                )
+            );
         }
 
         return records;

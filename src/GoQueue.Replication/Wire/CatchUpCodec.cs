@@ -109,5 +109,6 @@ public static class CatchUpCodec
         return partition;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the catch-up {what} is malformed or has an unsupported version");
+    private static Error Malformed(string what) =>
+        new(ErrorCode.MalformedRequest, $"the catch-up {what} is malformed or has an unsupported version");
 }

@@ -5,5 +5,6 @@ namespace GoQueue.Replication.Wire;
 
 internal static class PartitionFields
 {
-    public static TopicPartition ReadPartition(this ref FieldReader from) => new(new TopicId(from.ReadGuid()), new PartitionIndex(from.ReadInt32()));
+    public static TopicPartition ReadPartition(this ref FieldReader from) =>
+        new(new TopicId(from.ReadGuid()), new PartitionIndex(from.ReadInt32()));
 }

@@ -78,13 +78,17 @@ public static class PendingFetchCodec
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentRequester Asker, PendingManifest File, long Position, int Length)> DecodePartRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, PendingManifest File, long Position, int Length)> DecodePartRequest(
+        ReadOnlySpan<byte> bytes
+    )
     {
         FieldReader from = new(bytes);
         SegmentRequester requester = ReadRequester(ref from, PartKind);
         PendingManifest file = ReadManifest(ref from);
         (long position, int length) = (from.ReadNumber(), from.ReadInt32());
-        return from.IsAtEnd && length > 0 && position + length <= file.SizeBytes ? (requester, file, position, length) : Malformed("request for a part of a file");
+        return from.IsAtEnd && length > 0 && position + length <= file.SizeBytes
+            ? (requester, file, position, length)
+            : Malformed("request for a part of a file");
     }
 
     private static ArrayBufferWriter<byte> Begin(byte kind, in SegmentRequester requester)
@@ -131,5 +135,6 @@ public static class PendingFetchCodec
         return file;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the pending-state {what} is malformed or has an unsupported version");
+    private static Error Malformed(string what) =>
+        new(ErrorCode.MalformedRequest, $"the pending-state {what} is malformed or has an unsupported version");
 }

@@ -32,7 +32,9 @@ public static class ReplicaFetchCodec
     /// <summary>The caller owns the buffer.</summary>
     public static SharedBuffer Encode(ReplicaFetchRequest request)
     {
-        SharedBuffer buffer = SharedBuffer.Rent(RequestHead + (request.Positions.Count * PositionSize) + (request.Forgotten.Count * PartitionSize));
+        SharedBuffer buffer = SharedBuffer.Rent(
+            RequestHead + (request.Positions.Count * PositionSize) + (request.Forgotten.Count * PartitionSize)
+        );
         WireWriter to = new(buffer.Span);
         to.Byte(RequestVersion);
         to.Byte(request.TakesOffers ? TakesOffers : (byte)0);
@@ -52,7 +54,11 @@ public static class ReplicaFetchCodec
             to.Int32(entry.Position.LastEpoch.Value);
             to.Int64(entry.Position.PromisedStart.Value);
             to.Int32(entry.Position.Round);
-            to.Byte(entry.Position.IsDamaged ? Damaged : entry.Position.IsStuck ? Stuck : (byte)0);
+            to.Byte(
+                entry.Position.IsDamaged ? Damaged
+                : entry.Position.IsStuck ? Stuck
+                : (byte)0
+            );
         }
 
         for (int index = 0; index < request.Forgotten.Count; index++)
@@ -71,7 +77,10 @@ public static class ReplicaFetchCodec
         byte version = from.ReadByte();
         if (version != RequestVersion)
         {
-            return new Error(ErrorCode.MalformedRequest, $"a replica fetch request has version {version}; this node supports only {RequestVersion}");
+            return new Error(
+                ErrorCode.MalformedRequest,
+                $"a replica fetch request has version {version}; this node supports only {RequestVersion}"
+            );
         }
 
         byte flags = from.ReadByte();
@@ -83,8 +92,14 @@ public static class ReplicaFetchCodec
         int maxBytes = from.ReadInt32();
         int positionCount = from.ReadInt32();
         int forgottenCount = from.ReadInt32();
-        bool isSane = session >= 0 && sequence >= 0 && brokerEpoch >= 0 && maxWait >= 0 && maxBytes > 0
-            && positionCount is >= 0 and <= MaxEntries && forgottenCount is >= 0 and <= MaxEntries
+        bool isSane =
+            session >= 0
+            && sequence >= 0
+            && brokerEpoch >= 0
+            && maxWait >= 0
+            && maxBytes > 0
+            && positionCount is >= 0 and <= MaxEntries
+            && forgottenCount is >= 0 and <= MaxEntries
             && bytes.Length == RequestHead + ((long)positionCount * PositionSize) + ((long)forgottenCount * PartitionSize);
         if (!isKnown || !isSane)
         {
@@ -95,10 +110,22 @@ public static class ReplicaFetchCodec
         for (int index = 0; index < positionCount; index++)
         {
             TopicPartition partition = from.ReadPartition();
-            FetchPosition position = new(new LeaderEpoch(from.ReadInt32()), new Offset(from.ReadInt64()), new LeaderEpoch(from.ReadInt32()), new Offset(from.ReadInt64()), from.ReadInt32());
+            FetchPosition position = new(
+                new LeaderEpoch(from.ReadInt32()),
+                new Offset(from.ReadInt64()),
+                new LeaderEpoch(from.ReadInt32()),
+                new Offset(from.ReadInt64()),
+                from.ReadInt32()
+            );
             byte state = from.ReadByte();
-            bool fits = state is 0 or Stuck or Damaged && partition.Partition.Value >= 0 && position.LeaderEpoch.Value >= 0 && position.FetchOffset.Value >= 0 && position.LastEpoch.Value >= -1
-                && position.PromisedStart.Value >= 0 && position.PromisedStart <= position.FetchOffset;
+            bool fits =
+                state is 0 or Stuck or Damaged
+                && partition.Partition.Value >= 0
+                && position.LeaderEpoch.Value >= 0
+                && position.FetchOffset.Value >= 0
+                && position.LastEpoch.Value >= -1
+                && position.PromisedStart.Value >= 0
+                && position.PromisedStart <= position.FetchOffset;
             if (!fits)
             {
                 return Malformed("request");
@@ -113,7 +140,10 @@ public static class ReplicaFetchCodec
             forgotten[index] = from.ReadPartition();
         }
 
-        return new ReplicaFetchRequest(session, sequence, new BrokerEpoch(brokerEpoch), maxWait, maxBytes, positions, forgotten) { TakesOffers = flags == TakesOffers };
+        return new ReplicaFetchRequest(session, sequence, new BrokerEpoch(brokerEpoch), maxWait, maxBytes, positions, forgotten)
+        {
+            TakesOffers = flags == TakesOffers,
+        };
     }
 
     /// <summary>The caller owns the buffer.</summary>
@@ -160,7 +190,8 @@ public static class ReplicaFetchCodec
         long session = from.ReadInt64();
         int sequence = from.ReadInt32();
         int count = from.ReadInt32();
-        bool isSane = session >= 0 && sequence >= 0 && count is >= 0 and <= MaxEntries && bytes.Length >= ResponseHead + ((long)count * FetchedSize);
+        bool isSane =
+            session >= 0 && sequence >= 0 && count is >= 0 and <= MaxEntries && bytes.Length >= ResponseHead + ((long)count * FetchedSize);
         if (!isKnown || !isSane || !Enum.IsDefined((ErrorCode)error))
         {
             return Malformed("response");
@@ -182,7 +213,17 @@ public static class ReplicaFetchCodec
             EpochEnd diverging = new(new LeaderEpoch(from.ReadInt32()), new Offset(from.ReadInt64()));
             int data = from.ReadInt32();
             int offers = from.ReadInt32();
-            bool fits = offers is 0 or 1 && (offers == 0 || (data == 0 && code == ErrorCode.None && diverging == EpochEnd.Undefined)) && partition.Partition.Value >= 0 && epoch.Value >= -1 && Enum.IsDefined(code) && highWatermark.Value >= 0 && leaderLogStart.Value >= 0 && promisedStart.Value >= 0 && logStart.Value >= 0 && data >= 0
+            bool fits =
+                offers is 0 or 1
+                && (offers == 0 || (data == 0 && code == ErrorCode.None && diverging == EpochEnd.Undefined))
+                && partition.Partition.Value >= 0
+                && epoch.Value >= -1
+                && Enum.IsDefined(code)
+                && highWatermark.Value >= 0
+                && leaderLogStart.Value >= 0
+                && promisedStart.Value >= 0
+                && logStart.Value >= 0
+                && data >= 0
                 && (diverging == EpochEnd.Undefined || (diverging.Epoch.Value >= 0 && diverging.EndOffset.Value >= 0));
             if (!fits)
             {
@@ -190,11 +231,23 @@ public static class ReplicaFetchCodec
             }
 
             dataBytes += data;
-            entries[index] = new PartitionFetched(partition, new PartitionFetchResponse(epoch, round, code, diverging, highWatermark, leaderLogStart) { PromisedStart = promisedStart, LogStart = logStart, OffersSegment = offers == 1 }, data);
+            entries[index] = new PartitionFetched(
+                partition,
+                new PartitionFetchResponse(epoch, round, code, diverging, highWatermark, leaderLogStart)
+                {
+                    PromisedStart = promisedStart,
+                    LogStart = logStart,
+                    OffersSegment = offers == 1,
+                },
+                data
+            );
         }
 
-        return bytes.Length == dataStart + dataBytes ? new ReplicaFetchResponse((ErrorCode)error, session, sequence, entries) : Malformed("response");
+        return bytes.Length == dataStart + dataBytes
+            ? new ReplicaFetchResponse((ErrorCode)error, session, sequence, entries)
+            : Malformed("response");
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the replica fetch {what} is malformed or has an unsupported version");
+    private static Error Malformed(string what) =>
+        new(ErrorCode.MalformedRequest, $"the replica fetch {what} is malformed or has an unsupported version");
 }

@@ -24,7 +24,8 @@ public sealed record ReplicaFetchRequest(
     int MaxWaitMillis,
     int MaxBytes,
     IReadOnlyList<PartitionPosition> Positions,
-    IReadOnlyList<TopicPartition> Forgotten)
+    IReadOnlyList<TopicPartition> Forgotten
+)
 {
     /// <summary>Whether the leader may offer a sealed segment instead of data.</summary>
     public bool TakesOffers { get; init; }

@@ -56,7 +56,9 @@ public static class SegmentFetchCodec
         FieldReader from = new(bytes);
         bool isSane = TryRead(ref from, Manifest, out SegmentRequester requester);
         Offset baseOffset = new(from.ReadInt64());
-        return isSane && baseOffset.Value >= 0 && bytes.Length == ManifestRequestSize ? (requester, baseOffset) : Malformed("manifest request");
+        return isSane && baseOffset.Value >= 0 && bytes.Length == ManifestRequestSize
+            ? (requester, baseOffset)
+            : Malformed("manifest request");
     }
 
     /// <summary>The caller owns the buffer.</summary>
@@ -96,7 +98,9 @@ public static class SegmentFetchCodec
     }
 
     /// <summary>Errors: MalformedRequest.</summary>
-    public static Result<(SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes)> DecodePartRequest(ReadOnlySpan<byte> bytes)
+    public static Result<(SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes)> DecodePartRequest(
+        ReadOnlySpan<byte> bytes
+    )
     {
         FieldReader from = new(bytes);
         bool isSane = TryRead(ref from, Part, out SegmentRequester requester) & TryRead(ref from, out SegmentManifest manifest);
@@ -155,8 +159,11 @@ public static class SegmentFetchCodec
     private static bool TryRead(ref FieldReader from, out SegmentManifest manifest)
     {
         manifest = new SegmentManifest(new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), from.ReadUInt32());
-        return manifest.BaseOffset.Value >= 0 && manifest.EndOffset > manifest.BaseOffset && manifest.SizeBytes is > 0 and <= MaxSegmentBytes;
+        return manifest.BaseOffset.Value >= 0
+            && manifest.EndOffset > manifest.BaseOffset
+            && manifest.SizeBytes is > 0 and <= MaxSegmentBytes;
     }
 
-    private static Error Malformed(string what) => new(ErrorCode.MalformedRequest, $"the segment {what} is corrupt or has an unsupported version");
+    private static Error Malformed(string what) =>
+        new(ErrorCode.MalformedRequest, $"the segment {what} is corrupt or has an unsupported version");
 }

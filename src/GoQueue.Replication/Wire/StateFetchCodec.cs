@@ -6,7 +6,14 @@ namespace GoQueue.Replication.Wire;
 /// <summary>A request for a chunk of the leader's state snapshot (<c>SegmentFetch</c>, kind 1).</summary>
 /// <param name="At">Offset of the snapshot; none for the newest committed one.</param>
 /// <param name="Position">First byte wanted.</param>
-public readonly record struct StateFetchRequest(TopicPartition Partition, LeaderEpoch LeaderEpoch, BrokerEpoch BrokerEpoch, Offset At, long Position, int MaxBytes);
+public readonly record struct StateFetchRequest(
+    TopicPartition Partition,
+    LeaderEpoch LeaderEpoch,
+    BrokerEpoch BrokerEpoch,
+    Offset At,
+    long Position,
+    int MaxBytes
+);
 
 /// <summary>The response header, which the snapshot chunk follows.</summary>
 /// <param name="LogStart">The leader's first offset, at which the follower's new log starts.</param>
@@ -59,9 +66,24 @@ public static class StateFetchCodec
     {
         FieldReader from = new(bytes);
         bool isKnown = from.ReadByte() == RequestVersion & from.ReadByte() == State;
-        StateFetchRequest request = new(from.ReadPartition(), new LeaderEpoch(from.ReadInt32()), new BrokerEpoch(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), from.ReadInt32());
-        bool isSane = request.Partition.Partition.Value >= 0 && request.LeaderEpoch.Value >= 0 && request.BrokerEpoch.Value >= 0 && request.At.Value >= -1 && request.Position >= 0 && request.MaxBytes > 0;
-        return isKnown && isSane && bytes.Length == RequestSize ? request : new Error(ErrorCode.MalformedRequest, "the state fetch request is malformed or has an unsupported version");
+        StateFetchRequest request = new(
+            from.ReadPartition(),
+            new LeaderEpoch(from.ReadInt32()),
+            new BrokerEpoch(from.ReadInt64()),
+            new Offset(from.ReadInt64()),
+            from.ReadInt64(),
+            from.ReadInt32()
+        );
+        bool isSane =
+            request.Partition.Partition.Value >= 0
+            && request.LeaderEpoch.Value >= 0
+            && request.BrokerEpoch.Value >= 0
+            && request.At.Value >= -1
+            && request.Position >= 0
+            && request.MaxBytes > 0;
+        return isKnown && isSane && bytes.Length == RequestSize
+            ? request
+            : new Error(ErrorCode.MalformedRequest, "the state fetch request is malformed or has an unsupported version");
     }
 
     /// <summary>Encodes the header and the chunk, and computes the chunk's checksum. The caller owns the buffer.</summary>
@@ -90,10 +112,22 @@ public static class StateFetchCodec
         Offset logStart = new(from.ReadInt64());
         LeaderEpoch epochBefore = new(from.ReadInt32());
         Offset epochBeganAt = new(from.ReadInt64());
-        StateFetchResponse response = new(logStart, new Offset(from.ReadInt64()), from.ReadInt64(), from.ReadUInt32()) { EpochBefore = epochBefore, EpochBeganAt = epochBeganAt };
+        StateFetchResponse response = new(logStart, new Offset(from.ReadInt64()), from.ReadInt64(), from.ReadUInt32())
+        {
+            EpochBefore = epochBefore,
+            EpochBeganAt = epochBeganAt,
+        };
         bool hasEpoch = epochBefore.Value >= 0 && epochBeganAt.Value >= 0 && epochBeganAt < logStart;
-        bool isSound = isKnown && (hasEpoch || (epochBefore == LeaderEpoch.None && epochBeganAt.IsNone)) && bytes.Length >= ResponseHead && response.LogStart.Value >= 0 && response.At >= response.LogStart
-            && response.TotalBytes >= bytes.Length - ResponseHead && Crc32C.Compute(bytes[ResponseHead..]) == response.Checksum;
-        return isSound ? response : new Error(ErrorCode.MalformedRequest, "the state fetch response is corrupt or has an unsupported version");
+        bool isSound =
+            isKnown
+            && (hasEpoch || (epochBefore == LeaderEpoch.None && epochBeganAt.IsNone))
+            && bytes.Length >= ResponseHead
+            && response.LogStart.Value >= 0
+            && response.At >= response.LogStart
+            && response.TotalBytes >= bytes.Length - ResponseHead
+            && Crc32C.Compute(bytes[ResponseHead..]) == response.Checksum;
+        return isSound
+            ? response
+            : new Error(ErrorCode.MalformedRequest, "the state fetch response is corrupt or has an unsupported version");
     }
 }

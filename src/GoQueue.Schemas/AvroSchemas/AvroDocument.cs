@@ -9,7 +9,13 @@ internal sealed class AvroDocument : SchemaDocument
 {
     private readonly string? recordName;
 
-    private AvroDocument(SchemaSource source, string text, string canonical, Schema root, IReadOnlyDictionary<string, HashSet<string>> aliases)
+    private AvroDocument(
+        SchemaSource source,
+        string text,
+        string canonical,
+        Schema root,
+        IReadOnlyDictionary<string, HashSet<string>> aliases
+    )
         : base(source, text, canonical)
     {
         Root = root;
@@ -48,11 +54,12 @@ internal sealed class AvroDocument : SchemaDocument
 
     public override string? RecordName(ReadOnlySpan<byte> payload, bool isFramed) => recordName;
 
-    public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => JsonText.Write(json =>
-    {
-        PayloadReader from = new(payload.Span, PayloadCheck.Begin(payload.Length));
-        new AvroWalk(json).Read(ref from, Root);
-    });
+    public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) =>
+        JsonText.Write(json =>
+        {
+            PayloadReader from = new(payload.Span, PayloadCheck.Begin(payload.Length));
+            new AvroWalk(json).Read(ref from, Root);
+        });
 
     private protected override bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check)
     {
@@ -60,15 +67,22 @@ internal sealed class AvroDocument : SchemaDocument
         return new AvroWalk(null).Read(ref from, Root) && (from.IsAtEnd || check.Fail($"{from.Rest.Length} bytes follow the value"));
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) => AvroComparison.Compare(this, (AvroDocument)writer, findings);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) =>
+        AvroComparison.Compare(this, (AvroDocument)writer, findings);
 
     /// <summary>
     /// Strips logical types, which affect neither encoding nor compatibility; the library rejects unknown ones, contrary to the
     /// specification. Also collects the aliases, which the library does not expose.
     /// </summary>
-    private static string StripLogicalTypes(JsonElement schema, Dictionary<string, HashSet<string>> aliases) => JsonText.Write(json => StripLogicalTypes(schema, aliases, json));
+    private static string StripLogicalTypes(JsonElement schema, Dictionary<string, HashSet<string>> aliases) =>
+        JsonText.Write(json => StripLogicalTypes(schema, aliases, json));
 
-    private static void StripLogicalTypes(JsonElement schema, Dictionary<string, HashSet<string>> aliases, Utf8JsonWriter json, bool isField = false)
+    private static void StripLogicalTypes(
+        JsonElement schema,
+        Dictionary<string, HashSet<string>> aliases,
+        Utf8JsonWriter json,
+        bool isField = false
+    )
     {
         if (schema.ValueKind == JsonValueKind.Array)
         {
@@ -88,7 +102,8 @@ internal sealed class AvroDocument : SchemaDocument
             return;
         }
 
-        string? type = schema.TryGetProperty("type", out JsonElement kind) && kind.ValueKind == JsonValueKind.String ? kind.GetString() : null;
+        string? type =
+            schema.TryGetProperty("type", out JsonElement kind) && kind.ValueKind == JsonValueKind.String ? kind.GetString() : null;
         bool isNamed = type is "record" or "error" or "enum" or "fixed";
         if (!isField && !isNamed && json.CurrentDepth > 0 && type is not (null or "array" or "map"))
         {
@@ -119,7 +134,12 @@ internal sealed class AvroDocument : SchemaDocument
         }
 
         json.WriteEndObject();
-        if (isNamed && schema.TryGetProperty("aliases", out JsonElement former) && former.ValueKind == JsonValueKind.Array && schema.TryGetProperty("name", out JsonElement name))
+        if (
+            isNamed
+            && schema.TryGetProperty("aliases", out JsonElement former)
+            && former.ValueKind == JsonValueKind.Array
+            && schema.TryGetProperty("name", out JsonElement name)
+        )
         {
             aliases[Unqualified(name.GetString()!)] = [.. former.EnumerateArray().Select(static alias => Unqualified(alias.GetString()!))];
         }

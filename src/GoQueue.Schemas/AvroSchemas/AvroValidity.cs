@@ -27,35 +27,46 @@ internal sealed class AvroValidity
     private static bool IsName(string name) =>
         name.Length > 0 && !char.IsDigit(name[0]) && name.All(static character => char.IsLetterOrDigit(character) || character == '_');
 
-    private static bool IsValue(Schema schema, JsonElement value, PayloadCheck budget) => budget.Step() && (schema, value.ValueKind) switch
-    {
-        (UnionSchema union, _) => union.Schemas.Any(branch => IsValue(branch, value, budget)),
-        (RecordSchema record, JsonValueKind.Object) => IsRecord(record, value, budget),
-        (ArraySchema array, JsonValueKind.Array) => value.EnumerateArray().All(item => IsValue(array.ItemSchema, item, budget)),
-        (MapSchema map, JsonValueKind.Object) => value.EnumerateObject().All(entry => IsValue(map.ValueSchema, entry.Value, budget)),
-        (_, JsonValueKind.String) => value.GetString() is { } text && budget.Spend(text.Length / PayloadCheck.BytesPerStep) && IsText(schema, text),
-        ({ Tag: Schema.Type.Int }, JsonValueKind.Number) => value.TryGetInt32(out _),
-        ({ Tag: Schema.Type.Long }, JsonValueKind.Number) => value.TryGetInt64(out _),
-        ({ Tag: Schema.Type.Float or Schema.Type.Double }, JsonValueKind.Number) => true,
-        ({ Tag: Schema.Type.Boolean }, JsonValueKind.True or JsonValueKind.False) => true,
-        ({ Tag: Schema.Type.Null }, JsonValueKind.Null) => true,
-        _ => false,
-    };
+    private static bool IsValue(Schema schema, JsonElement value, PayloadCheck budget) =>
+        budget.Step()
+        && (schema, value.ValueKind) switch
+        {
+            (UnionSchema union, _) => union.Schemas.Any(branch => IsValue(branch, value, budget)),
+            (RecordSchema record, JsonValueKind.Object) => IsRecord(record, value, budget),
+            (ArraySchema array, JsonValueKind.Array) => value.EnumerateArray().All(item => IsValue(array.ItemSchema, item, budget)),
+            (MapSchema map, JsonValueKind.Object) => value.EnumerateObject().All(entry => IsValue(map.ValueSchema, entry.Value, budget)),
+            (_, JsonValueKind.String) => value.GetString() is { } text
+                && budget.Spend(text.Length / PayloadCheck.BytesPerStep)
+                && IsText(schema, text),
+            ({ Tag: Schema.Type.Int }, JsonValueKind.Number) => value.TryGetInt32(out _),
+            ({ Tag: Schema.Type.Long }, JsonValueKind.Number) => value.TryGetInt64(out _),
+            ({ Tag: Schema.Type.Float or Schema.Type.Double }, JsonValueKind.Number) => true,
+            ({ Tag: Schema.Type.Boolean }, JsonValueKind.True or JsonValueKind.False) => true,
+            ({ Tag: Schema.Type.Null }, JsonValueKind.Null) => true,
+            _ => false,
+        };
 
-    private static bool IsText(Schema schema, string text) => schema switch
-    {
-        EnumSchema symbols => symbols.Contains(text),
-        FixedSchema bytes => text.Length == bytes.Size && !text.AsSpan().ContainsAnyExceptInRange('\0', '\u00FF'),
-        { Tag: Schema.Type.Bytes } => !text.AsSpan().ContainsAnyExceptInRange('\0', '\u00FF'),
-        { Tag: Schema.Type.Float or Schema.Type.Double } => text is "NaN" or "Infinity" or "-Infinity",
-        _ => schema.Tag == Schema.Type.String,
-    };
+    private static bool IsText(Schema schema, string text) =>
+        schema switch
+        {
+            EnumSchema symbols => symbols.Contains(text),
+            FixedSchema bytes => text.Length == bytes.Size && !text.AsSpan().ContainsAnyExceptInRange('\0', '\u00FF'),
+            { Tag: Schema.Type.Bytes } => !text.AsSpan().ContainsAnyExceptInRange('\0', '\u00FF'),
+            { Tag: Schema.Type.Float or Schema.Type.Double } => text is "NaN" or "Infinity" or "-Infinity",
+            _ => schema.Tag == Schema.Type.String,
+        };
 
     private static bool IsRecord(RecordSchema record, JsonElement value, PayloadCheck budget)
     {
-        Dictionary<string, JsonElement> given = value.EnumerateObject().ToDictionary(static entry => entry.Name, static entry => entry.Value);
-        return budget.Spend(given.Count + record.Count) && record.Fields.TrueForAll(field =>
-            given.TryGetValue(field.Name, out JsonElement member) ? IsValue(field.Schema, member, budget) : field.DefaultValue is not null);
+        Dictionary<string, JsonElement> given = value
+            .EnumerateObject()
+            .ToDictionary(static entry => entry.Name, static entry => entry.Value);
+        return budget.Spend(given.Count + record.Count)
+            && record.Fields.TrueForAll(field =>
+                given.TryGetValue(field.Name, out JsonElement member)
+                    ? IsValue(field.Schema, member, budget)
+                    : field.DefaultValue is not null
+            );
     }
 
     /// <summary>Follows the JSON text, so that a named type is visited only where it is defined.</summary>
@@ -81,7 +92,9 @@ internal sealed class AvroValidity
             case MapSchema map:
                 Visit(map.ValueSchema, json.GetProperty("values"), budget);
                 break;
-            case NamedSchema named when json.ValueKind == JsonValueKind.Object && json.GetProperty("type").ToString() is "record" or "error" or "enum" or "fixed":
+            case NamedSchema named
+                when json.ValueKind == JsonValueKind.Object
+                    && json.GetProperty("type").ToString() is "record" or "error" or "enum" or "fixed":
                 VisitDefinition(named, json, budget);
                 break;
             default:
@@ -116,8 +129,14 @@ internal sealed class AvroValidity
             }
             else if (errors.Count < CompatibilityFindings.MaxCount)
             {
-                string type = field.Schema is UnionSchema union ? string.Join(" or ", union.Schemas.Select(static branch => branch.Name)) : field.Schema.Name;
-                errors.Add(CompatibilityFindings.Shorten($"{record.Name}.{field.Name}: the default {value.GetRawText()} is not a value of type {type}"));
+                string type = field.Schema is UnionSchema union
+                    ? string.Join(" or ", union.Schemas.Select(static branch => branch.Name))
+                    : field.Schema.Name;
+                errors.Add(
+                    CompatibilityFindings.Shorten(
+                        $"{record.Name}.{field.Name}: the default {value.GetRawText()} is not a value of type {type}"
+                    )
+                );
             }
         }
     }

@@ -97,8 +97,12 @@ internal readonly struct AvroWalk(Utf8JsonWriter? json)
     }
 
     private bool ReadUnion(ref PayloadReader from, UnionSchema schema) =>
-        from.TryReadZigzag(out long index) && ((ulong)index < (ulong)schema.Count || from.Check.Fail(
-            $"the union has {schema.Count} branches, so index {index} is out of range")) && Read(ref from, schema[(int)index]);
+        from.TryReadZigzag(out long index)
+        && (
+            (ulong)index < (ulong)schema.Count
+            || from.Check.Fail($"the union has {schema.Count} branches, so index {index} is out of range")
+        )
+        && Read(ref from, schema[(int)index]);
 
     /// <summary>Reads blocks of items. Each starts with a count; a negative count is followed by the size in bytes.</summary>
     private bool ReadItems(ref PayloadReader from, Schema item, bool isMap)

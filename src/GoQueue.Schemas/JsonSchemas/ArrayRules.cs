@@ -5,7 +5,16 @@ namespace GoQueue.Schemas.JsonSchemas;
 /// <summary>Constraints on an array.</summary>
 /// <param name="First">One rule for each leading item.</param>
 /// <param name="Rest">The rule for the remaining items; null allows any value.</param>
-internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest, long? MinItems, long? MaxItems, bool IsUnique, JsonRule? Contains, long MinContains, long? MaxContains)
+internal sealed record ArrayRules(
+    IReadOnlyList<JsonRule> First,
+    JsonRule? Rest,
+    long? MinItems,
+    long? MaxItems,
+    bool IsUnique,
+    JsonRule? Contains,
+    long MinContains,
+    long? MaxContains
+)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
@@ -35,8 +44,11 @@ internal sealed record ArrayRules(IReadOnlyList<JsonRule> First, JsonRule? Rest,
 
         return (count >= MinItems.GetValueOrDefault() || check.Fail($"{count} items, at least {MinItems} expected"))
             && (MaxItems is null || count <= MaxItems || check.Fail($"{count} items, at most {MaxItems} expected"))
-            && (Contains is null || (contained >= MinContains && !(contained > MaxContains)) || check.Fail(
-                $"{contained} items match 'contains', {MinContains} to {MaxContains?.ToString() ?? "any number"} expected"));
+            && (
+                Contains is null
+                || (contained >= MinContains && !(contained > MaxContains))
+                || check.Fail($"{contained} items match 'contains', {MinContains} to {MaxContains?.ToString() ?? "any number"} expected")
+            );
     }
 
     private static bool IsNew(Utf8JsonReader reader, JsonValueSet seen, PayloadCheck check)

@@ -85,7 +85,8 @@ internal sealed class BoundedPattern
     public bool Matches(ref Utf8JsonReader reader, PayloadCheck check)
     {
         char[]? rented = null;
-        Span<char> characters = reader.ValueSpan.Length <= 256 ? stackalloc char[256] : rented = ArrayPool<char>.Shared.Rent(reader.ValueSpan.Length);
+        Span<char> characters =
+            reader.ValueSpan.Length <= 256 ? stackalloc char[256] : rented = ArrayPool<char>.Shared.Rent(reader.ValueSpan.Length);
         try
         {
             return Matches(characters[..reader.CopyString(characters)], check);
@@ -121,15 +122,17 @@ internal sealed class BoundedPattern
             char next = pattern[i];
             if (next == '\\' && i + 1 < pattern.Length)
             {
-                text.Append(pattern[++i] switch
-                {
-                    'd' => isInClass ? "0-9" : "[0-9]",
-                    'w' => isInClass ? "A-Za-z0-9_" : "[A-Za-z0-9_]",
-                    'D' when !isInClass => "[^0-9]",
-                    'W' when !isInClass => "[^A-Za-z0-9_]",
-                    '/' => "/",
-                    char other => $"\\{other}",
-                });
+                text.Append(
+                    pattern[++i] switch
+                    {
+                        'd' => isInClass ? "0-9" : "[0-9]",
+                        'w' => isInClass ? "A-Za-z0-9_" : "[A-Za-z0-9_]",
+                        'D' when !isInClass => "[^0-9]",
+                        'W' when !isInClass => "[^A-Za-z0-9_]",
+                        '/' => "/",
+                        char other => $"\\{other}",
+                    }
+                );
                 continue;
             }
 

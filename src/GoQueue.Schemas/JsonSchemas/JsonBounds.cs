@@ -18,7 +18,11 @@ internal static class JsonBounds
 
     public static TextBounds? Texts(JsonSubschema subschema)
     {
-        TextBounds bounds = new(Count(subschema, "minLength"), Count(subschema, "maxLength"), Pattern(subschema) is { } pattern ? CompilePattern(subschema, "pattern", pattern) : null);
+        TextBounds bounds = new(
+            Count(subschema, "minLength"),
+            Count(subschema, "maxLength"),
+            Pattern(subschema) is { } pattern ? CompilePattern(subschema, "pattern", pattern) : null
+        );
         return bounds is { MinLength: null, MaxLength: null, Pattern: null } ? null : bounds;
     }
 
@@ -34,20 +38,30 @@ internal static class JsonBounds
         }
     }
 
-    public static string? Pattern(JsonSubschema subschema) => subschema["pattern"] is not { } pattern ? null
+    public static string? Pattern(JsonSubschema subschema) =>
+        subschema["pattern"] is not { } pattern ? null
         : pattern.ValueKind == JsonValueKind.String ? pattern.GetString()
         : throw new JsonException($"{subschema.Pointer}/pattern is not a string");
 
-    public static long? Count(JsonSubschema subschema, string keyword) => subschema[keyword] is not { } value ? null
-        : value.ValueKind == JsonValueKind.Number && value.GetDouble() is >= 0 and var count && count == Math.Floor(count) ? long.CreateSaturating(count)
+    public static long? Count(JsonSubschema subschema, string keyword) =>
+        subschema[keyword] is not { } value ? null
+        : value.ValueKind == JsonValueKind.Number && value.GetDouble() is >= 0 and var count && count == Math.Floor(count)
+            ? long.CreateSaturating(count)
         : throw new JsonException($"{subschema.Pointer}/{keyword} is not a whole number of 0 or more");
 
     /// <summary>
     /// Parses a list of property names. Ignores the boolean <c>required</c> of draft 3, which has no meaning in later drafts.
     /// </summary>
-    public static IEnumerable<string> Names(JsonElement? list) => list is not { ValueKind: JsonValueKind.Array } names ? []
-        : names.EnumerateArray().Select(static name => name.ValueKind == JsonValueKind.String ? name.GetString()! : throw new JsonException(
-            "a list of property names contains a value that is not a string"));
+    public static IEnumerable<string> Names(JsonElement? list) =>
+        list is not { ValueKind: JsonValueKind.Array } names
+            ? []
+            : names
+                .EnumerateArray()
+                .Select(static name =>
+                    name.ValueKind == JsonValueKind.String
+                        ? name.GetString()!
+                        : throw new JsonException("a list of property names contains a value that is not a string")
+                );
 
     public static (NumberLimit? Inclusive, NumberLimit? Exclusive) Limit(JsonSubschema subschema, string keyword, string exclusive)
     {
@@ -60,7 +74,8 @@ internal static class JsonBounds
         };
     }
 
-    public static NumberLimit? Number(JsonSubschema subschema, string keyword) => subschema[keyword] is not { } value ? null
+    public static NumberLimit? Number(JsonSubschema subschema, string keyword) =>
+        subschema[keyword] is not { } value ? null
         : value.ValueKind == JsonValueKind.Number ? new NumberLimit(value.GetRawText())
         : throw new JsonException($"{subschema.Pointer}/{keyword} is not a number");
 }

@@ -8,20 +8,37 @@ namespace GoQueue.Schemas.JsonSchemas;
 /// <summary>Validates schemas against the official meta-schemas, which are embedded in JsonSchema.Net.</summary>
 internal static class JsonDialects
 {
-    private static readonly Dictionary<string, JsonElement> MetaSchemasByUri = ((JsonSchema[])
-    [
-        MetaSchemas.Draft6, MetaSchemas.Draft7, MetaSchemas.Draft201909, MetaSchemas.Core201909, MetaSchemas.Applicator201909,
-        MetaSchemas.Validation201909, MetaSchemas.Metadata201909, MetaSchemas.Format201909, MetaSchemas.Content201909,
-        MetaSchemas.Draft202012, MetaSchemas.Core202012, MetaSchemas.Applicator202012, MetaSchemas.Unevaluated202012,
-        MetaSchemas.Validation202012, MetaSchemas.Metadata202012, MetaSchemas.FormatAnnotation202012, MetaSchemas.Content202012,
-        MetaSchemas.FormatAssertion202012,
-    ]).ToDictionary(static schema => schema.BaseUri.GetLeftPart(UriPartial.Path), static schema => schema.Root.Source);
+    private static readonly Dictionary<string, JsonElement> MetaSchemasByUri = (
+        (JsonSchema[])
+            [
+                MetaSchemas.Draft6,
+                MetaSchemas.Draft7,
+                MetaSchemas.Draft201909,
+                MetaSchemas.Core201909,
+                MetaSchemas.Applicator201909,
+                MetaSchemas.Validation201909,
+                MetaSchemas.Metadata201909,
+                MetaSchemas.Format201909,
+                MetaSchemas.Content201909,
+                MetaSchemas.Draft202012,
+                MetaSchemas.Core202012,
+                MetaSchemas.Applicator202012,
+                MetaSchemas.Unevaluated202012,
+                MetaSchemas.Validation202012,
+                MetaSchemas.Metadata202012,
+                MetaSchemas.FormatAnnotation202012,
+                MetaSchemas.Content202012,
+                MetaSchemas.FormatAssertion202012,
+            ]
+    ).ToDictionary(static schema => schema.BaseUri.GetLeftPart(UriPartial.Path), static schema => schema.Root.Source);
 
     /// <summary>The library has no meta-schema for draft 4. For such schemas, only the compiler checks the keywords.</summary>
     private static readonly (string Name, Lazy<JsonRule> Rule)[] Dialects =
     [
-        ("2020-12", Compile(MetaSchemas.Draft202012)), ("2019-09", Compile(MetaSchemas.Draft201909)),
-        ("draft-07", Compile(MetaSchemas.Draft7)), ("draft-06", Compile(MetaSchemas.Draft6)),
+        ("2020-12", Compile(MetaSchemas.Draft202012)),
+        ("2019-09", Compile(MetaSchemas.Draft201909)),
+        ("draft-07", Compile(MetaSchemas.Draft7)),
+        ("draft-06", Compile(MetaSchemas.Draft6)),
     ];
 
     public static JsonElement? FindMetaSchema(string uri) => MetaSchemasByUri.TryGetValue(uri, out JsonElement schema) ? schema : null;
@@ -30,12 +47,16 @@ internal static class JsonDialects
     public static List<string> FindErrors(JsonElement schema)
     {
         List<string> errors = [];
-        string dialect = schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("$schema", out JsonElement named)
-            && named.ValueKind == JsonValueKind.String ? named.GetString()! : "draft-07";
+        string dialect =
+            schema.ValueKind == JsonValueKind.Object
+            && schema.TryGetProperty("$schema", out JsonElement named)
+            && named.ValueKind == JsonValueKind.String
+                ? named.GetString()!
+                : "draft-07";
         JsonRule? rule = Array.Find(Dialects, known => dialect.Contains(known.Name)).Rule?.Value;
 
         // Validation stops at the first error. Removing the invalid keyword reveals the next one.
-        for (string? text = schema.GetRawText(); rule is not null && text is not null && errors.Count < CompatibilityFindings.MaxCount;)
+        for (string? text = schema.GetRawText(); rule is not null && text is not null && errors.Count < CompatibilityFindings.MaxCount; )
         {
             Utf8JsonReader reader = new(Encoding.UTF8.GetBytes(text));
             reader.Read();

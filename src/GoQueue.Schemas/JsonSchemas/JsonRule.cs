@@ -52,7 +52,21 @@ internal sealed partial class JsonRule
     public UnevaluatedRules? Unevaluated { get; set; }
 
     /// <summary>The subschemas that apply to the same value as this schema.</summary>
-    public IEnumerable<JsonRule> InPlaceRules => ((JsonRule?[])[Reference, Not, If, Then, Else, .. AllOf, .. AnyOf, .. OneOf, .. Objects?.WhenPresent.Select(static entry => entry.Rule) ?? []]).OfType<JsonRule>();
+    public IEnumerable<JsonRule> InPlaceRules =>
+        (
+            (JsonRule?[])
+                [
+                    Reference,
+                    Not,
+                    If,
+                    Then,
+                    Else,
+                    .. AllOf,
+                    .. AnyOf,
+                    .. OneOf,
+                    .. Objects?.WhenPresent.Select(static entry => entry.Rule) ?? [],
+                ]
+        ).OfType<JsonRule>();
 
     private bool HasCombinations => AllOf.Count > 0 || AnyOf.Count > 0 || OneOf.Count > 0 || Not is not null || If is not null;
 
@@ -87,7 +101,10 @@ internal sealed partial class JsonRule
 
         if (Values is not null && !listed!.Contains(reader, check))
         {
-            return check.IsReporting && check.Fail($"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(CompatibilityFindings.MaxCount).Select(static value => value.GetRawText()))}");
+            return check.IsReporting
+                && check.Fail(
+                    $"{Shown(ref reader)} is not one of {string.Join(", ", Values.Take(CompatibilityFindings.MaxCount).Select(static value => value.GetRawText()))}"
+                );
         }
 
         return Unevaluated is null ? CheckByType(ref reader, check) : CheckAll(ref reader, check, Unevaluated);
@@ -102,7 +119,8 @@ internal sealed partial class JsonRule
     private bool CheckByType(ref Utf8JsonReader reader, PayloadCheck check)
     {
         JsonTypes type = TypeOf(ref reader);
-        return (Types & type) == 0 ? check.Fail($"{JsonTypeNames.Describe(type)} found, {JsonTypeNames.Describe(Types)} expected")
+        return (Types & type) == 0
+            ? check.Fail($"{JsonTypeNames.Describe(type)} found, {JsonTypeNames.Describe(Types)} expected")
             : type switch
             {
                 JsonTypes.Integer or JsonTypes.Fraction => Numbers is null || Numbers.Check(ref reader, check),
@@ -159,26 +177,31 @@ internal sealed partial class JsonRule
         return fits;
     }
 
-    private bool FailAnyOf(Utf8JsonReader reader, PayloadCheck check) => check is { ExplainsAlternatives: true, IsReporting: true }
-        ? AlternativeFor(TypeOf(ref reader)).Check(ref reader, check)
-        : check.Fail("no alternative of anyOf matches");
+    private bool FailAnyOf(Utf8JsonReader reader, PayloadCheck check) =>
+        check is { ExplainsAlternatives: true, IsReporting: true }
+            ? AlternativeFor(TypeOf(ref reader)).Check(ref reader, check)
+            : check.Fail("no alternative of anyOf matches");
 
     private JsonRule AlternativeFor(JsonTypes type) => AnyOf.FirstOrDefault(rule => rule.Allows(type), AnyOf[0]);
 
-    private bool Allows(JsonTypes type) => (Types & type) != JsonTypes.None
+    private bool Allows(JsonTypes type) =>
+        (Types & type) != JsonTypes.None
         && Reference?.Allows(type) != false
         && AllOf.All(part => part.Allows(type))
         && (Values is null || Array.Exists(Values, value => JsonTypeNames.Of(value) == type));
 
-    private static JsonTypes TypeOf(ref Utf8JsonReader reader) => reader.TokenType switch
-    {
-        JsonTokenType.String => JsonTypes.String,
-        JsonTokenType.StartObject => JsonTypes.Object,
-        JsonTokenType.StartArray => JsonTypes.Array,
-        JsonTokenType.Null => JsonTypes.Null,
-        JsonTokenType.True or JsonTokenType.False => JsonTypes.Boolean,
-        _ => reader.ValueSpan.IndexOfAny((byte)'.', (byte)'e', (byte)'E') < 0 || new ExactNumber(reader.ValueSpan).IsInteger ? JsonTypes.Integer : JsonTypes.Fraction,
-    };
+    private static JsonTypes TypeOf(ref Utf8JsonReader reader) =>
+        reader.TokenType switch
+        {
+            JsonTokenType.String => JsonTypes.String,
+            JsonTokenType.StartObject => JsonTypes.Object,
+            JsonTokenType.StartArray => JsonTypes.Array,
+            JsonTokenType.Null => JsonTypes.Null,
+            JsonTokenType.True or JsonTokenType.False => JsonTypes.Boolean,
+            _ => reader.ValueSpan.IndexOfAny((byte)'.', (byte)'e', (byte)'E') < 0 || new ExactNumber(reader.ValueSpan).IsInteger
+                ? JsonTypes.Integer
+                : JsonTypes.Fraction,
+        };
 
     private static string Shown(ref Utf8JsonReader reader)
     {

@@ -60,7 +60,10 @@ internal sealed class JsonRuleCompiler
         rule.Else = CompileChild(subschema, "else");
         rule.Arrays = CompileArrays(subschema);
         rule.Objects = CompileObjects(subschema);
-        rule.Unevaluated = subschema["unevaluatedProperties"] is null && subschema["unevaluatedItems"] is null ? null : new UnevaluatedRules(CompileChild(subschema, "unevaluatedProperties"), CompileChild(subschema, "unevaluatedItems"));
+        rule.Unevaluated =
+            subschema["unevaluatedProperties"] is null && subschema["unevaluatedItems"] is null
+                ? null
+                : new UnevaluatedRules(CompileChild(subschema, "unevaluatedProperties"), CompileChild(subschema, "unevaluatedItems"));
         return rule;
     }
 
@@ -69,8 +72,21 @@ internal sealed class JsonRuleCompiler
     {
         JsonRule rule = CompileScalars(subschema);
         bool isUnique = subschema["uniqueItems"] is { ValueKind: JsonValueKind.True };
-        rule.Arrays = new ArrayRules([], null, JsonBounds.Count(subschema, "minItems"), JsonBounds.Count(subschema, "maxItems"), isUnique, null, 0, null);
-        rule.Objects = new ObjectRules { MinProperties = JsonBounds.Count(subschema, "minProperties"), MaxProperties = JsonBounds.Count(subschema, "maxProperties") };
+        rule.Arrays = new ArrayRules(
+            [],
+            null,
+            JsonBounds.Count(subschema, "minItems"),
+            JsonBounds.Count(subschema, "maxItems"),
+            isUnique,
+            null,
+            0,
+            null
+        );
+        rule.Objects = new ObjectRules
+        {
+            MinProperties = JsonBounds.Count(subschema, "minProperties"),
+            MaxProperties = JsonBounds.Count(subschema, "maxProperties"),
+        };
         foreach (string name in JsonBounds.Names(subschema["required"]))
         {
             rule.Objects.Require(name);
@@ -79,14 +95,15 @@ internal sealed class JsonRuleCompiler
         return rule;
     }
 
-    private static JsonRule CompileScalars(JsonSubschema subschema) => new()
-    {
-        IsForbidden = subschema.IsFalse,
-        Types = JsonTypeNames.Parse(subschema["type"]),
-        Values = subschema.ListValues(),
-        Numbers = JsonBounds.Numbers(subschema),
-        Texts = JsonBounds.Texts(subschema),
-    };
+    private static JsonRule CompileScalars(JsonSubschema subschema) =>
+        new()
+        {
+            IsForbidden = subschema.IsFalse,
+            Types = JsonTypeNames.Parse(subschema["type"]),
+            Values = subschema.ListValues(),
+            Numbers = JsonBounds.Numbers(subschema),
+            Texts = JsonBounds.Texts(subschema),
+        };
 
     private JsonRule? CompileChild(JsonSubschema subschema, string keyword) => subschema.Child(keyword) is { } child ? Make(child) : null;
 
@@ -102,13 +119,26 @@ internal sealed class JsonRuleCompiler
             subschema["uniqueItems"] is { ValueKind: JsonValueKind.True },
             CompileChild(subschema, "contains"),
             JsonBounds.Count(subschema, "minContains") ?? 1,
-            JsonBounds.Count(subschema, "maxContains"));
+            JsonBounds.Count(subschema, "maxContains")
+        );
         return rules is { First.Count: 0, Rest: null, MinItems: null, MaxItems: null, IsUnique: false, Contains: null } ? null : rules;
     }
 
     private ObjectRules? CompileObjects(JsonSubschema subschema)
     {
-        string[] keywords = ["properties", "patternProperties", "additionalProperties", "required", "propertyNames", "minProperties", "maxProperties", "dependencies", "dependentRequired", "dependentSchemas"];
+        string[] keywords =
+        [
+            "properties",
+            "patternProperties",
+            "additionalProperties",
+            "required",
+            "propertyNames",
+            "minProperties",
+            "maxProperties",
+            "dependencies",
+            "dependentRequired",
+            "dependentSchemas",
+        ];
         if (!keywords.Any(keyword => subschema[keyword] is not null))
         {
             return null;
@@ -116,7 +146,12 @@ internal sealed class JsonRuleCompiler
 
         ObjectRules rules = new()
         {
-            Patterns = [.. subschema.Map("patternProperties").Select(entry => (JsonBounds.CompilePattern(subschema, "patternProperties", entry.Name), Make(entry.Place)))],
+            Patterns =
+            [
+                .. subschema
+                    .Map("patternProperties")
+                    .Select(entry => (JsonBounds.CompilePattern(subschema, "patternProperties", entry.Name), Make(entry.Place))),
+            ],
             Others = CompileChild(subschema, "additionalProperties"),
             Names = CompileChild(subschema, "propertyNames"),
             MinProperties = JsonBounds.Count(subschema, "minProperties"),

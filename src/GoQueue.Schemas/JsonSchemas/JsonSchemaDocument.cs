@@ -49,7 +49,10 @@ internal sealed class JsonSchemaDocument : SchemaDocument
             return SchemaParser.Invalid(SchemaType.Json, string.Join("; ", errors));
         }
 
-        (string, JsonElement)[] references = [.. source.Closure().Select(static reference => (reference.Reference.Name, JsonText.Parse(reference.Source.Text)))];
+        (string, JsonElement)[] references =
+        [
+            .. source.Closure().Select(static reference => (reference.Reference.Name, JsonText.Parse(reference.Source.Text))),
+        ];
         string text = JsonText.Write(json);
         string canonical = isNormalized ? JsonText.WriteSorted(json) : text;
         try
@@ -71,7 +74,10 @@ internal sealed class JsonSchemaDocument : SchemaDocument
         try
         {
             Utf8JsonReader reader = new(payload, Reading);
-            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8")) && reader.Read() && (compiled?.Check(ref reader, check) ?? library!.Check(ref reader, check)) && (!reader.Read() || check.Fail("unexpected data follows the JSON value"));
+            return (Utf8.IsValid(payload) || check.Fail("it is not valid UTF-8"))
+                && reader.Read()
+                && (compiled?.Check(ref reader, check) ?? library!.Check(ref reader, check))
+                && (!reader.Read() || check.Fail("unexpected data follows the JSON value"));
         }
         catch (JsonException malformed)
         {

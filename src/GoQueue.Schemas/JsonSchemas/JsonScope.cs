@@ -34,17 +34,39 @@ internal sealed class JsonScope
     /// <summary>Compiles each distinct pattern once.</summary>
     public BoundedPattern Pattern(string text) => patterns.GetOrAdd(text, static pattern => new BoundedPattern(pattern));
 
-    private static IEnumerable<SchemaNode> Subschemas(SchemaNode schema) => schema.Members.SelectMany(static keyword => keyword.Name switch
-    {
-        "items" when keyword.IsSchema => [keyword],
-        "additionalProperties" or "additionalItems" or "propertyNames" or "not" or "if" or "then" or "else" or "contains"
-            or "unevaluatedProperties" or "unevaluatedItems" or "contentSchema" => [keyword],
-        "allOf" or "anyOf" or "oneOf" or "prefixItems" or "items" or "properties" or "patternProperties" or "$defs" or "definitions"
-            or "dependentSchemas" or "dependencies" => keyword.Members,
-        _ => [],
-    });
+    private static IEnumerable<SchemaNode> Subschemas(SchemaNode schema) =>
+        schema.Members.SelectMany(static keyword =>
+            keyword.Name switch
+            {
+                "items" when keyword.IsSchema => [keyword],
+                "additionalProperties"
+                or "additionalItems"
+                or "propertyNames"
+                or "not"
+                or "if"
+                or "then"
+                or "else"
+                or "contains"
+                or "unevaluatedProperties"
+                or "unevaluatedItems"
+                or "contentSchema" => [keyword],
+                "allOf"
+                or "anyOf"
+                or "oneOf"
+                or "prefixItems"
+                or "items"
+                or "properties"
+                or "patternProperties"
+                or "$defs"
+                or "definitions"
+                or "dependentSchemas"
+                or "dependencies" => keyword.Members,
+                _ => [],
+            }
+        );
 
-    private static Uri Combine(Uri baseUri, string relative) => relative.Length == 0 ? baseUri
+    private static Uri Combine(Uri baseUri, string relative) =>
+        relative.Length == 0 ? baseUri
         : Uri.TryCreate(baseUri, relative, out Uri? combined) ? combined
         : new Uri(DefaultBase, Uri.EscapeDataString(relative));
 
@@ -98,7 +120,8 @@ internal sealed class JsonScope
     private void AddEmbeddedResource(SchemaNode schema, Uri id)
     {
         SchemaResource embedded = new(this, schema, id, schema.GetString("$schema") ?? schema.Resource.Dialect);
-        bool isIgnored = isLegacy
+        bool isIgnored =
+            isLegacy
             || id.AbsoluteUri == schema.Resource.BaseUri.AbsoluteUri
             || (schema["$id"] is null && !embedded.Dialect.Contains("draft-04"))
             || (schema["$ref"] is not null && schema["$schema"] is null && embedded.IgnoresReferenceSiblings);
@@ -119,7 +142,11 @@ internal sealed class JsonScope
 
             JsonSubschema subschema = new(schema, null);
             List<SchemaNode> next = [schema.Resource.Root, .. subschema.IsOnlyReference ? [] : Subschemas(schema)];
-            foreach (SchemaNode reference in JsonSubschema.ReferenceKeywords.Where(name => subschema[name] is not null).Select(name => schema[name]!))
+            foreach (
+                SchemaNode reference in JsonSubschema
+                    .ReferenceKeywords.Where(name => subschema[name] is not null)
+                    .Select(name => schema[name]!)
+            )
             {
                 reference.Target = Resolve(reference, out string problem);
                 if (!isLegacy && reference.Target is not { IsSchema: true })
@@ -151,7 +178,10 @@ internal sealed class JsonScope
         }
 
         problem = $"cannot be resolved to a schema{within}";
-        return fragment.Split('/').Skip(1).Aggregate((SchemaNode?)start, static (at, name) => at?[name.Replace("~1", "/").Replace("~0", "~")]);
+        return fragment
+            .Split('/')
+            .Skip(1)
+            .Aggregate((SchemaNode?)start, static (at, name) => at?[name.Replace("~1", "/").Replace("~0", "~")]);
     }
 
     /// <summary>Registry clients name a reference by the text of its <c>$ref</c>, so a document also matches by that text.</summary>

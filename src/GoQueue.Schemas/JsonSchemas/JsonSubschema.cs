@@ -38,13 +38,14 @@ internal sealed record JsonSubschema(SchemaNode Node, DynamicScope? Dynamic)
         Map("dependencies").Concat(Map("dependentRequired")).Concat(Map("dependentSchemas"));
 
     /// <summary>The values that both <c>const</c> and <c>enum</c> allow, or null if the schema has neither keyword.</summary>
-    public JsonElement[]? ListValues() => (this["const"], this["enum"]) switch
-    {
-        ({ } only, { ValueKind: JsonValueKind.Array } many) => new JsonValueSet(many.EnumerateArray()).Contains(only) ? [only] : [],
-        ({ } only, _) => [only],
-        (_, { ValueKind: JsonValueKind.Array } many) => [.. many.EnumerateArray()],
-        _ => null,
-    };
+    public JsonElement[]? ListValues() =>
+        (this["const"], this["enum"]) switch
+        {
+            ({ } only, { ValueKind: JsonValueKind.Array } many) => new JsonValueSet(many.EnumerateArray()).Contains(only) ? [only] : [],
+            ({ } only, _) => [only],
+            (_, { ValueKind: JsonValueKind.Array } many) => [.. many.EnumerateArray()],
+            _ => null,
+        };
 
     /// <summary>The value of a keyword declared directly on this schema.</summary>
     public JsonElement? this[string keyword] => Keyword(keyword)?.Value;
@@ -65,20 +66,32 @@ internal sealed record JsonSubschema(SchemaNode Node, DynamicScope? Dynamic)
     /// <summary>Returns the subschemas that apply to a property by its name, by a pattern, or as an additional property.</summary>
     public IReadOnlyList<JsonSubschema> SchemasOfProperty(string name, PayloadCheck check)
     {
-        JsonSubschema[] declared = [.. Map("patternProperties").Where(entry => Scope.Pattern(entry.Name).Matches(name, check))
-            .Select(static entry => entry.Place).Prepend(Child("properties", name)).OfType<JsonSubschema>()];
+        JsonSubschema[] declared =
+        [
+            .. Map("patternProperties")
+                .Where(entry => Scope.Pattern(entry.Name).Matches(name, check))
+                .Select(static entry => entry.Place)
+                .Prepend(Child("properties", name))
+                .OfType<JsonSubschema>(),
+        ];
         return declared.Length == 0 && Child("additionalProperties") is { } additional ? [additional] : declared;
     }
 
     /// <summary>Returns the target of one of the <see cref="ReferenceKeywords"/>, or null if the schema lacks the keyword.</summary>
-    public JsonSubschema? Follow(string keyword) => Keyword(keyword) is not { } reference ? null
-        : At((DynamicAnchorOf(keyword) is { } anchor ? Dynamic?.Find(anchor) : null)
-            ?? reference.Target
-            ?? throw new JsonException($"{reference.Pointer}: '{reference.Value}' cannot be resolved"));
+    public JsonSubschema? Follow(string keyword) =>
+        Keyword(keyword) is not { } reference
+            ? null
+            : At(
+                (DynamicAnchorOf(keyword) is { } anchor ? Dynamic?.Find(anchor) : null)
+                    ?? reference.Target
+                    ?? throw new JsonException($"{reference.Pointer}: '{reference.Value}' cannot be resolved")
+            );
 
     /// <summary>A reference is dynamic only if its fragment names a dynamic anchor of its static target. Returns that name.</summary>
     public string? DynamicAnchorOf(string keyword) =>
-        keyword != "$ref" && Keyword(keyword)?.Target is { } target && Node.GetString(keyword)!.Split('#') is [_, string anchor]
+        keyword != "$ref"
+        && Keyword(keyword)?.Target is { } target
+        && Node.GetString(keyword)!.Split('#') is [_, string anchor]
         && (anchor == SchemaResource.RecursiveAnchor) == (keyword == "$recursiveRef")
         && target.Resource.DynamicAnchors.GetValueOrDefault(anchor) == target
             ? anchor

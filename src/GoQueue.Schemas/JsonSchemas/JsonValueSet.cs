@@ -19,7 +19,8 @@ internal sealed class JsonValueSet
     }
 
     /// <summary>Returns false if the set already contains the value.</summary>
-    public bool Add(JsonElement value) => value.ValueKind == JsonValueKind.String ? strings.Add(value.GetString()!) : others.Add(KeyOf(value));
+    public bool Add(JsonElement value) =>
+        value.ValueKind == JsonValueKind.String ? strings.Add(value.GetString()!) : others.Add(KeyOf(value));
 
     public bool Contains(JsonElement value) =>
         value.ValueKind == JsonValueKind.String ? strings.Contains(value.GetString()!) : others.Contains(KeyOf(value));
@@ -44,17 +45,19 @@ internal sealed class JsonValueSet
 
     private static string KeyOf(JsonElement value) => Append(new StringBuilder(), value).ToString();
 
-    private static StringBuilder Append(StringBuilder key, JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.Object => value.EnumerateObject()
-            .OrderBy(static property => property.Name, StringComparer.Ordinal)
-            .Aggregate(key.Append('{'), static (text, property) => Append(Append(text, property.Name), property.Value))
-            .Append('}'),
-        JsonValueKind.Array => value.EnumerateArray().Aggregate(key.Append('['), Append).Append(']'),
-        JsonValueKind.String => Append(key, value.GetString()!),
-        JsonValueKind.Number => key.Append(new ExactNumber(JsonMarshal.GetRawUtf8Value(value)).ToString()).Append(','),
-        _ => key.Append(value.GetRawText()),
-    };
+    private static StringBuilder Append(StringBuilder key, JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Object => value
+                .EnumerateObject()
+                .OrderBy(static property => property.Name, StringComparer.Ordinal)
+                .Aggregate(key.Append('{'), static (text, property) => Append(Append(text, property.Name), property.Value))
+                .Append('}'),
+            JsonValueKind.Array => value.EnumerateArray().Aggregate(key.Append('['), Append).Append(']'),
+            JsonValueKind.String => Append(key, value.GetString()!),
+            JsonValueKind.Number => key.Append(new ExactNumber(JsonMarshal.GetRawUtf8Value(value)).ToString()).Append(','),
+            _ => key.Append(value.GetRawText()),
+        };
 
     private static StringBuilder Append(StringBuilder key, string text) => key.Append('"').Append(text.Length).Append(':').Append(text);
 }

@@ -117,7 +117,10 @@ internal sealed class ObjectRules
             }
         }
 
-        JsonRule? last = property is { IsNamed: true } ? property.Rule : isCovered ? null : Others;
+        JsonRule? last =
+            property is { IsNamed: true } ? property.Rule
+            : isCovered ? null
+            : Others;
         return last is null ? reader.TrySkip()
             : last.IsForbidden ? check.Fail($"the property '{name.GetString()}' is not allowed")
             : last.Check(ref reader, check) || check.At(name.GetString()!);
@@ -131,7 +134,10 @@ internal sealed class ObjectRules
     }
 
     /// <summary>Returns whether a keyword of this schema evaluates the property.</summary>
-    public bool Covers(string name, PayloadCheck check) => Others is not null || (places.TryGetValue(name, out int place) && properties[place].IsNamed) || Patterns.Any(entry => entry.Pattern.Matches(name, check));
+    public bool Covers(string name, PayloadCheck check) =>
+        Others is not null
+        || (places.TryGetValue(name, out int place) && properties[place].IsNamed)
+        || Patterns.Any(entry => entry.Pattern.Matches(name, check));
 
     /// <summary>Returns the <see cref="WhenPresent"/> rules whose property is present.</summary>
     public List<JsonRule> Present(Utf8JsonReader whole, PayloadCheck check)

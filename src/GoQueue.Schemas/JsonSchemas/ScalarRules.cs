@@ -5,7 +5,13 @@ using System.Text.RegularExpressions;
 namespace GoQueue.Schemas.JsonSchemas;
 
 /// <summary>Constraints on a number. Inclusive and exclusive bounds are separate, because a schema may have both.</summary>
-internal sealed record NumberBounds(NumberLimit? Minimum, NumberLimit? Above, NumberLimit? Maximum, NumberLimit? Below, NumberLimit? MultipleOf)
+internal sealed record NumberBounds(
+    NumberLimit? Minimum,
+    NumberLimit? Above,
+    NumberLimit? Maximum,
+    NumberLimit? Below,
+    NumberLimit? MultipleOf
+)
 {
     public bool Check(ref Utf8JsonReader reader, PayloadCheck check)
     {
@@ -22,7 +28,9 @@ internal sealed record NumberBounds(NumberLimit? Minimum, NumberLimit? Above, Nu
     {
         const int Longest = 100;
         return check.IsReporting
-            && check.Fail($"{Encoding.ASCII.GetString(value[..Math.Min(value.Length, Longest)])}{(value.Length > Longest ? "..." : "")} {problem} {limit}");
+            && check.Fail(
+                $"{Encoding.ASCII.GetString(value[..Math.Min(value.Length, Longest)])}{(value.Length > Longest ? "..." : "")} {problem} {limit}"
+            );
     }
 }
 
@@ -36,13 +44,19 @@ internal sealed record TextBounds(long? MinLength, long? MaxLength, BoundedPatte
             long length = LengthOf(ref reader);
             if (length < MinLength || length > MaxLength)
             {
-                return check.Fail(length < MinLength ? $"{length} characters, at least {MinLength} expected" : $"{length} characters, at most {MaxLength} expected");
+                return check.Fail(
+                    length < MinLength
+                        ? $"{length} characters, at least {MinLength} expected"
+                        : $"{length} characters, at most {MaxLength} expected"
+                );
             }
         }
 
         try
         {
-            return Pattern is null || Pattern.Matches(ref reader, check) || check.Fail($"'{Shown(ref reader)}' does not match the pattern {Pattern.Text}");
+            return Pattern is null
+                || Pattern.Matches(ref reader, check)
+                || check.Fail($"'{Shown(ref reader)}' does not match the pattern {Pattern.Text}");
         }
         catch (RegexMatchTimeoutException)
         {

@@ -12,7 +12,10 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
     public bool Check(Utf8JsonReader value, JsonRule owner, PayloadCheck check)
     {
         bool isObject = value.TokenType == JsonTokenType.StartObject;
-        JsonRule? rule = isObject ? Properties : value.TokenType == JsonTokenType.StartArray ? Items : null;
+        JsonRule? rule =
+            isObject ? Properties
+            : value.TokenType == JsonTokenType.StartArray ? Items
+            : null;
         if (rule is null)
         {
             return true;
@@ -114,7 +117,14 @@ internal sealed record UnevaluatedRules(JsonRule? Properties, JsonRule? Items)
                 return false;
             }
 
-            if (rule.Arrays is { } arrays && (arrays.Rest is not null || index < arrays.First.Count || (arrays.Contains is not null && JsonRule.Fits(arrays.Contains, item, check))))
+            if (
+                rule.Arrays is { } arrays
+                && (
+                    arrays.Rest is not null
+                    || index < arrays.First.Count
+                    || (arrays.Contains is not null && JsonRule.Fits(arrays.Contains, item, check))
+                )
+            )
             {
                 return true;
             }

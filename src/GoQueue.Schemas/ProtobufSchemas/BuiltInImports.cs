@@ -21,7 +21,8 @@ internal sealed class BuiltInImports : IFileSystem
             extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
             extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }
             """,
-        ["confluent/type/decimal.proto"] = "package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
+        ["confluent/type/decimal.proto"] =
+            "package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
         ["confluent/type/variant.proto"] = "package confluent.type; message Variant { bytes metadata = 1; bytes value = 2; }",
         ["google/type/decimal.proto"] = "package google.type; message Decimal { string value = 1; }",
         ["google/type/interval.proto"] = """

@@ -9,9 +9,7 @@ internal sealed class ProtoModel
     private readonly Dictionary<string, ProtoMessage> messages = [];
     private readonly Dictionary<string, IReadOnlyDictionary<int, string>> enums = [];
 
-    private ProtoModel()
-    {
-    }
+    private ProtoModel() { }
 
     /// <summary>The schema's own top-level messages, in declaration order.</summary>
     public IReadOnlyList<ProtoMessage> Roots { get; private set; } = [];
@@ -48,14 +46,21 @@ internal sealed class ProtoModel
     {
         string name = $"{scope}.{type.Name}";
         Add(type.EnumTypes, name);
-        return messages[name] = new ProtoMessage(name, name[package.Length..], type, [.. type.NestedTypes.Select(inner => Add(inner, name, package))]);
+        return messages[name] = new ProtoMessage(
+            name,
+            name[package.Length..],
+            type,
+            [.. type.NestedTypes.Select(inner => Add(inner, name, package))]
+        );
     }
 
     private void Add(IEnumerable<EnumDescriptorProto> types, string scope)
     {
         foreach (EnumDescriptorProto type in types)
         {
-            enums[$"{scope}.{type.Name}"] = type.Values.GroupBy(static value => value.Number).ToDictionary(static same => same.Key, static same => same.First().Name);
+            enums[$"{scope}.{type.Name}"] = type
+                .Values.GroupBy(static value => value.Number)
+                .ToDictionary(static same => same.Key, static same => same.First().Name);
         }
     }
 }
@@ -83,16 +88,30 @@ internal sealed class ProtoMessage(string name, string localName, DescriptorProt
 
     public int RequiredCount { get; } = type.Fields.Count(static field => field.label == FieldDescriptorProto.Label.LabelRequired);
 
-    public void Link(ProtoModel model) => Fields = type.Fields.ToDictionary(static field => field.Number, field => new ProtoField(
-        field.Name,
-        field.Number,
-        field.type,
-        field.label == FieldDescriptorProto.Label.LabelRepeated,
-        field.label == FieldDescriptorProto.Label.LabelRequired,
-        field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? type.OneofDecls[field.OneofIndex].Name : null,
-        field.type is Kind.TypeMessage or Kind.TypeGroup ? model.Message(field.TypeName) : null,
-        field.type == Kind.TypeEnum ? model.Enum(field.TypeName) : null));
+    public void Link(ProtoModel model) =>
+        Fields = type.Fields.ToDictionary(
+            static field => field.Number,
+            field => new ProtoField(
+                field.Name,
+                field.Number,
+                field.type,
+                field.label == FieldDescriptorProto.Label.LabelRepeated,
+                field.label == FieldDescriptorProto.Label.LabelRequired,
+                field.ShouldSerializeOneofIndex() && !field.Proto3Optional ? type.OneofDecls[field.OneofIndex].Name : null,
+                field.type is Kind.TypeMessage or Kind.TypeGroup ? model.Message(field.TypeName) : null,
+                field.type == Kind.TypeEnum ? model.Enum(field.TypeName) : null
+            )
+        );
 }
 
 /// <param name="OneOf">The oneof that contains the field, or null.</param>
-internal sealed record ProtoField(string Name, int Number, Kind Kind, bool IsRepeated, bool IsRequired, string? OneOf, ProtoMessage? Message, IReadOnlyDictionary<int, string>? Enum);
+internal sealed record ProtoField(
+    string Name,
+    int Number,
+    Kind Kind,
+    bool IsRepeated,
+    bool IsRequired,
+    string? OneOf,
+    ProtoMessage? Message,
+    IReadOnlyDictionary<int, string>? Enum
+);

@@ -52,8 +52,13 @@ internal sealed class ProtoPrinter
 
         foreach (ServiceDescriptorProto service in file.Services)
         {
-            printer.Block($"service {service.Name}", () => Each(service.Methods, method => printer.Line(
-                $"rpc {method.Name} ({(method.ClientStreaming ? "stream " : "")}{method.InputType}) returns ({(method.ServerStreaming ? "stream " : "")}{method.OutputType});")));
+            printer.Block($"service {service.Name}", () =>
+                Each(service.Methods, method =>
+                    printer.Line(
+                        $"rpc {method.Name} ({(method.ClientStreaming ? "stream " : "")}{method.InputType}) returns ({(method.ServerStreaming ? "stream " : "")}{method.OutputType});"
+                    )
+                )
+            );
         }
 
         return printer.text.ToString();
@@ -68,41 +73,53 @@ internal sealed class ProtoPrinter
     }
 
     private void Print(DescriptorProto type) => Block($"message {type.Name}", () =>
-    {
-        foreach (DescriptorProto.ReservedRange range in type.ReservedRanges.OrderBy(static range => range.Start))
         {
-            Line(range.End - range.Start == 1 ? $"reserved {range.Start};" : $"reserved {range.Start} to {(range.End > 536_870_911 ? "max" : range.End - 1)};");
-        }
-
-        Each(type.ReservedNames.Order(StringComparer.Ordinal), name => Line($"reserved \"{name}\";"));
-        Each(type.ExtensionRanges, range => Line($"extensions {range.Start} to {(range.End > 536_870_911 ? "max" : range.End - 1)};"));
-        ILookup<string, DescriptorProto> maps = type.NestedTypes.Where(static inner => inner.Options?.MapEntry == true).ToLookup(static inner => inner.Name);
-        Each(type.Fields.Where(static field => !IsInChoice(field)), field => Print(field, maps));
-        ILookup<int, FieldDescriptorProto> oneOfs = type.Fields.Where(IsInChoice).ToLookup(static field => field.OneofIndex);
-        for (int i = 0; i < type.OneofDecls.Count; i++)
-        {
-            FieldDescriptorProto[] members = [.. oneOfs[i]];
-            if (members.Length > 0)
+            foreach (DescriptorProto.ReservedRange range in type.ReservedRanges.OrderBy(static range => range.Start))
             {
-                Block($"oneof {type.OneofDecls[i].Name}", () => Each(members, field => Print(field, maps)));
+                Line(
+                    range.End - range.Start == 1
+                        ? $"reserved {range.Start};"
+                        : $"reserved {range.Start} to {(range.End > 536_870_911 ? "max" : range.End - 1)};"
+                );
             }
-        }
 
-        Each(type.NestedTypes.Where(static inner => inner.Options?.MapEntry != true), Print);
-        type.EnumTypes.ForEach(Print);
-    });
+            Each(type.ReservedNames.Order(StringComparer.Ordinal), name => Line($"reserved \"{name}\";"));
+            Each(type.ExtensionRanges, range => Line($"extensions {range.Start} to {(range.End > 536_870_911 ? "max" : range.End - 1)};"));
+            ILookup<string, DescriptorProto> maps = type
+                .NestedTypes.Where(static inner => inner.Options?.MapEntry == true)
+                .ToLookup(static inner => inner.Name);
+            Each(type.Fields.Where(static field => !IsInChoice(field)), field => Print(field, maps));
+            ILookup<int, FieldDescriptorProto> oneOfs = type.Fields.Where(IsInChoice).ToLookup(static field => field.OneofIndex);
+            for (int i = 0; i < type.OneofDecls.Count; i++)
+            {
+                FieldDescriptorProto[] members = [.. oneOfs[i]];
+                if (members.Length > 0)
+                {
+                    Block($"oneof {type.OneofDecls[i].Name}", () => Each(members, field => Print(field, maps)));
+                }
+            }
+
+            Each(type.NestedTypes.Where(static inner => inner.Options?.MapEntry != true), Print);
+            type.EnumTypes.ForEach(Print);
+        });
 
     private void Print(EnumDescriptorProto type) => Block($"enum {type.Name}", () =>
-    {
-        if (type.Options?.AllowAlias == true)
         {
-            Line("option allow_alias = true;");
-        }
+            if (type.Options?.AllowAlias == true)
+            {
+                Line("option allow_alias = true;");
+            }
 
-        Each(type.ReservedRanges, range => Line(range.Start == range.End ? $"reserved {range.Start};" : $"reserved {range.Start} to {(range.End == int.MaxValue ? "max" : range.End)};"));
-        Each(type.ReservedNames.Order(StringComparer.Ordinal), name => Line($"reserved \"{name}\";"));
-        Each(type.Values, value => Line($"{value.Name} = {value.Number};"));
-    });
+            Each(type.ReservedRanges, range =>
+                Line(
+                    range.Start == range.End
+                        ? $"reserved {range.Start};"
+                        : $"reserved {range.Start} to {(range.End == int.MaxValue ? "max" : range.End)};"
+                )
+            );
+            Each(type.ReservedNames.Order(StringComparer.Ordinal), name => Line($"reserved \"{name}\";"));
+            Each(type.Values, value => Line($"{value.Name} = {value.Number};"));
+        });
 
     private void Print(FieldDescriptorProto field, ILookup<string, DescriptorProto>? maps)
     {
@@ -112,7 +129,9 @@ internal sealed class ProtoPrinter
         List<string> options = [];
         if (syntax == "proto2" && field.DefaultValue is { Length: > 0 } value)
         {
-            options.Add($"default = {(field.type is Kind.TypeString or Kind.TypeBytes ? $"\"{value.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"" : value)}");
+            options.Add(
+                $"default = {(field.type is Kind.TypeString or Kind.TypeBytes ? $"\"{value.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"" : value)}"
+            );
         }
 
         if (field.Options?.ShouldSerializePacked() == true)
@@ -130,19 +149,21 @@ internal sealed class ProtoPrinter
 
     private static bool IsInChoice(FieldDescriptorProto field) => field.ShouldSerializeOneofIndex() && !field.Proto3Optional;
 
-    private string LabelOf(FieldDescriptorProto field) => field.label switch
-    {
-        Label.LabelRepeated => "repeated ",
-        Label.LabelRequired => "required ",
-        _ when field.Proto3Optional || (syntax == "proto2" && !IsInChoice(field)) => "optional ",
-        _ => string.Empty,
-    };
+    private string LabelOf(FieldDescriptorProto field) =>
+        field.label switch
+        {
+            Label.LabelRepeated => "repeated ",
+            Label.LabelRequired => "required ",
+            _ when field.Proto3Optional || (syntax == "proto2" && !IsInChoice(field)) => "optional ",
+            _ => string.Empty,
+        };
 
-    private static string TypeOf(FieldDescriptorProto field) => field.type switch
-    {
-        Kind.TypeMessage or Kind.TypeEnum or Kind.TypeGroup => field.TypeName,
-        _ => field.type.ToString()["Type".Length..].ToLowerInvariant(),
-    };
+    private static string TypeOf(FieldDescriptorProto field) =>
+        field.type switch
+        {
+            Kind.TypeMessage or Kind.TypeEnum or Kind.TypeGroup => field.TypeName,
+            _ => field.type.ToString()["Type".Length..].ToLowerInvariant(),
+        };
 
     private void Option(string name, string? value)
     {

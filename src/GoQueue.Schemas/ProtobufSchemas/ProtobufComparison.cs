@@ -87,7 +87,9 @@ internal sealed class ProtobufComparison
 
         foreach (IGrouping<string, ProtoField> oneOf in readerOneOfs)
         {
-            IEnumerable<ProtoField> independent = oneOf.Select(field => written.Fields.GetValueOrDefault(field.Number)).OfType<ProtoField>()
+            IEnumerable<ProtoField> independent = oneOf
+                .Select(field => written.Fields.GetValueOrDefault(field.Number))
+                .OfType<ProtoField>()
                 .DistinctBy(static field => (field.OneOf, field.OneOf is null ? field.Number : 0));
             if (independent.Skip(1).Any())
             {
@@ -103,22 +105,25 @@ internal sealed class ProtobufComparison
     {
         (string kind, string other) = (EncodingOf(expected.Kind), EncodingOf(written.Kind));
         return kind != other ? $"the writer may write {Describe(written)}, but the reader expects {Describe(expected)}"
-            : expected.Message is { IsMapEntry: false } && expected.Message.LocalName != written.Message?.LocalName ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
-            : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message") ? $"the writer may write {(written.IsRepeated ? "a list" : "one value")}, but the reader expects {(expected.IsRepeated ? "a list" : "one value")}"
+            : expected.Message is { IsMapEntry: false } && expected.Message.LocalName != written.Message?.LocalName
+                ? $"the writer may write {written.Message?.Name}, but the reader expects {expected.Message.Name}"
+            : expected.IsRepeated != written.IsRepeated && kind is not ("text" or "message")
+                ? $"the writer may write {(written.IsRepeated ? "a list" : "one value")}, but the reader expects {(expected.IsRepeated ? "a list" : "one value")}"
             : null;
     }
 
     /// <summary>Returns the encoding of a field type. Types with the same result are wire-compatible.</summary>
-    private static string EncodingOf(Kind kind) => kind switch
-    {
-        Kind.TypeInt32 or Kind.TypeInt64 or Kind.TypeUint32 or Kind.TypeUint64 or Kind.TypeBool or Kind.TypeEnum => "varint",
-        Kind.TypeSint32 or Kind.TypeSint64 => "zigzag",
-        Kind.TypeFixed32 or Kind.TypeSfixed32 => "4 bytes",
-        Kind.TypeFixed64 or Kind.TypeSfixed64 => "8 bytes",
-        Kind.TypeString or Kind.TypeBytes => "text",
-        Kind.TypeMessage => "message",
-        _ => kind.ToString(),
-    };
+    private static string EncodingOf(Kind kind) =>
+        kind switch
+        {
+            Kind.TypeInt32 or Kind.TypeInt64 or Kind.TypeUint32 or Kind.TypeUint64 or Kind.TypeBool or Kind.TypeEnum => "varint",
+            Kind.TypeSint32 or Kind.TypeSint64 => "zigzag",
+            Kind.TypeFixed32 or Kind.TypeSfixed32 => "4 bytes",
+            Kind.TypeFixed64 or Kind.TypeSfixed64 => "8 bytes",
+            Kind.TypeString or Kind.TypeBytes => "text",
+            Kind.TypeMessage => "message",
+            _ => kind.ToString(),
+        };
 
     private static string Describe(ProtoField field) => field.Message?.Name ?? field.Kind.ToString()["Type".Length..].ToLowerInvariant();
 }

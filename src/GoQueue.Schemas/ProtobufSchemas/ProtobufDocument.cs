@@ -60,15 +60,16 @@ internal sealed class ProtobufDocument : SchemaDocument
         return Model.Roots.Count == 0 ? null : ((isFramed ? TypeOf(ref from) : null) ?? Model.Roots[0]).RecordName;
     }
 
-    public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) => JsonText.Write(json =>
-    {
-        PayloadCheck check = PayloadCheck.Begin(payload.Length);
-        PayloadReader from = new(payload.Span, check);
-        bool hasIndex = isFramed && TypeOf(ref from) is { } type && ProtobufWalk.Read(ref from, type);
-        from = new(payload.Span, check);
-        ProtoMessage shown = (hasIndex ? TypeOf(ref from) : null) ?? Model.Roots[0];
-        ProtobufJson.Write(payload[^from.Rest.Length..], shown, json);
-    });
+    public override string ToJson(ReadOnlyMemory<byte> payload, bool isFramed) =>
+        JsonText.Write(json =>
+        {
+            PayloadCheck check = PayloadCheck.Begin(payload.Length);
+            PayloadReader from = new(payload.Span, check);
+            bool hasIndex = isFramed && TypeOf(ref from) is { } type && ProtobufWalk.Read(ref from, type);
+            from = new(payload.Span, check);
+            ProtoMessage shown = (hasIndex ? TypeOf(ref from) : null) ?? Model.Roots[0];
+            ProtobufJson.Write(payload[^from.Rest.Length..], shown, json);
+        });
 
     /// <summary>Validates with or without message indexes, because some clients omit them.</summary>
     private protected override bool Fits(ReadOnlySpan<byte> payload, bool isFramed, PayloadCheck check)
@@ -113,7 +114,8 @@ internal sealed class ProtobufDocument : SchemaDocument
         return type;
     }
 
-    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) => ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
+    private protected override IReadOnlyList<string> Compare(SchemaDocument writer, CompatibilityFindings findings) =>
+        ProtobufComparison.Compare(Model, ((ProtobufDocument)writer).Model, findings);
 
     /// <summary>
     /// Omits consequential errors: the parser's complaints after a syntax error, and the types that an earlier error left undefined.
@@ -121,10 +123,17 @@ internal sealed class ProtobufDocument : SchemaDocument
     private static string[] RootCauses(FileDescriptorSet files, int firstLine)
     {
         ProtoBuf.Reflection.Error[] all = Array.FindAll(files.GetErrors(), static error => error.IsError);
-        ProtoBuf.Reflection.Error[] causes = Array.FindAll(all, static error => !error.Message.StartsWith("type not found", StringComparison.Ordinal));
-        int syntax = Array.FindIndex(causes, static error => error.Message.Split(' ')[0] is "syntax" or "expected" or "Unable" or "unknown");
-        return [.. (syntax >= 0 ? causes[..(syntax + 1)] : causes.Length > 0 ? causes : all).Take(CompatibilityFindings.MaxCount).Select(error =>
-            error.File is null or MainFile ? $"line {firstLine - 1 + error.LineNumber}: {error.Message}" : $"{error.File}, line {error.LineNumber}: {error.Message}")];
+        ProtoBuf.Reflection.Error[] causes = Array.FindAll(all, static error =>
+            !error.Message.StartsWith("type not found", StringComparison.Ordinal)
+        );
+        int syntax = Array.FindIndex(causes, static error =>
+            error.Message.Split(' ')[0] is "syntax" or "expected" or "Unable" or "unknown"
+        );
+        return [.. (
+                syntax >= 0 ? causes[..(syntax + 1)]
+                : causes.Length > 0 ? causes
+                : all
+            ).Take(CompatibilityFindings.MaxCount).Select(error => error.File is null or MainFile ? $"line {firstLine - 1 + error.LineNumber}: {error.Message}" : $"{error.File}, line {error.LineNumber}: {error.Message}")];
     }
 
     private static void Add(FileDescriptorSet files, string name, string text)

@@ -87,7 +87,9 @@ internal static class ProtobufJson
         foreach (ReadOnlyMemory<byte> one in entries)
         {
             SortedDictionary<int, List<ReadOnlyMemory<byte>>> pair = Split(one, entry);
-            string key = pair.TryGetValue(1, out List<ReadOnlyMemory<byte>>? keys) ? JsonText.Write(text => Write(keys[^1], entry.Fields[1], text)).Trim('"') : string.Empty;
+            string key = pair.TryGetValue(1, out List<ReadOnlyMemory<byte>>? keys)
+                ? JsonText.Write(text => Write(keys[^1], entry.Fields[1], text)).Trim('"')
+                : string.Empty;
             json.WritePropertyName(key);
             if (pair.TryGetValue(2, out List<ReadOnlyMemory<byte>>? values))
             {

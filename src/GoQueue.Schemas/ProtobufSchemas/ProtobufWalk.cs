@@ -53,24 +53,26 @@ internal static class ProtobufWalk
         return isThere && ((tag <= uint.MaxValue && number > 0) || from.Check.Fail($"{tag} is not a valid field tag"));
     }
 
-    public static bool TrySkip(ref PayloadReader from, int wire) => wire switch
-    {
-        Varint => from.TryReadVarint(out _),
-        EightBytes => from.TryTake(8, out _),
-        FourBytes => from.TryTake(4, out _),
-        Delimited => from.TryReadVarint(out ulong length) && from.TryTake((long)length, out _),
-        _ => from.Check.Fail($"wire type {wire} is not known"),
-    };
+    public static bool TrySkip(ref PayloadReader from, int wire) =>
+        wire switch
+        {
+            Varint => from.TryReadVarint(out _),
+            EightBytes => from.TryTake(8, out _),
+            FourBytes => from.TryTake(4, out _),
+            Delimited => from.TryReadVarint(out ulong length) && from.TryTake((long)length, out _),
+            _ => from.Check.Fail($"wire type {wire} is not known"),
+        };
 
     /// <summary>Returns the wire type of a field type.</summary>
-    public static int WireOf(Kind kind) => kind switch
-    {
-        Kind.TypeDouble or Kind.TypeFixed64 or Kind.TypeSfixed64 => EightBytes,
-        Kind.TypeFloat or Kind.TypeFixed32 or Kind.TypeSfixed32 => FourBytes,
-        Kind.TypeString or Kind.TypeBytes or Kind.TypeMessage => Delimited,
-        Kind.TypeGroup => 3,
-        _ => Varint,
-    };
+    public static int WireOf(Kind kind) =>
+        kind switch
+        {
+            Kind.TypeDouble or Kind.TypeFixed64 or Kind.TypeSfixed64 => EightBytes,
+            Kind.TypeFloat or Kind.TypeFixed32 or Kind.TypeSfixed32 => FourBytes,
+            Kind.TypeString or Kind.TypeBytes or Kind.TypeMessage => Delimited,
+            Kind.TypeGroup => 3,
+            _ => Varint,
+        };
 
     private static bool ReadField(ref PayloadReader from, ProtoField field, int wire)
     {
@@ -86,7 +88,14 @@ internal static class ProtobufWalk
             return TrySkip(ref from, wire);
         }
 
-        if (!from.TryReadVarint(out ulong length) || !(field.Kind == Kind.TypeString ? from.TryReadText((long)length, out ReadOnlySpan<byte> value) : from.TryTake((long)length, out value)))
+        if (
+            !from.TryReadVarint(out ulong length)
+            || !(
+                field.Kind == Kind.TypeString
+                    ? from.TryReadText((long)length, out ReadOnlySpan<byte> value)
+                    : from.TryTake((long)length, out value)
+            )
+        )
         {
             return false;
         }

@@ -14,7 +14,8 @@ internal static class ClusterChecks
         {
             problems.Add(
                 $"seed-dns ({values.SourceOf(OptionCatalog.SeedDns)}) and peers ({values.SourceOf(OptionCatalog.Peers)}) are mutually "
-                + "exclusive: set only one of them");
+                    + "exclusive: set only one of them"
+            );
         }
     }
 }

@@ -31,7 +31,11 @@ internal static class ClusterTexts
         foreach (string entry in text.Split(',', StringSplitOptions.TrimEntries))
         {
             int equals = entry.IndexOf('=');
-            if (equals <= 0 || ClusterName.Validate(entry[..equals], "node id") is not null || !TryEndpoint(entry[(equals + 1)..], needsPort: true, out Endpoint? at))
+            if (
+                equals <= 0
+                || ClusterName.Validate(entry[..equals], "node id") is not null
+                || !TryEndpoint(entry[(equals + 1)..], needsPort: true, out Endpoint? at)
+            )
             {
                 return false;
             }
@@ -39,8 +43,11 @@ internal static class ClusterTexts
             read.Add(new PeerAddress(new NodeId(entry[..equals]), at.Host, at.Port));
         }
 
-        if (read.DistinctBy(peer => peer.Node).Count() != read.Count || read.DistinctBy(peer => (peer.Host, peer.Port)).Count() != read.Count ||
-            read.Count > Genesis.MaxVoters + Genesis.MaxMembers)
+        if (
+            read.DistinctBy(peer => peer.Node).Count() != read.Count
+            || read.DistinctBy(peer => (peer.Host, peer.Port)).Count() != read.Count
+            || read.Count > Genesis.MaxVoters + Genesis.MaxMembers
+        )
         {
             return false;
         }
@@ -61,7 +68,10 @@ internal static class ClusterTexts
         bool isBareV6 = host.Count(c => c == ':') > 1 && !host.StartsWith('[');
         if (colon >= 0 && !isBareV6 && !host.EndsWith(']'))
         {
-            if (!int.TryParse(host.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port) || port is < 1 or > ushort.MaxValue)
+            if (
+                !int.TryParse(host.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port)
+                || port is < 1 or > ushort.MaxValue
+            )
             {
                 return false;
             }
@@ -70,7 +80,9 @@ internal static class ClusterTexts
         }
 
         host = host.StartsWith('[') && host.EndsWith(']') ? host[1..^1] : host;
-        bool isHost = IPAddress.TryParse(host, out _) ? host.Contains(':') || host.Count(c => c == '.') == 3 : Uri.CheckHostName(host) == UriHostNameType.Dns;
+        bool isHost = IPAddress.TryParse(host, out _)
+            ? host.Contains(':') || host.Count(c => c == '.') == 3
+            : Uri.CheckHostName(host) == UriHostNameType.Dns;
         if (!isHost || host.Length > Endpoint.MaxHostLength || (needsPort && port == 0))
         {
             return false;
@@ -81,11 +93,14 @@ internal static class ClusterTexts
     }
 
     /// <summary>Parses an optional endpoint.</summary>
-    public static Endpoint? EndpointOrNone(string text, bool needsPort) => !IsNone(text) && TryEndpoint(text, needsPort, out Endpoint? endpoint) ? endpoint : null;
+    public static Endpoint? EndpointOrNone(string text, bool needsPort) =>
+        !IsNone(text) && TryEndpoint(text, needsPort, out Endpoint? endpoint) ? endpoint : null;
 
     /// <summary>Parses an IP address and port. Host names are not accepted.</summary>
     public static IPEndPoint? AddressOrNone(string text) =>
-        EndpointOrNone(text, needsPort: true) is { } endpoint && IPAddress.TryParse(endpoint.Host, out IPAddress? address) ? new IPEndPoint(address, endpoint.Port) : null;
+        EndpointOrNone(text, needsPort: true) is { } endpoint && IPAddress.TryParse(endpoint.Host, out IPAddress? address)
+            ? new IPEndPoint(address, endpoint.Port)
+            : null;
 
     public static string? TextOrNone(string text) => IsNone(text) ? null : text.Trim();
 }

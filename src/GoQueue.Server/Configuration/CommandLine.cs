@@ -138,7 +138,14 @@ internal sealed class CommandLine
 
         string[] flags =
         [
-            .. OptionCatalog.All.Where(option => option.HasFlag).Select(option => $"--{option.Key}"), "--config", "--set", "--print-config", "--check-ready", "--convert-metadata", "--help", "--version",
+            .. OptionCatalog.All.Where(option => option.HasFlag).Select(option => $"--{option.Key}"),
+            "--config",
+            "--set",
+            "--print-config",
+            "--check-ready",
+            "--convert-metadata",
+            "--help",
+            "--version",
         ];
         return NearestName.Of(name, flags) is { } nearest ? $"; did you mean {nearest}?" : "; see --help";
     }

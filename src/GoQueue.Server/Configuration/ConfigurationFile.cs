@@ -103,7 +103,9 @@ internal static class ConfigurationFile
                     Scalar(scalar, prefix, line);
                     break;
                 default:
-                    problems.Add($"{path}:{line}: {(prefix.Length == 0 ? "the file" : prefix)} must be {(prefix.Length == 0 ? "a mapping of keys to values" : "one value")}");
+                    problems.Add(
+                        $"{path}:{line}: {(prefix.Length == 0 ? "the file" : prefix)} must be {(prefix.Length == 0 ? "a mapping of keys to values" : "one value")}"
+                    );
                     break;
             }
         }

@@ -9,7 +9,8 @@ internal sealed record ConfigurationOutcome(
     EffectiveConfiguration Values,
     ServerOptions? Options,
     IReadOnlyList<string> Problems,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings
+);
 
 /// <summary>Loads the configuration. Precedence, highest first: flags, environment, file, defaults. Reports all errors together.</summary>
 internal static class ConfigurationLoader
@@ -48,9 +49,8 @@ internal static class ConfigurationLoader
             secrets = NetworkAccessCatalog.LoadSecrets(values, problems);
         }
 
-        ServerOptions? options = problems.Count == 0 && tls is not null
-            ? ServerOptions.Bind(values, tls) with { ClusterSecrets = secrets }
-            : null;
+        ServerOptions? options =
+            problems.Count == 0 && tls is not null ? ServerOptions.Bind(values, tls) with { ClusterSecrets = secrets } : null;
         return new ConfigurationOutcome(line, values, options, problems, warnings);
     }
 
@@ -58,7 +58,9 @@ internal static class ConfigurationLoader
     {
         if (OptionCatalog.Find(value.Key) is not { } option)
         {
-            problems.Add($"{value.Key} ({value.Source}): there is no such option{(OptionCatalog.Nearest(value.Key) is { } nearest ? $"; did you mean {nearest}?" : "; see --help")}");
+            problems.Add(
+                $"{value.Key} ({value.Source}): there is no such option{(OptionCatalog.Nearest(value.Key) is { } nearest ? $"; did you mean {nearest}?" : "; see --help")}"
+            );
         }
         else if (!option.Accepts(value.Text))
         {
@@ -77,8 +79,9 @@ internal static class ConfigurationLoader
         {
             problems.Add(
                 $"groups.heartbeat-interval ({values.SourceOf(OptionCatalog.GroupsHeartbeat)}): must be at most half of "
-                + $"groups.session-timeout = '{values.TextOf(OptionCatalog.GroupsSessionTimeout)}' "
-                + $"({values.SourceOf(OptionCatalog.GroupsSessionTimeout)})");
+                    + $"groups.session-timeout = '{values.TextOf(OptionCatalog.GroupsSessionTimeout)}' "
+                    + $"({values.SourceOf(OptionCatalog.GroupsSessionTimeout)})"
+            );
         }
 
         IPAddress bind = values.Get(OptionCatalog.Bind);
@@ -86,24 +89,34 @@ internal static class ConfigurationLoader
         {
             problems.Add(
                 $"bind = '{bind}' ({values.SourceOf(OptionCatalog.Bind)}): the address is reachable from other machines and "
-                + "authentication is disabled; set auth.enabled=true, bind to loopback, or pass --insecure-public if access to the node "
-                + "is restricted by other means");
+                    + "authentication is disabled; set auth.enabled=true, bind to loopback, or pass --insecure-public if access to the node "
+                    + "is restricted by other means"
+            );
         }
 
-        Option<int>[] ports = [OptionCatalog.HttpPort, OptionCatalog.GrpcPort, OptionCatalog.KafkaPort, OptionCatalog.MetricsPort, OptionCatalog.PeerPort];
+        Option<int>[] ports =
+        [
+            OptionCatalog.HttpPort,
+            OptionCatalog.GrpcPort,
+            OptionCatalog.KafkaPort,
+            OptionCatalog.MetricsPort,
+            OptionCatalog.PeerPort,
+        ];
         foreach (IGrouping<int, Option<int>> same in ports.GroupBy(values.Get).Where(group => group.Key != 0 && group.Count() > 1))
         {
             problems.Add(
                 $"port {same.Key} is assigned to {string.Join(" and ", same.Select(port => $"{port.Key} ({values.SourceOf(port)})"))}: "
-                + "each listener needs its own port");
+                    + "each listener needs its own port"
+            );
         }
 
         if (values.Get(OptionCatalog.HttpBodyMemory) < values.Get(OptionCatalog.HttpMaxBody))
         {
             problems.Add(
                 $"http.body-memory = '{values.TextOf(OptionCatalog.HttpBodyMemory)}' "
-                + $"({values.SourceOf(OptionCatalog.HttpBodyMemory)}): must be at least http.max-body-bytes "
-                + $"({values.TextOf(OptionCatalog.HttpMaxBody)})");
+                    + $"({values.SourceOf(OptionCatalog.HttpBodyMemory)}): must be at least http.max-body-bytes "
+                    + $"({values.TextOf(OptionCatalog.HttpMaxBody)})"
+            );
         }
     }
 }

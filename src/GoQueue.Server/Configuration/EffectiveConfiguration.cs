@@ -8,9 +8,13 @@ internal sealed class EffectiveConfiguration
     private readonly Dictionary<string, List<GivenValue>> values;
 
     public EffectiveConfiguration()
-        : this(OptionCatalog.All.ToDictionary(option => option.Key, option => new List<GivenValue> { new(option.Key, option.Default, OptionSource.Default) }, StringComparer.Ordinal))
-    {
-    }
+        : this(
+            OptionCatalog.All.ToDictionary(
+                option => option.Key,
+                option => new List<GivenValue> { new(option.Key, option.Default, OptionSource.Default) },
+                StringComparer.Ordinal
+            )
+        ) { }
 
     private EffectiveConfiguration(Dictionary<string, List<GivenValue>> values) => this.values = values;
 
@@ -27,7 +31,8 @@ internal sealed class EffectiveConfiguration
     public void Override(GivenValue value) => values[value.Key].Add(value);
 
     /// <summary>Returns a copy that can be overridden independently.</summary>
-    public EffectiveConfiguration Copy() => new(values.ToDictionary(pair => pair.Key, pair => new List<GivenValue>(pair.Value), StringComparer.Ordinal));
+    public EffectiveConfiguration Copy() =>
+        new(values.ToDictionary(pair => pair.Key, pair => new List<GivenValue>(pair.Value), StringComparer.Ordinal));
 
     /// <summary>YAML that gives the same configuration when read back; each line says where its value came from.</summary>
     public string ToYaml()
@@ -45,8 +50,13 @@ internal sealed class EffectiveConfiguration
                 section = under;
             }
 
-            yaml.Append(dot < 0 ? string.Empty : "  ").Append(option.Key[(dot + 1)..]).Append(": ").Append(Quote(value.Text))
-                .Append(" # ").Append(value.Source).Append('\n');
+            yaml.Append(dot < 0 ? string.Empty : "  ")
+                .Append(option.Key[(dot + 1)..])
+                .Append(": ")
+                .Append(Quote(value.Text))
+                .Append(" # ")
+                .Append(value.Source)
+                .Append('\n');
         }
 
         return yaml.ToString();
@@ -55,7 +65,11 @@ internal sealed class EffectiveConfiguration
     private static string Quote(string text)
     {
         // Quote only if the text has special meaning in YAML. Escape "${", which would be expanded when read back.
-        if (text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/'))
+        if (
+            text.Length > 0
+            && char.IsAsciiLetterOrDigit(text[0])
+            && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/')
+        )
         {
             return text;
         }

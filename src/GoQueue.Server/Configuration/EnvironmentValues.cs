@@ -14,7 +14,12 @@ internal static partial class EnvironmentValues
         Dictionary<string, Option> byName = OptionCatalog.All.ToDictionary(option => option.EnvironmentName, StringComparer.Ordinal);
         foreach ((string name, string text) in environment.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            if (!name.StartsWith(Option.EnvironmentPrefix, StringComparison.Ordinal) || name == ConfigVariable || IsOfTheCommandLine(name) || IsOfAService(name, text))
+            if (
+                !name.StartsWith(Option.EnvironmentPrefix, StringComparison.Ordinal)
+                || name == ConfigVariable
+                || IsOfTheCommandLine(name)
+                || IsOfAService(name, text)
+            )
             {
                 continue;
             }
@@ -45,6 +50,10 @@ internal static partial class EnvironmentValues
     [GeneratedRegex("^(tcp|udp|sctp)://", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex ServiceAddress();
 
-    [GeneratedRegex("_SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)$|_PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(
+        "_SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)$|_PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000
+    )]
     private static partial Regex ServiceVariable();
 }

@@ -8,7 +8,8 @@ internal static class HelpText
     public static string Render()
     {
         StringBuilder text = new();
-        text.Append("""
+        text.Append(
+            """
             goqueue-server: one node of a GoQueue.Raft message broker.
 
             Usage: goqueue-server [flags]
@@ -26,14 +27,24 @@ internal static class HelpText
 
             Options (flag or key; environment variable; default):
 
-            """);
+            """
+        );
         foreach (Option option in OptionCatalog.All)
         {
-            text.Append('\n').Append("  ").Append(option.HasFlag ? "--" : string.Empty).Append(option.Key)
-                .Append("   ").Append(option.EnvironmentName).Append("   [").Append(option.Default).Append("]\n");
+            text.Append('\n')
+                .Append("  ")
+                .Append(option.HasFlag ? "--" : string.Empty)
+                .Append(option.Key)
+                .Append("   ")
+                .Append(option.EnvironmentName)
+                .Append("   [")
+                .Append(option.Default)
+                .Append("]\n");
             text.Append("      ").Append(option.Summary).Append('\n');
             text.Append("      Allowed: ").Append(option.Allowed).Append(".\n");
-            text.Append("      A change ").Append(option.ChangesWhileRunning ? "takes effect without a restart (goqueue config set)" : "requires a restart").Append(".\n");
+            text.Append("      A change ")
+                .Append(option.ChangesWhileRunning ? "takes effect without a restart (goqueue config set)" : "requires a restart")
+                .Append(".\n");
         }
 
         return text.ToString();

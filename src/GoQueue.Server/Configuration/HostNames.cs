@@ -11,7 +11,8 @@ internal sealed class HostNames
     public HostNames(IEnumerable<string> names)
     {
         string[] all = [.. names.Select(static name => name.TrimEnd('.'))];
-        exact = all.Where(static name => !name.StartsWith('*')).ToHashSet(StringComparer.OrdinalIgnoreCase)
+        exact = all.Where(static name => !name.StartsWith('*'))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase)
             .GetAlternateLookup<ReadOnlySpan<char>>();
         suffixes = [.. all.Where(static name => name.StartsWith('*')).Select(static name => name[1..])];
     }
@@ -19,8 +20,10 @@ internal sealed class HostNames
     /// <summary>Parses the value of <c>http.allowed-hosts</c>. A port after a name is ignored.</summary>
     public static bool TryParse(string text, out string[] names)
     {
-        string[] entries = (ClusterTexts.TextOrNone(text) ?? string.Empty)
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string[] entries = (ClusterTexts.TextOrNone(text) ?? string.Empty).Split(
+            ',',
+            StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries
+        );
         names = [.. entries.Select(Normalize).OfType<string>()];
         return names.Length == entries.Length;
     }

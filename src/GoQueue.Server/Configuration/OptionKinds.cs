@@ -8,13 +8,15 @@ namespace GoQueue.Server.Configuration;
 /// <summary>Factories for each option type, with its syntax and bounds.</summary>
 internal static class OptionKinds
 {
-    private static readonly (string Suffix, long Factor)[] ByteUnits =
-        [("KiB", 1L << 10), ("MiB", 1L << 20), ("GiB", 1L << 30), ("B", 1)];
+    private static readonly (string Suffix, long Factor)[] ByteUnits = [("KiB", 1L << 10), ("MiB", 1L << 20), ("GiB", 1L << 30), ("B", 1)];
 
     private static readonly (string Suffix, TimeSpan Unit)[] TimeUnits =
     [
-        ("ms", TimeSpan.FromMilliseconds(1)), ("s", TimeSpan.FromSeconds(1)), ("m", TimeSpan.FromMinutes(1)),
-        ("h", TimeSpan.FromHours(1)), ("d", TimeSpan.FromDays(1)),
+        ("ms", TimeSpan.FromMilliseconds(1)),
+        ("s", TimeSpan.FromSeconds(1)),
+        ("m", TimeSpan.FromMinutes(1)),
+        ("h", TimeSpan.FromHours(1)),
+        ("d", TimeSpan.FromDays(1)),
     ];
 
     public static Option<string> Text(string key, string fallback, string allowed, Func<string, bool> accepts, string summary) =>
@@ -33,19 +35,34 @@ internal static class OptionKinds
         });
 
     public static Option<int> Number(string key, int fallback, int least, int most, string unit, string summary) =>
-        new(key, fallback.ToString(CultureInfo.InvariantCulture), $"{least} to {most} {unit}".TrimEnd(), summary, (string text, out int value) =>
-            int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value) && value >= least && value <= most);
+        new(
+            key,
+            fallback.ToString(CultureInfo.InvariantCulture),
+            $"{least} to {most} {unit}".TrimEnd(),
+            summary,
+            (string text, out int value) =>
+                int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value)
+                && value >= least
+                && value <= most
+        );
 
     public static Option<int> Port(string key, int fallback, string summary) =>
-        new(key, fallback.ToString(CultureInfo.InvariantCulture), "0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
-            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
+        new(
+            key,
+            fallback.ToString(CultureInfo.InvariantCulture),
+            "0 to 65535; 0 selects a free port",
+            summary,
+            (string text, out int value) =>
+                int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue
+        );
 
     /// <summary>Creates an optional port option; "none" parses as -1.</summary>
     public static Option<int> PortOrNone(string key, string summary) =>
         new(key, ClusterTexts.None, $"{ClusterTexts.None}, or 0 to 65535; 0 selects a free port", summary, (string text, out int value) =>
         {
             value = -1;
-            return ClusterTexts.IsNone(text) || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
+            return ClusterTexts.IsNone(text)
+                || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
         });
 
     public static Option<bool> Switch(string key, string summary) =>
@@ -66,10 +83,7 @@ internal static class OptionKinds
 
             value = default;
             return false;
-        })
-        {
-            Normalize = static text => text.Trim().ToLowerInvariant(),
-        };
+        }) { Normalize = static text => text.Trim().ToLowerInvariant() };
 
     public static Option<IPAddress> Address(string key, string fallback, string summary) =>
         new(key, fallback, "an IPv4 or IPv6 address, or localhost", summary, (string text, [MaybeNullWhen(false)] out IPAddress value) =>
@@ -90,7 +104,8 @@ internal static class OptionKinds
         long lower = ParseBytes(least);
         long upper = ParseBytes(most);
         return new(key, fallback, $"{least} to {most}; bytes, or a number with KiB, MiB or GiB", summary, (string text, out long value) =>
-            TryBytes(text, out value) && value >= lower && value <= upper)
+            TryBytes(text, out value) && value >= lower && value <= upper
+        )
         {
             Normalize = NormalizeBytes,
         };
@@ -101,8 +116,13 @@ internal static class OptionKinds
     {
         long lower = ParseBytes(least);
         long upper = ParseBytes(most);
-        return new(key, "0", $"0 for none, or {least} to {most}; bytes, or a number with KiB, MiB or GiB", summary, (string text, out long value) =>
-            TryBytes(text, out value) && (value == 0 || (value >= lower && value <= upper)))
+        return new(
+            key,
+            "0",
+            $"0 for none, or {least} to {most}; bytes, or a number with KiB, MiB or GiB",
+            summary,
+            (string text, out long value) => TryBytes(text, out value) && (value == 0 || (value >= lower && value <= upper))
+        )
         {
             Normalize = NormalizeBytes,
         };
@@ -113,7 +133,8 @@ internal static class OptionKinds
         TimeSpan lower = ParseDuration(least);
         TimeSpan upper = ParseDuration(most);
         return new(key, fallback, $"{least} to {most}; a number with ms, s, m, h, d or w", summary, (string text, out TimeSpan value) =>
-            TryDuration(text, out value) && value >= lower && value <= upper)
+            TryDuration(text, out value) && value >= lower && value <= upper
+        )
         {
             Normalize = static text => DurationText(ParseDuration(text)) is not "0" and var normal ? normal : "0s",
         };

@@ -65,97 +65,94 @@ internal sealed record ServerOptions
     }
 
     /// <summary>Binds the options that cannot change at runtime.</summary>
-    private static ServerOptions BindFixed(EffectiveConfiguration values, TlsOptions tls) => new()
-    {
-        Given = values,
-        Tls = tls,
-        AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
-        Access = AccessCatalog.Bind(values),
-        Console = ConsoleCatalog.Bind(values),
-        DataDirectory = values.Get(OptionCatalog.Data),
-        NodeId = new NodeId(values.Get(OptionCatalog.NodeId)),
-        ShutdownTimeout = values.Get(OptionCatalog.ShutdownTimeout),
-        Listeners = new ListenerOptions
+    private static ServerOptions BindFixed(EffectiveConfiguration values, TlsOptions tls) =>
+        new()
         {
-            Bind = values.Get(OptionCatalog.Bind),
-            HttpPort = values.Get(OptionCatalog.HttpPort),
-            GrpcPort = values.Get(OptionCatalog.GrpcPort),
-            KafkaPort = values.Get(OptionCatalog.KafkaPort) is >= 0 and int kafka ? kafka : null,
-            MetricsPort = values.Get(OptionCatalog.MetricsPort),
-            PeerPort = values.Get(OptionCatalog.PeerPort),
-        },
-        Cluster = new ClusterOptions
-        {
-            Peers = ClusterTexts.TryPeers(values.Get(OptionCatalog.Peers), out IReadOnlyList<PeerAddress>? peers) ? peers : [],
-            SeedDns = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.SeedDns), needsPort: true),
-            SeedDnsServer = ClusterTexts.AddressOrNone(values.Get(OptionCatalog.SeedDnsServer)),
-            ExpectedNodes = values.Get(OptionCatalog.ExpectedNodes),
-            ClusterId = ClusterTexts.TextOrNone(values.Get(OptionCatalog.ClusterId)),
-            Rack = ClusterTexts.TextOrNone(values.Get(OptionCatalog.Rack)),
-            Engine = values.Get(OptionCatalog.Engine) switch { EngineChoice.Builtin => MetadataEngine.Builtin, EngineChoice.DotNext => MetadataEngine.DotNext, _ => null },
-            AdvertisedPeer = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertisePeer), needsPort: false),
-            AdvertisedHttp = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseHttp), needsPort: false),
-            AdvertisedKafka = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseKafka), needsPort: false),
-            AdvertisedGrpc = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseGrpc), needsPort: false),
-        },
-        Http = new HttpOptions
-        {
-            MaxHeaderBytes = (int)values.Get(OptionCatalog.HttpMaxHeaders),
-        },
-        Grpc = new GrpcLimits
-        {
-            MaxMessageBytes = (int)values.Get(OptionCatalog.GrpcMaxMessage),
-            MaxMetadataBytes = (int)values.Get(OptionCatalog.GrpcMaxMetadata),
-            MaxCallsPerConnection = values.Get(OptionCatalog.GrpcMaxCalls),
-            CallWindowBytes = (int)values.Get(OptionCatalog.GrpcCallWindow),
-            ConnectionWindowBytes = (int)values.Get(OptionCatalog.GrpcConnectionWindow),
-        },
-        Broker = new BrokerOptions
-        {
-            Node = new NodeId(values.Get(OptionCatalog.NodeId)),
-            MaxPendingBytesPerPartition = values.Get(OptionCatalog.StoragePendingBytes),
-            MaxPendingBatchesPerPartition = values.Get(OptionCatalog.StoragePendingBatches),
-            MaxGroupBytes = values.Get(OptionCatalog.StorageGroupBytes),
-            TailCacheBytesPerPartition = values.Get(OptionCatalog.StorageTailCache),
-            ProducerIdle = values.Get(OptionCatalog.ProducersIdle),
-            MaintenanceInterval = values.Get(OptionCatalog.MaintenanceInterval),
-            StrayReplicaDelay = values.Get(OptionCatalog.ReplicationStrayDelay),
-            Forwarding = new ForwardingOptions
+            Given = values,
+            Tls = tls,
+            AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
+            Access = AccessCatalog.Bind(values),
+            Console = ConsoleCatalog.Bind(values),
+            DataDirectory = values.Get(OptionCatalog.Data),
+            NodeId = new NodeId(values.Get(OptionCatalog.NodeId)),
+            ShutdownTimeout = values.Get(OptionCatalog.ShutdownTimeout),
+            Listeners = new ListenerOptions
             {
-                MaxRequests = values.Get(OptionCatalog.ForwardingMaxRequests),
-                MaxBytes = values.Get(OptionCatalog.ForwardingMaxBytes),
+                Bind = values.Get(OptionCatalog.Bind),
+                HttpPort = values.Get(OptionCatalog.HttpPort),
+                GrpcPort = values.Get(OptionCatalog.GrpcPort),
+                KafkaPort = values.Get(OptionCatalog.KafkaPort) is >= 0 and int kafka ? kafka : null,
+                MetricsPort = values.Get(OptionCatalog.MetricsPort),
+                PeerPort = values.Get(OptionCatalog.PeerPort),
             },
-            Tracing = new TraceOptions { MaxBytes = values.Get(OptionCatalog.TracingMaxBytes) },
-            Groups = new GroupOptions
+            Cluster = new ClusterOptions
             {
-                IdleRetention = values.Get(OptionCatalog.GroupsIdleRetention),
+                Peers = ClusterTexts.TryPeers(values.Get(OptionCatalog.Peers), out IReadOnlyList<PeerAddress>? peers) ? peers : [],
+                SeedDns = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.SeedDns), needsPort: true),
+                SeedDnsServer = ClusterTexts.AddressOrNone(values.Get(OptionCatalog.SeedDnsServer)),
+                ExpectedNodes = values.Get(OptionCatalog.ExpectedNodes),
+                ClusterId = ClusterTexts.TextOrNone(values.Get(OptionCatalog.ClusterId)),
+                Rack = ClusterTexts.TextOrNone(values.Get(OptionCatalog.Rack)),
+                Engine = values.Get(OptionCatalog.Engine) switch
+                {
+                    EngineChoice.Builtin => MetadataEngine.Builtin,
+                    EngineChoice.DotNext => MetadataEngine.DotNext,
+                    _ => null,
+                },
+                AdvertisedPeer = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertisePeer), needsPort: false),
+                AdvertisedHttp = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseHttp), needsPort: false),
+                AdvertisedKafka = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseKafka), needsPort: false),
+                AdvertisedGrpc = ClusterTexts.EndpointOrNone(values.Get(OptionCatalog.AdvertiseGrpc), needsPort: false),
             },
-            Transactions = new TransactionOptions
+            Http = new HttpOptions { MaxHeaderBytes = (int)values.Get(OptionCatalog.HttpMaxHeaders) },
+            Grpc = new GrpcLimits
             {
-                Timeout = values.Get(OptionCatalog.TransactionsTimeout),
-                SessionTimeout = values.Get(OptionCatalog.TransactionsSessionTimeout),
-                IdleRetention = values.Get(OptionCatalog.TransactionsIdleRetention),
+                MaxMessageBytes = (int)values.Get(OptionCatalog.GrpcMaxMessage),
+                MaxMetadataBytes = (int)values.Get(OptionCatalog.GrpcMaxMetadata),
+                MaxCallsPerConnection = values.Get(OptionCatalog.GrpcMaxCalls),
+                CallWindowBytes = (int)values.Get(OptionCatalog.GrpcCallWindow),
+                ConnectionWindowBytes = (int)values.Get(OptionCatalog.GrpcConnectionWindow),
             },
-            Replication = new ReplicationOptions
+            Broker = new BrokerOptions
             {
-                MaxShipments = values.Get(OptionCatalog.ReplicationMaxShipments),
-                ReassignmentBytesPerSecond = values.Get(OptionCatalog.ReassignmentRate),
+                Node = new NodeId(values.Get(OptionCatalog.NodeId)),
+                MaxPendingBytesPerPartition = values.Get(OptionCatalog.StoragePendingBytes),
+                MaxPendingBatchesPerPartition = values.Get(OptionCatalog.StoragePendingBatches),
+                MaxGroupBytes = values.Get(OptionCatalog.StorageGroupBytes),
+                TailCacheBytesPerPartition = values.Get(OptionCatalog.StorageTailCache),
+                ProducerIdle = values.Get(OptionCatalog.ProducersIdle),
+                MaintenanceInterval = values.Get(OptionCatalog.MaintenanceInterval),
+                StrayReplicaDelay = values.Get(OptionCatalog.ReplicationStrayDelay),
+                Forwarding = new ForwardingOptions
+                {
+                    MaxRequests = values.Get(OptionCatalog.ForwardingMaxRequests),
+                    MaxBytes = values.Get(OptionCatalog.ForwardingMaxBytes),
+                },
+                Tracing = new TraceOptions { MaxBytes = values.Get(OptionCatalog.TracingMaxBytes) },
+                Groups = new GroupOptions { IdleRetention = values.Get(OptionCatalog.GroupsIdleRetention) },
+                Transactions = new TransactionOptions
+                {
+                    Timeout = values.Get(OptionCatalog.TransactionsTimeout),
+                    SessionTimeout = values.Get(OptionCatalog.TransactionsSessionTimeout),
+                    IdleRetention = values.Get(OptionCatalog.TransactionsIdleRetention),
+                },
+                Replication = new ReplicationOptions
+                {
+                    MaxShipments = values.Get(OptionCatalog.ReplicationMaxShipments),
+                    ReassignmentBytesPerSecond = values.Get(OptionCatalog.ReassignmentRate),
+                },
             },
-        },
-        Threads = new BrokerThreads
-        {
-            Committers = BrokerThreads.ResolveCommitters(values.Get(OptionCatalog.StorageCommitterThreads)),
-            Readers = BrokerThreads.ResolveReaders(values.Get(OptionCatalog.StorageReaderThreads)),
-        },
-        Tracing = new TracingOptions
-        {
-            ToStandardOutput = values.Get(OptionCatalog.TracingStandardOutput),
-            Collector = OptionCatalog.CollectorOf(values.Get(OptionCatalog.TracingCollector)),
-            Protocol = values.Get(OptionCatalog.TracingProtocol),
-        },
-        Logging = new LoggingOptions
-        {
-            Format = values.Get(OptionCatalog.LogFormat),
-        },
-    };
+            Threads = new BrokerThreads
+            {
+                Committers = BrokerThreads.ResolveCommitters(values.Get(OptionCatalog.StorageCommitterThreads)),
+                Readers = BrokerThreads.ResolveReaders(values.Get(OptionCatalog.StorageReaderThreads)),
+            },
+            Tracing = new TracingOptions
+            {
+                ToStandardOutput = values.Get(OptionCatalog.TracingStandardOutput),
+                Collector = OptionCatalog.CollectorOf(values.Get(OptionCatalog.TracingCollector)),
+                Protocol = values.Get(OptionCatalog.TracingProtocol),
+            },
+            Logging = new LoggingOptions { Format = values.Get(OptionCatalog.LogFormat) },
+        };
 }

@@ -10,16 +10,25 @@ internal static class TlsCatalog
 
     public const string Required = "required";
 
-    public static readonly CertificateSection AllListeners = new("tls", ClusterTexts.None,
+    public static readonly CertificateSection AllListeners = new(
+        "tls",
+        ClusterTexts.None,
         "Server certificate of the HTTP, gRPC, Kafka and metrics listeners: PEM with intermediate certificates, or PFX. If set, these "
-        + "listeners accept only TLS.");
+            + "listeners accept only TLS."
+    );
 
-    public static readonly Option<string> ClientAuthority = File("tls.client-ca",
-        "CA certificates for verifying client certificates (mTLS). If unset, the node does not request client certificates.");
+    public static readonly Option<string> ClientAuthority = File(
+        "tls.client-ca",
+        "CA certificates for verifying client certificates (mTLS). If unset, the node does not request client certificates."
+    );
 
-    public static readonly Option<string> ClientCertificates = OptionKinds.Keyword("tls.client-certificates", Optional, [Optional, Required],
+    public static readonly Option<string> ClientCertificates = OptionKinds.Keyword(
+        "tls.client-certificates",
+        Optional,
+        [Optional, Required],
         "With tls.client-ca: whether a client certificate is required. An expired certificate, or one from another CA, is always "
-            + "rejected.");
+            + "rejected."
+    );
 
     public static readonly CertificateSection Http = Own("http-tls", "HTTP");
 
@@ -29,35 +38,63 @@ internal static class TlsCatalog
 
     public static readonly CertificateSection Metrics = Own("metrics-tls", "metrics");
 
-    public static readonly CertificateSection Peer = new("peer-tls", ClusterTexts.None,
-        "The node's certificate for the peer port. If set, all connections between nodes use mutual TLS.");
+    public static readonly CertificateSection Peer = new(
+        "peer-tls",
+        ClusterTexts.None,
+        "The node's certificate for the peer port. If set, all connections between nodes use mutual TLS."
+    );
 
-    public static readonly Option<string> PeerAuthority = File("peer-tls.ca",
+    public static readonly Option<string> PeerAuthority = File(
+        "peer-tls.ca",
         "The cluster's own CA. Any holder of a certificate from this CA is trusted as a node, so do not use the CA that issues client "
-        + "certificates.");
+            + "certificates."
+    );
 
     public static IReadOnlyList<Option> All { get; } =
-        [.. AllListeners.Options, ClientAuthority, ClientCertificates, .. Http.Options, .. Grpc.Options, .. Kafka.Options, .. Metrics.Options, .. Peer.Options, PeerAuthority];
+    [
+        .. AllListeners.Options,
+        ClientAuthority,
+        ClientCertificates,
+        .. Http.Options,
+        .. Grpc.Options,
+        .. Kafka.Options,
+        .. Metrics.Options,
+        .. Peer.Options,
+        PeerAuthority,
+    ];
 
-    private static CertificateSection Own(string section, string listener) => new(section, Shared,
-        $"Separate certificate for the {listener} listener. {Shared} uses the certificate of the tls section; {ClusterTexts.None} "
-        + "disables TLS on this listener.");
+    private static CertificateSection Own(string section, string listener) =>
+        new(
+            section,
+            Shared,
+            $"Separate certificate for the {listener} listener. {Shared} uses the certificate of the tls section; {ClusterTexts.None} "
+                + "disables TLS on this listener."
+        );
 
-    private static Option<string> File(string key, string summary, string kind = "PEM file") => OptionKinds.Text(key, ClusterTexts.None, $"none, or the path of a {kind}", static text => text.Length < 4096, summary);
+    private static Option<string> File(string key, string summary, string kind = "PEM file") =>
+        OptionKinds.Text(key, ClusterTexts.None, $"none, or the path of a {kind}", static text => text.Length < 4096, summary);
 
     /// <summary>The file options of one certificate.</summary>
     internal sealed class CertificateSection(string name, string fallback, string summary)
     {
         public string Name => name;
 
-        public Option<string> Certificate { get; } = OptionKinds.Text(
-            $"{name}.certificate", fallback, fallback == Shared ? $"{Shared}, {ClusterTexts.None}, or the path of a PEM or PFX file" : $"{ClusterTexts.None}, or the path of a PEM or PFX file",
-            static text => text.Length < 4096, summary);
+        public Option<string> Certificate { get; } =
+            OptionKinds.Text(
+                $"{name}.certificate",
+                fallback,
+                fallback == Shared
+                    ? $"{Shared}, {ClusterTexts.None}, or the path of a PEM or PFX file"
+                    : $"{ClusterTexts.None}, or the path of a PEM or PFX file",
+                static text => text.Length < 4096,
+                summary
+            );
 
-        public Option<string> Key { get; } = File($"{name}.key",
-            "Private key of the certificate. Not needed if the certificate file contains the key.");
+        public Option<string> Key { get; } =
+            File($"{name}.key", "Private key of the certificate. Not needed if the certificate file contains the key.");
 
-        public Option<string> Password { get; } = File($"{name}.password-file", "A file whose first line is the password of the key or of the PFX file.", "file");
+        public Option<string> Password { get; } =
+            File($"{name}.password-file", "A file whose first line is the password of the key or of the PFX file.", "file");
 
         public IReadOnlyList<Option> Options => [Certificate, Key, Password];
     }

@@ -23,14 +23,16 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
         {
             problems.Add(
                 $"{TlsCatalog.ClientAuthority.Key} ({values.SourceOf(TlsCatalog.ClientAuthority)}): client certificates require TLS; "
-                + "set tls.certificate");
+                    + "set tls.certificate"
+            );
         }
 
         if (PathOf(TlsCatalog.ClientAuthority) is null && values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required)
         {
             problems.Add(
                 $"{TlsCatalog.ClientCertificates.Key} ({values.SourceOf(TlsCatalog.ClientCertificates)}): verifying client "
-                + $"certificates requires a CA; set {TlsCatalog.ClientAuthority.Key}");
+                    + $"certificates requires a CA; set {TlsCatalog.ClientAuthority.Key}"
+            );
         }
 
         return options;
@@ -55,7 +57,13 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
             return null;
         }
 
-        CertificatePaths paths = new(section.Name, certificate, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.ClientAuthority));
+        CertificatePaths paths = new(
+            section.Name,
+            certificate,
+            PathOf(section.Key),
+            PathOf(section.Password),
+            PathOf(TlsCatalog.ClientAuthority)
+        );
         return Try(section, () => ListenerTls.Load(paths, values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required));
     }
 
@@ -72,11 +80,22 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
         {
             problems.Add(
                 $"{section.Name}: {string.Join(" and ", missing)} is not set; TLS between nodes requires a certificate with its key, "
-                + "and ca");
+                    + "and ca"
+            );
             return null;
         }
 
-        return Try(section, () => PeerTls.Load(new CertificatePaths(section.Name, PathOf(section.Certificate)!, PathOf(section.Key), PathOf(section.Password), PathOf(TlsCatalog.PeerAuthority))));
+        return Try(section, () =>
+            PeerTls.Load(
+                new CertificatePaths(
+                    section.Name,
+                    PathOf(section.Certificate)!,
+                    PathOf(section.Key),
+                    PathOf(section.Password),
+                    PathOf(TlsCatalog.PeerAuthority)
+                )
+            )
+        );
     }
 
     /// <summary>Reports a key or password file that is configured without its certificate.</summary>
@@ -86,7 +105,8 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
         {
             problems.Add(
                 $"{file.Key} ({values.SourceOf(file)}): {section.Certificate.Key} is {certificate}; set the certificate that this file "
-                + "belongs to");
+                    + "belongs to"
+            );
         }
     }
 

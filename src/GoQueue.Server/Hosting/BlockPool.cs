@@ -63,9 +63,7 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
     }
 
     /// <summary>Does nothing. Each transport queue disposes the result of <see cref="Create"/> while others may still use it.</summary>
-    protected override void Dispose(bool disposing)
-    {
-    }
+    protected override void Dispose(bool disposing) { }
 
     private void Return(Block block)
     {
@@ -78,7 +76,8 @@ internal sealed class BlockPool(MemoryBudget node) : MemoryPool<byte>, IMemoryPo
     /// <summary>A permanently pinned block, which needs no pinning per I/O operation.</summary>
     private sealed class Block(BlockPool pool) : IMemoryOwner<byte>
     {
-        public Memory<byte> Memory { get; } = MemoryMarshal.CreateFromPinnedArray(GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true), 0, BlockBytes);
+        public Memory<byte> Memory { get; } =
+            MemoryMarshal.CreateFromPinnedArray(GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true), 0, BlockBytes);
 
         public void Dispose() => pool.Return(this);
     }

@@ -34,9 +34,15 @@ internal static class BrokerComposition
     private static readonly TimeSpan ServingTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="claim">Held by the caller until the broker is closed.</param>
-    public static BrokerFactory For(DataDirectoryClaim claim, ServerOptions options) => (services, cancellationToken) => OpenAsync(claim, options, services, cancellationToken);
+    public static BrokerFactory For(DataDirectoryClaim claim, ServerOptions options) =>
+        (services, cancellationToken) => OpenAsync(claim, options, services, cancellationToken);
 
-    private static async Task<RunningBroker> OpenAsync(DataDirectoryClaim claim, ServerOptions options, IServiceProvider services, CancellationToken cancellationToken)
+    private static async Task<RunningBroker> OpenAsync(
+        DataDirectoryClaim claim,
+        ServerOptions options,
+        IServiceProvider services,
+        CancellationToken cancellationToken
+    )
     {
         TimeProvider time = services.GetRequiredService<TimeProvider>();
         ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
@@ -53,7 +59,10 @@ internal static class BrokerComposition
             claim.Files.OnShortage = () => services.GetRequiredService<NodeShortages>().Record(Shortage.Handles);
             BrokerMetrics metrics = Owned(new BrokerMetrics(services.GetRequiredService<IMeterFactory>()), closing);
 
-            OpenedCluster cluster = await new ClusterComposition(claim, options, services, metadataLoop, metadataSnapshots).OpenAsync(closing, cancellationToken);
+            OpenedCluster cluster = await new ClusterComposition(claim, options, services, metadataLoop, metadataSnapshots).OpenAsync(
+                closing,
+                cancellationToken
+            );
             (logging as RecordingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
             services.GetRequiredService<NodeStatsCollector>().Join(cluster.Transport);
             services.GetRequiredService<ProblemStartTimes>().Join(cluster.Transport);
@@ -78,12 +87,15 @@ internal static class BrokerComposition
                 Peers = cluster.Transport,
                 Quorum = cluster.Metadata,
             };
-            metrics.Observe("goqueue.storage.open.files", null,
-                "Open files in the data directory. The node closes unused files.", () => claim.Files.Count);
-            metrics.Observe("goqueue.storage.disk.free.bytes", "By",
-                "Free space on the disk that holds the data directory.", () => claim.Directory.AvailableBytes);
-            metrics.Observe("goqueue.storage.disk.size.bytes", "By",
-                "Total size of the disk that holds the data directory.", () => new DriveInfo(options.DataDirectory).TotalSize);
+            metrics.Observe("goqueue.storage.open.files", null, "Open files in the data directory. The node closes unused files.", () =>
+                claim.Files.Count
+            );
+            metrics.Observe("goqueue.storage.disk.free.bytes", "By", "Free space on the disk that holds the data directory.", () =>
+                claim.Directory.AvailableBytes
+            );
+            metrics.Observe("goqueue.storage.disk.size.bytes", "By", "Total size of the disk that holds the data directory.", () =>
+                new DriveInfo(options.DataDirectory).TotalSize
+            );
             NodeState state = services.GetRequiredService<NodeState>();
             ILogger log = logging.CreateLogger("GoQueue.Server");
             TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);
@@ -93,15 +105,30 @@ internal static class BrokerComposition
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
             closing.Push(node.DisposeAsync);
             ElectionAudit elections = new(services.GetRequiredService<AuditLog>(), options.NodeId, cluster.Metadata);
-            ClusterMember member = Join(node, cluster, environment with { Time = time, UncleanElections = elections.Record }, claim, options, services);
+            ClusterMember member = Join(
+                node,
+                cluster,
+                environment with
+                {
+                    Time = time,
+                    UncleanElections = elections.Record,
+                },
+                claim,
+                options,
+                services
+            );
             closing.Push(() => CloseAsync(node, member, state));
             OpenConnections connections = services.GetRequiredService<OpenConnections>();
             ClusterComposition.StartLoop(
-                stopping => WaitUntilDeadlineAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
-                closing);
+                stopping =>
+                    WaitUntilDeadlineAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
+                closing
+            );
             RedriveAudit audit = services.GetRequiredService<RedriveAudit>();
             ClusterComposition.StartLoop(
-                stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log), closing);
+                stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log),
+                closing
+            );
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
             return new RunningBroker(node.Api, () => CloseAsync(closing))
             {
@@ -125,7 +152,14 @@ internal static class BrokerComposition
     }
 
     /// <summary>Registers the broker, which makes it eligible to lead; its partitions are open.</summary>
-    private static ClusterMember Join(BrokerNode node, OpenedCluster cluster, BrokerEnvironment environment, DataDirectoryClaim claim, ServerOptions options, IServiceProvider services)
+    private static ClusterMember Join(
+        BrokerNode node,
+        OpenedCluster cluster,
+        BrokerEnvironment environment,
+        DataDirectoryClaim claim,
+        ServerOptions options,
+        IServiceProvider services
+    )
     {
         RegistrationOptions registration = new()
         {
@@ -135,7 +169,15 @@ internal static class BrokerComposition
         };
         registration = registration with { StopTimeout = Shorter(registration.StopTimeout, options.ShutdownTimeout / 2) };
         ClusterMember member = ClusterMember.Start(
-            options.NodeId, registration, new ControllerOptions(), environment, claim.Directory, cluster.Metadata, cluster.Metadata, cluster.Transport);
+            options.NodeId,
+            registration,
+            new ControllerOptions(),
+            environment,
+            claim.Directory,
+            cluster.Metadata,
+            cluster.Metadata,
+            cluster.Transport
+        );
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         cluster.Transport.OnLinkChange(change =>
         {
@@ -150,7 +192,13 @@ internal static class BrokerComposition
     /// <summary>
     /// Waits until the broker is serving. On timeout, the node starts anyway and rejects the requests that it cannot serve yet.
     /// </summary>
-    private static async Task ServingAsync(ClusterMember member, BrokerNode node, RaftMetadataLog metadata, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task ServingAsync(
+        ClusterMember member,
+        BrokerNode node,
+        RaftMetadataLog metadata,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource timeout = new(ServingTimeout, time);
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);

@@ -28,7 +28,13 @@ internal sealed record OpenedCluster(PeerTransport Transport, RaftMetadataLog Me
 /// Starts a node's cluster components in order: the peer port, formation (which waits for other nodes at first start), the metadata log,
 /// and joining if the cluster formed without this disk. A standalone node does not wait.
 /// </summary>
-internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions options, IServiceProvider services, ITurnScheduler loop, ITurnScheduler background)
+internal sealed class ClusterComposition(
+    DataDirectoryClaim claim,
+    ServerOptions options,
+    IServiceProvider services,
+    ITurnScheduler loop,
+    ITurnScheduler background
+)
 {
     private const string MetadataDirectory = "metadata";
     private static readonly TimeSpan RetryEvery = TimeSpan.FromMilliseconds(100);
@@ -72,28 +78,37 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         if (record.Stage == FormationStage.Joining)
         {
             QuorumMember member = new(options.NodeId, claim.Identity.Incarnation, self.Host, self.Port);
-            Func<IReadOnlyList<NodeId>> contacts = () => [.. Addresses(record.Genesis).Concat(formation.Known).Select(peer => peer.Node).Distinct()];
+            Func<IReadOnlyList<NodeId>> contacts = () =>
+                [.. Addresses(record.Genesis).Concat(formation.Known).Select(peer => peer.Node).Distinct()];
             await ClusterJoining.JoinAsync(transport, member, contacts, time, logging.CreateLogger("GoQueue.Formation"), cancellationToken);
             formation.MarkJoined();
         }
 
-        StartLoop(new PeerDirectory(transport, options.Cluster.Peers, record.Genesis, metadata, metadata, () => transport.Callers, time).RunAsync, closing);
+        StartLoop(
+            new PeerDirectory(transport, options.Cluster.Peers, record.Genesis, metadata, metadata, () => transport.Callers, time).RunAsync,
+            closing
+        );
         bool isNew = !wasFormed && formedAlone is null && record.Stage == FormationStage.Formed;
-        await NameClusterAsync(metadata, new FormClusterCommand(record.Genesis.ClusterId) { Level = isNew ? FormatLevel.Newest : FormatLevel.First }, cancellationToken);
+        await NameClusterAsync(
+            metadata,
+            new FormClusterCommand(record.Genesis.ClusterId) { Level = isNew ? FormatLevel.Newest : FormatLevel.First },
+            cancellationToken
+        );
         return new OpenedCluster(transport, metadata, self);
     }
 
-    private PeerTransportOptions TransportOptions(string? clusterId, PeerGate gate) => new()
-    {
-        Self = options.NodeId,
-        Incarnation = claim.Identity.Incarnation,
-        Listen = new IPEndPoint(options.Listeners.Bind, options.Listeners.PeerPort),
-        ClusterId = clusterId,
-        AdvertisedHost = NodeAddresses.Greeting(options)?.Host ?? string.Empty,
-        AdvertisedPort = NodeAddresses.Greeting(options)?.Port ?? 0,
-        Tls = options.Tls.Peer,
-        Gate = gate,
-    };
+    private PeerTransportOptions TransportOptions(string? clusterId, PeerGate gate) =>
+        new()
+        {
+            Self = options.NodeId,
+            Incarnation = claim.Identity.Incarnation,
+            Listen = new IPEndPoint(options.Listeners.Bind, options.Listeners.PeerPort),
+            ClusterId = clusterId,
+            AdvertisedHost = NodeAddresses.Greeting(options)?.Host ?? string.Empty,
+            AdvertisedPort = NodeAddresses.Greeting(options)?.Port ?? 0,
+            Tls = options.Tls.Peer,
+            Gate = gate,
+        };
 
     /// <param name="formedAlone">
     /// The ID of a single-node cluster whose directory predates the formation protocol. The cluster is kept, and other nodes join it.
@@ -108,35 +123,48 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
             Incarnation = claim.Identity.Incarnation,
             ClusterId = formedAlone ?? options.Cluster.ClusterId,
             // ADR 0027
-            Engine = formedAlone is null ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext) : MetadataEngine.Builtin,
-            Members = isAlone ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)] : options.Cluster.Peers,
+            Engine = formedAlone is null
+                ? options.Cluster.Engine ?? (isAlone ? MetadataEngine.Builtin : MetadataEngine.DotNext)
+                : MetadataEngine.Builtin,
+            Members = isAlone
+                ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)]
+                : options.Cluster.Peers,
             ExpectedNodes = options.Cluster.ExpectedNodes,
             Host = self?.Host ?? string.Empty,
             Port = self?.Port ?? 0,
         };
     }
 
-    private FormationEnvironment FormationEnvironment(PeerTransport transport) => new()
-    {
-        Transport = transport,
-        Finder = options.Cluster.SeedDns is { } name ? new DnsPeerFinder(name, services.GetRequiredService<IHostResolver>(), transport, logging.CreateLogger("GoQueue.Formation")) : null,
-        Time = time,
-        NewId = Guid.NewGuid,
-        Logger = logging.CreateLogger("GoQueue.Formation"),
-    };
+    private FormationEnvironment FormationEnvironment(PeerTransport transport) =>
+        new()
+        {
+            Transport = transport,
+            Finder = options.Cluster.SeedDns is { } name
+                ? new DnsPeerFinder(
+                    name,
+                    services.GetRequiredService<IHostResolver>(),
+                    transport,
+                    logging.CreateLogger("GoQueue.Formation")
+                )
+                : null,
+            Time = time,
+            NewId = Guid.NewGuid,
+            Logger = logging.CreateLogger("GoQueue.Formation"),
+        };
 
-    private RaftEnvironment RaftEnvironment(IPeerTransport transport) => new()
-    {
-        Node = options.NodeId,
-        Incarnation = claim.Identity.Incarnation,
-        Loop = loop,
-        Background = background,
-        Time = time,
-        Peers = transport,
-        Seed = RandomNumberGenerator.GetInt32(int.MaxValue),
-        Logger = logging.CreateLogger("GoQueue.Metadata"),
-        Meters = services.GetRequiredService<IMeterFactory>(),
-    };
+    private RaftEnvironment RaftEnvironment(IPeerTransport transport) =>
+        new()
+        {
+            Node = options.NodeId,
+            Incarnation = claim.Identity.Incarnation,
+            Loop = loop,
+            Background = background,
+            Time = time,
+            Peers = transport,
+            Seed = RandomNumberGenerator.GetInt32(int.MaxValue),
+            Logger = logging.CreateLogger("GoQueue.Metadata"),
+            Meters = services.GetRequiredService<IMeterFactory>(),
+        };
 
     private string? FindClusterId()
     {
@@ -169,14 +197,21 @@ internal sealed class ClusterComposition(DataDirectoryClaim claim, ServerOptions
         string told = OptionCatalog.NameOf(wanted);
         throw new StartupException(
             ExitCodes.DataDirectoryRefused,
-            $"the metadata quorum of cluster {record.Genesis.ClusterId} uses the engine {has}, but this node is configured with " +
-            $"metadata.engine={told}. Start the node with metadata.engine={has}. " +
-            $"To change the engine, stop all nodes and run 'goqueue cluster convert-metadata --to {told} DIR' " +
-            "on each node's data directory. Nothing was changed.");
+            $"the metadata quorum of cluster {record.Genesis.ClusterId} uses the engine {has}, but this node is configured with "
+                + $"metadata.engine={told}. Start the node with metadata.engine={has}. "
+                + $"To change the engine, stop all nodes and run 'goqueue cluster convert-metadata --to {told} DIR' "
+                + "on each node's data directory. Nothing was changed."
+        );
     }
 
     /// <summary>Returns this node's peer address from the configuration, else from discovery, else from the genesis.</summary>
-    private async Task<Endpoint> SelfAsync(Genesis genesis, ClusterFormation formation, PeerTransport transport, PeerRediscovery? moved, CancellationToken cancellationToken)
+    private async Task<Endpoint> SelfAsync(
+        Genesis genesis,
+        ClusterFormation formation,
+        PeerTransport transport,
+        PeerRediscovery? moved,
+        CancellationToken cancellationToken
+    )
     {
         if (NodeAddresses.Peer(options, transport.Endpoint.Port) is { } said)
         {

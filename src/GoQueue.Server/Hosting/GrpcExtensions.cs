@@ -33,7 +33,9 @@ internal static class GrpcExtensions
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1);
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1Alpha);
 
-        services.AddSingleton<CountRejectedPublish>(static all => code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code));
+        services.AddSingleton<CountRejectedPublish>(static all =>
+            code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code)
+        );
         return services;
     }
 

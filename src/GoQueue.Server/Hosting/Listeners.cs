@@ -22,18 +22,25 @@ internal static class Listeners
     {
         FileDescriptorBudget handles = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
         NodeShortages shortages = kestrel.ApplicationServices.GetRequiredService<NodeShortages>();
-        ConnectionLimiter limiter = new(kestrel.ApplicationServices.GetRequiredService<OpenConnections>(), handles.Connections, handles.ConnectionLimitMessage, () => shortages.Record(Shortage.Connections));
+        ConnectionLimiter limiter = new(
+            kestrel.ApplicationServices.GetRequiredService<OpenConnections>(),
+            handles.Connections,
+            handles.ConnectionLimitMessage,
+            () => shortages.Record(Shortage.Connections)
+        );
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
         kestrel.AddServerHeader = false;
         kestrel.AllowResponseHeaderCompression = false; // secrets and attacker-chosen data must not be compressed together
         SetLimits(kestrel.Limits, options.Http);
         options.Grpc.ApplyTo(kestrel.Limits);
-        kestrel.ApplicationServices.GetRequiredService<NodeSettings>().OnChange(() =>
-        {
-            SetTimeouts(kestrel.Limits, options.Http);
-            FileDescriptorBudget budget = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
-            limiter.Change(budget.Connections, budget.ConnectionLimitMessage);
-        });
+        kestrel
+            .ApplicationServices.GetRequiredService<NodeSettings>()
+            .OnChange(() =>
+            {
+                SetTimeouts(kestrel.Limits, options.Http);
+                FileDescriptorBudget budget = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
+                limiter.Change(budget.Connections, budget.ConnectionLimitMessage);
+            });
 
         ListenerOptions listeners = options.Listeners;
         kestrel.Listen(listeners.Bind, listeners.HttpPort, listen => Open(listen, ListenerKind.Http, options.Tls.Http));
@@ -56,15 +63,20 @@ internal static class Listeners
         void Open(ListenOptions listen, ListenerKind kind, ListenerTls? tls, bool isConsole = false)
         {
             ListenerMark mark = new(kind, tls is not null, tls?.Source.Current.Authorities is not null) { IsConsole = isConsole };
-            listen.Use(next => connection =>
-            {
-                connection.Features.Set(mark);
-                return next(connection);
-            });
+            listen.Use(next =>
+                connection =>
+                {
+                    connection.Features.Set(mark);
+                    return next(connection);
+                }
+            );
             listen.Use(next => connection => limiter.AdmitAsync(connection, next));
 
             // A plaintext listener supports one protocol, because there is no ALPN negotiation.
-            listen.Protocols = kind == ListenerKind.Grpc ? HttpProtocols.Http2 : tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
+            listen.Protocols =
+                kind == ListenerKind.Grpc ? HttpProtocols.Http2
+                : tls is null ? HttpProtocols.Http1
+                : HttpProtocols.Http1AndHttp2;
             if (tls is not null)
             {
                 // Plaintext clients bypass TLS, so that they can read the error from TlsRequirementMiddleware.
@@ -72,7 +84,12 @@ internal static class Listeners
                 PrefaceWatch handshake = new(PrefaceWatch.Tls, options.Http, TimeProvider.System, (connection, _) => behind!(connection));
                 listen.Use(next => connection => handshake.WatchAsync(connection, next));
                 listen.UseHttps(tls.ToOptions(ProtocolsOf(kind), options.Http.HeaderTimeout, log));
-                listen.Use(next => behind = connection => connection.Features.Get<PendingRejection>() is { } rejection ? ConnectionRejection.RejectAsync(connection, rejection.Reason) : next(connection));
+                listen.Use(next =>
+                    behind = connection =>
+                        connection.Features.Get<PendingRejection>() is { } rejection
+                            ? ConnectionRejection.RejectAsync(connection, rejection.Reason)
+                            : next(connection)
+                );
             }
 
             if (kind == ListenerKind.Grpc)
@@ -83,12 +100,13 @@ internal static class Listeners
         }
     }
 
-    private static List<SslApplicationProtocol> ProtocolsOf(ListenerKind kind) => kind switch
-    {
-        ListenerKind.Grpc => [SslApplicationProtocol.Http2],
-        ListenerKind.Kafka => [],
-        _ => [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-    };
+    private static List<SslApplicationProtocol> ProtocolsOf(ListenerKind kind) =>
+        kind switch
+        {
+            ListenerKind.Grpc => [SslApplicationProtocol.Http2],
+            ListenerKind.Kafka => [],
+            _ => [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        };
 
     /// <summary>Sets the limits that Kestrel shares across all listeners. gRPC lifts some of them per call.</summary>
     private static void SetLimits(KestrelServerLimits limits, HttpOptions http)

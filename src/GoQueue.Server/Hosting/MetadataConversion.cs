@@ -25,14 +25,17 @@ internal static class MetadataConversion
         {
             throw Refused(
                 ExitCodes.BadConfiguration,
-                $"'{engine}' is not a metadata engine; the engines are {string.Join(", ", engines.Select(OptionCatalog.NameOf))}");
+                $"'{engine}' is not a metadata engine; the engines are {string.Join(", ", engines.Select(OptionCatalog.NameOf))}"
+            );
         }
 
         string path = Path.GetFullPath(dataDirectory);
         if (!File.Exists(Path.Combine(path, DataDirectoryClaim.LockName)))
         {
             throw Refused(
-                ExitCodes.DataDirectoryRefused, $"{path} is not a node's data directory; give the directory of the node's --data option");
+                ExitCodes.DataDirectoryRefused,
+                $"{path} is not a node's data directory; give the directory of the node's --data option"
+            );
         }
 
         try
@@ -59,9 +62,12 @@ internal static class MetadataConversion
     {
         if (file.Load() is not { IsDecided: true } record)
         {
-            throw Refused(ExitCodes.DataDirectoryRefused, $"no cluster has formed in {path} yet. Start the node with " +
-                $"metadata.engine={OptionCatalog.NameOf(to)}. If the data is from the first release, start and stop the node once, " +
-                "then convert it.");
+            throw Refused(
+                ExitCodes.DataDirectoryRefused,
+                $"no cluster has formed in {path} yet. Start the node with "
+                    + $"metadata.engine={OptionCatalog.NameOf(to)}. If the data is from the first release, start and stop the node once, "
+                    + "then convert it."
+            );
         }
 
         if (record.Genesis.Engine == to)
@@ -71,9 +77,9 @@ internal static class MetadataConversion
 
         string from = OptionCatalog.NameOf(record.Genesis.Engine);
         file.Save(record with { Genesis = record.Genesis with { Engine = to } });
-        return $"{path}: changed the metadata engine from {from} to {OptionCatalog.NameOf(to)}. " +
-            $"Convert every node of cluster {record.Genesis.ClusterId} before you start any of them. " +
-            $"If metadata.engine is configured, set it to {OptionCatalog.NameOf(to)}.";
+        return $"{path}: changed the metadata engine from {from} to {OptionCatalog.NameOf(to)}. "
+            + $"Convert every node of cluster {record.Genesis.ClusterId} before you start any of them. "
+            + $"If metadata.engine is configured, set it to {OptionCatalog.NameOf(to)}.";
     }
 
     private static StartupException Refused(int exitCode, string message) => new(exitCode, message);

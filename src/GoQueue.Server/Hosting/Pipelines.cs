@@ -22,7 +22,14 @@ internal static class Pipelines
     /// Routes with large, repetitive responses that are worth compressing. Their length leaks nothing, because another site cannot make a
     /// browser send the required credential.
     /// </summary>
-    private static readonly FrozenSet<string> LongLists = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "/v1/topics", "/v1/topic/stats", "/v1/groups", "/v1/admin/partitions", "/openapi/v1.json");
+    private static readonly FrozenSet<string> LongLists = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase,
+        "/v1/topics",
+        "/v1/topic/stats",
+        "/v1/groups",
+        "/v1/admin/partitions",
+        "/openapi/v1.json"
+    );
 
     public static void Map(WebApplication app)
     {
@@ -48,58 +55,73 @@ internal static class Pipelines
     private static void Http(IApplicationBuilder branch)
     {
         HttpMiddleware middleware = branch.ApplicationServices.GetRequiredService<HttpMiddleware>();
-        branch.Use(static next => context =>
-        {
-            ConsoleMiddleware.Enter(context);
-            return next(context);
-        });
+        branch.Use(static next =>
+            context =>
+            {
+                ConsoleMiddleware.Enter(context);
+                return next(context);
+            }
+        );
         branch.Use(middleware.InvokeAsync);
-        branch.UseWhen(static context => LongLists.Contains(context.Request.Path.Value ?? string.Empty), static lists => lists.UseResponseCompression());
+        branch.UseWhen(
+            static context => LongLists.Contains(context.Request.Path.Value ?? string.Empty),
+            static lists => lists.UseResponseCompression()
+        );
         branch.UseRouting();
         ConsoleMiddleware console = branch.ApplicationServices.GetRequiredService<ConsoleMiddleware>();
-        branch.Use(async (context, next) =>
-        {
-            if (await console.AdmitAsync(context))
+        branch.Use(
+            async (context, next) =>
             {
-                await next(context);
-            }
-        });
-        AccessMiddleware access = branch.ApplicationServices.GetRequiredService<AccessMiddleware>();
-        QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
-        BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
-        branch.Use(async (context, next) =>
-        {
-            RegistryRequest.RestoreSubject(context);
-            if ((await access.CheckAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is { } rejection)
-            {
-                await Problem.WriteAsync(context, rejection);
-                return;
-            }
-
-            try
-            {
-                try
+                if (await console.AdmitAsync(context))
                 {
                     await next(context);
                 }
-                catch (CallRejectedException rejected)
+            }
+        );
+        AccessMiddleware access = branch.ApplicationServices.GetRequiredService<AccessMiddleware>();
+        QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
+        BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
+        branch.Use(
+            async (context, next) =>
+            {
+                RegistryRequest.RestoreSubject(context);
+                if (
+                    (await access.CheckAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is
+                    { } rejection
+                )
                 {
-                    await Problem.WriteAsync(context, rejected.Error);
+                    await Problem.WriteAsync(context, rejection);
+                    return;
                 }
-            }
-            catch (Exception)
-            {
-                await access.EndedAsync(context, "unknown: the request was aborted or failed");
-                throw;
-            }
 
-            if (context.Response.StatusCode == StatusCodes.Status413PayloadTooLarge && RestContext.Publishes(context))
-            {
-                broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
-            }
+                try
+                {
+                    try
+                    {
+                        await next(context);
+                    }
+                    catch (CallRejectedException rejected)
+                    {
+                        await Problem.WriteAsync(context, rejected.Error);
+                    }
+                }
+                catch (Exception)
+                {
+                    await access.EndedAsync(context, "unknown: the request was aborted or failed");
+                    throw;
+                }
 
-            await access.EndedAsync(context, context.Response.StatusCode < StatusCodes.Status400BadRequest ? "ok" : $"refused: {context.Response.StatusCode}");
-        });
+                if (context.Response.StatusCode == StatusCodes.Status413PayloadTooLarge && RestContext.Publishes(context))
+                {
+                    broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
+                }
+
+                await access.EndedAsync(
+                    context,
+                    context.Response.StatusCode < StatusCodes.Status400BadRequest ? "ok" : $"refused: {context.Response.StatusCode}"
+                );
+            }
+        );
         branch.UseEndpoints(static endpoints =>
         {
             RouteGroupBuilder all = endpoints.MapGroup(string.Empty);

@@ -21,7 +21,10 @@ internal static class ReadyCheck
             return ExitCodes.BadConfiguration;
         }
 
-        IPAddress address = listeners.Bind.Equals(IPAddress.Any) ? IPAddress.Loopback : listeners.Bind.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : listeners.Bind;
+        IPAddress address =
+            listeners.Bind.Equals(IPAddress.Any) ? IPAddress.Loopback
+            : listeners.Bind.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+            : listeners.Bind;
         IPEndPoint node = new(address, listeners.HttpPort);
         try
         {

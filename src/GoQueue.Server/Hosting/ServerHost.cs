@@ -68,11 +68,17 @@ internal sealed class ServerHost : IAsyncDisposable
         builder.Services.Replace(ServiceDescriptor.Singleton(logging));
         // Test hosts supply their own logger factory.
         builder.Services.AddSingleton((logging as RecordingLoggerFactory)?.Recent ?? new RecentLog());
-        builder.Services.Replace(ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(static all => new BlockPool(all.GetRequiredService<MemoryBudget>())));
+        builder.Services.Replace(
+            ServiceDescriptor.Singleton<IMemoryPoolFactory<byte>>(static all => new BlockPool(all.GetRequiredService<MemoryBudget>()))
+        );
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
 
-        builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(static all =>
-            new DescriptorReservingTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(all), FileDescriptorBudget.OfThisProcess(0).HighestOfConnection)));
+        builder.Services.Replace(
+            ServiceDescriptor.Singleton<IConnectionListenerFactory>(static all => new DescriptorReservingTransport(
+                ActivatorUtilities.CreateInstance<SocketTransportFactory>(all),
+                FileDescriptorBudget.OfThisProcess(0).HighestOfConnection
+            ))
+        );
 
         WebApplication built = builder.Build();
         Pipelines.Map(built);
@@ -132,7 +138,13 @@ internal sealed class ServerHost : IAsyncDisposable
     private ServerAddresses BoundAddresses()
     {
         // Kestrel reports addresses in the order in which the listeners were configured.
-        IPEndPoint[] bound = [.. app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Select(ServerAddresses.Parse)];
+        IPEndPoint[] bound =
+        [
+            .. app
+                .Services.GetRequiredService<IServer>()
+                .Features.GetRequiredFeature<IServerAddressesFeature>()
+                .Addresses.Select(ServerAddresses.Parse),
+        ];
         return new ServerAddresses(bound[0], bound[1], bound[2], Peer: null)
         {
             Kafka = options.Listeners.KafkaPort is null ? null : bound[3],

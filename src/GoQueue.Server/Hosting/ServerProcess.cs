@@ -20,7 +20,8 @@ internal static class ServerProcess
         IReadOnlyList<string> arguments,
         IReadOnlyDictionary<string, string> environment,
         Func<ServerOptions, ServerOptions>? change = null,
-        Func<RunningBroker, RunningBroker>? wrap = null)
+        Func<RunningBroker, RunningBroker>? wrap = null
+    )
     {
         ConfigurationOutcome configuration = ConfigurationLoader.Load(arguments, environment);
         if (configuration.CommandLine.Help || configuration.CommandLine.Version)
@@ -94,7 +95,12 @@ internal static class ServerProcess
         }
     }
 
-    private static async Task<int> ServeAsync(ServerOptions options, Func<RunningBroker, RunningBroker>? wrap, ILoggerFactory logging, ILogger log)
+    private static async Task<int> ServeAsync(
+        ServerOptions options,
+        Func<RunningBroker, RunningBroker>? wrap,
+        ILoggerFactory logging,
+        ILogger log
+    )
     {
         using StopSignals signals = new(log);
         using StopDeadline deadline = new(options.ShutdownTimeout, log, Environment.Exit, signals.Stopping);
@@ -135,7 +141,9 @@ internal static class ServerProcess
 
     private static async Task ReportAsync(IReadOnlyList<string> problems)
     {
-        await Console.Error.WriteLineAsync($"goqueue-server: the configuration has {problems.Count} {(problems.Count == 1 ? "error" : "errors")}:");
+        await Console.Error.WriteLineAsync(
+            $"goqueue-server: the configuration has {problems.Count} {(problems.Count == 1 ? "error" : "errors")}:"
+        );
         foreach (string problem in problems)
         {
             await Console.Error.WriteLineAsync($"  {ServerLogging.OneLine(problem)}");

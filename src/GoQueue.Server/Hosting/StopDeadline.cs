@@ -20,8 +20,9 @@ internal sealed class StopDeadline : IDisposable
     /// <param name="stopping">Starts the timeout.</param>
     public StopDeadline(TimeSpan timeout, ILogger log, Action<int> exit, CancellationToken stopping)
     {
-        registration = stopping.Register(
-            () => new Thread(() => Run(timeout, log, exit)) { IsBackground = true, Name = "shutdown" }.Start());
+        registration = stopping.Register(() =>
+            new Thread(() => Run(timeout, log, exit)) { IsBackground = true, Name = "shutdown" }.Start()
+        );
     }
 
     /// <summary>Names the node whose logs must be closed before the process ends.</summary>

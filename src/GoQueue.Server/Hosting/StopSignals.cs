@@ -16,7 +16,11 @@ internal sealed class StopSignals : IDisposable
     public StopSignals(ILogger log)
     {
         this.log = log;
-        registrations = [PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal), PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal)];
+        registrations =
+        [
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
+        ];
     }
 
     /// <summary>Cancelled by the first signal.</summary>

@@ -32,14 +32,20 @@ internal static partial class Log
     [LoggerMessage(1031, LogLevel.Warning, "The shutdown continues without waiting for {Work}")]
     public static partial void StopStepAbandoned(ILogger log, string work);
 
-    [LoggerMessage(1007, LogLevel.Warning,
+    [LoggerMessage(
+        1007,
+        LogLevel.Warning,
         "{Line} The web server missed the close of a connection whose client reset many requests (dotnet/aspnetcore issue 51307); the "
-        + "connection is closed and its memory is released")]
+            + "connection is closed and its memory is released"
+    )]
     public static partial void ConnectionLost(ILogger log, string line);
 
-    [LoggerMessage(1008, LogLevel.Warning,
+    [LoggerMessage(
+        1008,
+        LogLevel.Warning,
         "The limit of {Limit} open files allows only {Connections} connections instead of {Wanted} (http.max-connections): raise the "
-        + "limit (ulimit -n, LimitNOFILE, --ulimit nofile)")]
+            + "limit (ulimit -n, LimitNOFILE, --ulimit nofile)"
+    )]
     public static partial void FewHandles(ILogger log, int limit, int connections, int wanted);
 
     [LoggerMessage(1009, LogLevel.Information, "{Key} changed to {Value} ({Source})")]

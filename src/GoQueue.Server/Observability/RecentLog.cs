@@ -35,11 +35,14 @@ internal sealed class RecentLog : ILogEventSink
         }
 
         TextLogFormatter formatter = new();
-        return [.. events.Select(each =>
-        {
-            using StringWriter line = new();
-            formatter.Format(each, line);
-            return line.ToString().TrimEnd();
-        })];
+        return
+        [
+            .. events.Select(each =>
+            {
+                using StringWriter line = new();
+                formatter.Format(each, line);
+                return line.ToString().TrimEnd();
+            }),
+        ];
     }
 }

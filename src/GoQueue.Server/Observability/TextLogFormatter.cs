@@ -12,16 +12,21 @@ internal sealed class TextLogFormatter : ITextFormatter
     public void Format(LogEvent logEvent, TextWriter output)
     {
         output.Write(logEvent.Timestamp.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
-        output.Write(logEvent.Level switch
-        {
-            LogEventLevel.Verbose => " TRC ",
-            LogEventLevel.Debug => " DBG ",
-            LogEventLevel.Information => " INF ",
-            LogEventLevel.Warning => " WRN ",
-            LogEventLevel.Error => " ERR ",
-            _ => " FTL ",
-        });
-        if (logEvent.Properties.TryGetValue("SourceContext", out LogEventPropertyValue? source) && source is ScalarValue { Value: string name })
+        output.Write(
+            logEvent.Level switch
+            {
+                LogEventLevel.Verbose => " TRC ",
+                LogEventLevel.Debug => " DBG ",
+                LogEventLevel.Information => " INF ",
+                LogEventLevel.Warning => " WRN ",
+                LogEventLevel.Error => " ERR ",
+                _ => " FTL ",
+            }
+        );
+        if (
+            logEvent.Properties.TryGetValue("SourceContext", out LogEventPropertyValue? source)
+            && source is ScalarValue { Value: string name }
+        )
         {
             output.Write(name);
             output.Write(": ");

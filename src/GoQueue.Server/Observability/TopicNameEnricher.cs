@@ -32,8 +32,10 @@ internal sealed partial class TopicNameEnricher : ILogEventEnricher
 
         foreach (string property in Properties)
         {
-            if (logEvent.Properties.GetValueOrDefault(property) is not ScalarValue { Value: string text }
-                || TopicIdOfPartition().Match(text) is not { Success: true } first)
+            if (
+                logEvent.Properties.GetValueOrDefault(property) is not ScalarValue { Value: string text }
+                || TopicIdOfPartition().Match(text) is not { Success: true } first
+            )
             {
                 continue;
             }

@@ -22,8 +22,11 @@ internal static partial class Log
     [LoggerMessage(1104, LogLevel.Warning, "Closed a connection from {Remote} to the peer port: {Detail}")]
     public static partial void StrangerClosed(ILogger log, string remote, string detail);
 
-    [LoggerMessage(1105, LogLevel.Warning,
-        "Peer {Peer} ({Remote}, channel {Channel}) violated the protocol and was disconnected: {Problem}")]
+    [LoggerMessage(
+        1105,
+        LogLevel.Warning,
+        "Peer {Peer} ({Remote}, channel {Channel}) violated the protocol and was disconnected: {Problem}"
+    )]
     public static partial void ProtocolViolated(ILogger log, NodeId peer, string remote, PeerChannel channel, string problem);
 
     [LoggerMessage(1106, LogLevel.Error, "The connection to {Peer} on channel {Channel} failed with an internal error")]
@@ -32,8 +35,11 @@ internal static partial class Log
     [LoggerMessage(1107, LogLevel.Error, "The handler for {Kind} from {Peer} failed")]
     public static partial void HandlerFailed(ILogger log, PeerMessageKind kind, NodeId peer, Exception failure);
 
-    [LoggerMessage(1108, LogLevel.Warning,
-        "Dropped a {Kind} message of {Length} bytes to {Peer}: the limit of channel {Channel} is {Most}")]
+    [LoggerMessage(
+        1108,
+        LogLevel.Warning,
+        "Dropped a {Kind} message of {Length} bytes to {Peer}: the limit of channel {Channel} is {Most}"
+    )]
     public static partial void MessageTooLarge(ILogger log, PeerMessageKind kind, long length, NodeId peer, PeerChannel channel, int most);
 
     [LoggerMessage(1109, LogLevel.Debug, "Cannot connect to {Peer} at {Address}: {Problem}")]

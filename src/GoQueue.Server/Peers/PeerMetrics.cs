@@ -17,17 +17,29 @@ internal sealed class PeerMetrics : IDisposable
     {
         meter = meters.Create("GoQueue.Peers");
         requestBytes = meter.CreateCounter<long>(
-            "goqueue.peer.request.bytes", "By", "Bytes of messages and requests that this node sent to other nodes, by channel.");
+            "goqueue.peer.request.bytes",
+            "By",
+            "Bytes of messages and requests that this node sent to other nodes, by channel."
+        );
         replyBytes = meter.CreateCounter<long>(
-            "goqueue.peer.reply.bytes", "By", "Bytes of responses from other nodes, including replicated data, by channel.");
+            "goqueue.peer.reply.bytes",
+            "By",
+            "Bytes of responses from other nodes, including replicated data, by channel."
+        );
         failures = meter.CreateCounter<long>(
-            "goqueue.peer.call.failures", null,
-            "Requests to other nodes without a response (no link, overload, disconnect or timeout), by channel.");
+            "goqueue.peer.call.failures",
+            null,
+            "Requests to other nodes without a response (no link, overload, disconnect or timeout), by channel."
+        );
         roundTrip = meter.CreateHistogram(
-            "goqueue.peer.round.trip", "s", "Round-trip time of heartbeats on the control channel.", advice: new InstrumentAdvice<double>
+            "goqueue.peer.round.trip",
+            "s",
+            "Round-trip time of heartbeats on the control channel.",
+            advice: new InstrumentAdvice<double>
             {
                 HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1],
-            });
+            }
+        );
     }
 
     /// <summary>A gauge over the links, read when the metrics are scraped.</summary>
@@ -55,10 +67,14 @@ internal sealed class PeerMetrics : IDisposable
 
     public void Dispose() => meter.Dispose();
 
-    private static KeyValuePair<string, object?> Label(PeerChannel channel) => new("channel", channel switch
-    {
-        PeerChannel.Control => "control",
-        PeerChannel.Request => "request",
-        _ => "bulk",
-    });
+    private static KeyValuePair<string, object?> Label(PeerChannel channel) =>
+        new(
+            "channel",
+            channel switch
+            {
+                PeerChannel.Control => "control",
+                PeerChannel.Request => "request",
+                _ => "bulk",
+            }
+        );
 }

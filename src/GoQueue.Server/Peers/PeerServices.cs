@@ -9,6 +9,8 @@ internal static class PeerServices
     public static void AddPeers(this IServiceCollection services, ServerOptions options)
     {
         services.AddSingleton<PeerPortGuard>();
-        services.AddSingleton<IHostResolver>(options.Cluster.SeedDnsServer is { } nameServer ? new NameServerResolver(nameServer) : new SystemResolver());
+        services.AddSingleton<IHostResolver>(
+            options.Cluster.SeedDnsServer is { } nameServer ? new NameServerResolver(nameServer) : new SystemResolver()
+        );
     }
 }

@@ -48,7 +48,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
     public NodeId Self => options.Self;
 
-    public byte? LevelOf(NodeId node) => node == Self ? FormatLevel.Newest : outbound.TryGetValue(node, out OutboundLink? link) ? link.Level : null;
+    public byte? LevelOf(NodeId node) =>
+        node == Self ? FormatLevel.Newest
+        : outbound.TryGetValue(node, out OutboundLink? link) ? link.Level
+        : null;
 
     /// <summary>Whether the node proved a cluster secret when this node last connected to it.</summary>
     public bool HasAuthenticated(NodeId node) => outbound.TryGetValue(node, out OutboundLink? link) && link.HasAuthenticated;
@@ -106,7 +109,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
             return peer;
         }
 
-        return new Error(outcome.Result == DialResult.Rejected ? ErrorCode.PreconditionFailed : ErrorCode.Unreachable, $"{HostPort.Text(host, port)}: {outcome.Detail}");
+        return new Error(
+            outcome.Result == DialResult.Rejected ? ErrorCode.PreconditionFailed : ErrorCode.Unreachable,
+            $"{HostPort.Text(host, port)}: {outcome.Detail}"
+        );
     }
 
     public void SetPeers(IReadOnlyList<PeerAddress> peers)
@@ -118,7 +124,11 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
                 return;
             }
 
-            Dictionary<NodeId, PeerAddress[]> wanted = peers.Where(peer => peer.Node != Self).Distinct().GroupBy(peer => peer.Node).ToDictionary(node => node.Key, Enumerable.ToArray);
+            Dictionary<NodeId, PeerAddress[]> wanted = peers
+                .Where(peer => peer.Node != Self)
+                .Distinct()
+                .GroupBy(peer => peer.Node)
+                .ToDictionary(node => node.Key, Enumerable.ToArray);
             foreach ((NodeId node, OutboundLink link) in outbound.Where(link => !wanted.ContainsKey(link.Key)))
             {
                 Drop(node, link);
@@ -156,7 +166,13 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     }
 
     public ValueTask<Result<SharedBuffer>> CallAsync(
-        NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
+        NodeId to,
+        PeerMessageKind kind,
+        PeerChannel channel,
+        SharedBuffer payload,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         int length = payload.Length;
         if (length <= PeerLimits.MaxPayload(channel) && Connection(to, channel) is { } connection)
@@ -166,14 +182,22 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
 
         payload.Release();
-        return ValueTask.FromResult<Result<SharedBuffer>>(length > PeerLimits.MaxPayload(channel)
-            ? new Error(
-                ErrorCode.MessageTooLarge,
-                $"a request of {length} bytes to {to} exceeds the limit of channel {channel}, {PeerLimits.MaxPayload(channel)}")
-            : new Error(ErrorCode.Unreachable, $"node {Self} is not connected to node {to}"));
+        return ValueTask.FromResult<Result<SharedBuffer>>(
+            length > PeerLimits.MaxPayload(channel)
+                ? new Error(
+                    ErrorCode.MessageTooLarge,
+                    $"a request of {length} bytes to {to} exceeds the limit of channel {channel}, {PeerLimits.MaxPayload(channel)}"
+                )
+                : new Error(ErrorCode.Unreachable, $"node {Self} is not connected to node {to}")
+        );
     }
 
-    private async ValueTask<Result<SharedBuffer>> CountedAsync(PeerMetrics metrics, PeerChannel channel, int length, ValueTask<Result<SharedBuffer>> call)
+    private async ValueTask<Result<SharedBuffer>> CountedAsync(
+        PeerMetrics metrics,
+        PeerChannel channel,
+        int length,
+        ValueTask<Result<SharedBuffer>> call
+    )
     {
         long started = time.GetTimestamp();
         metrics.Sent(channel, length);
@@ -184,7 +208,8 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
     public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => handlers.Add(kind, handler);
 
-    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) => handlers.Add(kind, handler);
+    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
+        handlers.Add(kind, handler);
 
     public void OnLinkChange(Action<PeerLinkChange> observer) => observers.Add(observer);
 
@@ -229,7 +254,8 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 
     private TimeSpan Interval => options.SilenceTimeout / TicksOfSilence;
 
-    private PeerConnection? Connection(NodeId to, PeerChannel channel) => outbound.TryGetValue(to, out OutboundLink? link) ? link.Connection(channel) : null;
+    private PeerConnection? Connection(NodeId to, PeerChannel channel) =>
+        outbound.TryGetValue(to, out OutboundLink? link) ? link.Connection(channel) : null;
 
     private void Drop(NodeId node, OutboundLink link)
     {
@@ -247,8 +273,16 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     private void OnInboundLink(Hello hello, string remote)
     {
         PeerIdentity caller = hello.Sender;
-        PeerAddress at = new(caller.Node, caller.Host.Length == 0 && IPEndPoint.TryParse(remote, out IPEndPoint? from) ? from.Address.ToString() : caller.Host, caller.Port);
-        if (caller.ClusterId is not null && caller.ClusterId == clusterId && (callers.Count < PeerLimits.MaxConnections || callers.ContainsKey(caller.Node)))
+        PeerAddress at = new(
+            caller.Node,
+            caller.Host.Length == 0 && IPEndPoint.TryParse(remote, out IPEndPoint? from) ? from.Address.ToString() : caller.Host,
+            caller.Port
+        );
+        if (
+            caller.ClusterId is not null
+            && caller.ClusterId == clusterId
+            && (callers.Count < PeerLimits.MaxConnections || callers.ContainsKey(caller.Node))
+        )
         {
             callers[caller.Node] = at;
         }
@@ -264,7 +298,10 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     {
         long before = Volatile.Read(ref lastTick);
         long now = time.GetTimestamp();
-        if ((before != 0 && time.GetElapsedTime(before, now) < Interval / 2) || Interlocked.CompareExchange(ref lastTick, now, before) != before)
+        if (
+            (before != 0 && time.GetElapsedTime(before, now) < Interval / 2)
+            || Interlocked.CompareExchange(ref lastTick, now, before) != before
+        )
         {
             return;
         }
@@ -276,11 +313,13 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
     }
 
-    private PeerIdentity Identify() => new(
-        options.Self,
-        options.Incarnation,
-        clusterId,
-        Features: FormatLevel.Newest | (options.Gate.Secrets is null ? 0 : PeerIdentity.SecretFeature),
-        options.AdvertisedHost,
-        options.AdvertisedPort == 0 ? listener.Endpoint.Port : options.AdvertisedPort);
+    private PeerIdentity Identify() =>
+        new(
+            options.Self,
+            options.Incarnation,
+            clusterId,
+            Features: FormatLevel.Newest | (options.Gate.Secrets is null ? 0 : PeerIdentity.SecretFeature),
+            options.AdvertisedHost,
+            options.AdvertisedPort == 0 ? listener.Endpoint.Port : options.AdvertisedPort
+        );
 }

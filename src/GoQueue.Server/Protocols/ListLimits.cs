@@ -17,7 +17,9 @@ internal static class ListLimits
     public const int MaxTotalEntries = 500_000;
 
     public static readonly Error TooManyInTotal = new(
-        ErrorCode.InvalidArgument, $"the request exceeds the limit of {MaxTotalEntries} entries in total; split the request");
+        ErrorCode.InvalidArgument,
+        $"the request exceeds the limit of {MaxTotalEntries} entries in total; split the request"
+    );
 
     public static int Of(string field) => field is "receipts" or "leases" or "messages" ? MaxMessages : MaxEntries;
 

@@ -69,11 +69,19 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
 
     public IReadOnlyList<TopicImage> List() => Api.Topics.List();
 
-    public ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken) =>
-        Api.Topics.AlterAsync(name, patch, expectedVersion, cancellationToken);
+    public ValueTask<Result<TopicImage>> AlterAsync(
+        string name,
+        TopicSettingsPatch patch,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    ) => Api.Topics.AlterAsync(name, patch, expectedVersion, cancellationToken);
 
-    public ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken) =>
-        Api.Topics.AddPartitionsAsync(name, total, expectedVersion, cancellationToken);
+    public ValueTask<Result<TopicImage>> AddPartitionsAsync(
+        string name,
+        int total,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    ) => Api.Topics.AddPartitionsAsync(name, total, expectedVersion, cancellationToken);
 
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken) =>
         Api.Topics.DeleteAsync(name, cancellationToken);
@@ -92,8 +100,11 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
         Routes.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        Routes.OperateAsync(partition, operation, cancellationToken);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => Routes.OperateAsync(partition, operation, cancellationToken);
 
     public ValueTask<Result<ProducerIdentity>> InitProducerAsync(CancellationToken cancellationToken) =>
         Api.Producers.InitProducerAsync(cancellationToken);

@@ -12,5 +12,7 @@ internal sealed class CoalescingTimeProvider : TimeProvider
         base.CreateTimer(callback, state, Shortened(dueTime, Environment.TickCount64), period); // timers use this tick count
 
     internal static TimeSpan Shortened(TimeSpan wait, long nowMillis) =>
-        (long)wait.TotalMilliseconds is var millis and >= StepMillis ? TimeSpan.FromMilliseconds(millis - ((nowMillis + millis) % StepMillis)) : wait;
+        (long)wait.TotalMilliseconds is var millis and >= StepMillis
+            ? TimeSpan.FromMilliseconds(millis - ((nowMillis + millis) % StepMillis))
+            : wait;
 }

@@ -57,7 +57,14 @@ internal sealed class CpuLoad(TimeProvider time, Func<string?> readTimes)
     /// <summary>Parses the fields after the name: user, nice, system, idle, iowait, irq, softirq and steal.</summary>
     private static (long Idle, long All) Parse(string? line)
     {
-        long[] ticks = [.. (line ?? string.Empty).Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8).Select(static field => long.TryParse(field, CultureInfo.InvariantCulture, out long count) ? count : 0)];
+        long[] ticks =
+        [
+            .. (line ?? string.Empty)
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Skip(1)
+                .Take(8)
+                .Select(static field => long.TryParse(field, CultureInfo.InvariantCulture, out long count) ? count : 0),
+        ];
         return ticks.Length < 5 ? default : (ticks[3] + ticks[4], ticks.Sum());
     }
 }

@@ -34,9 +34,10 @@ internal readonly record struct FileDescriptorBudget(int Limit, int Wanted, int 
     /// <summary>The error message for clients rejected at the connection limit.</summary>
     public string ConnectionLimitMessage =>
         $"this node has {Connections} open connections, the most that "
-            + $"{(IsTight ? $"its limit of {Limit} open files" : "http.max-connections")} allows; retry shortly, or use another node";
+        + $"{(IsTight ? $"its limit of {Limit} open files" : "http.max-connections")} allows; retry shortly, or use another node";
 
-    public static FileDescriptorBudget OfThisProcess(int wantedConnections) => Of(Read(File.Exists(LimitsPath) ? File.ReadAllText(LimitsPath) : string.Empty), wantedConnections);
+    public static FileDescriptorBudget OfThisProcess(int wantedConnections) =>
+        Of(Read(File.Exists(LimitsPath) ? File.ReadAllText(LimitsPath) : string.Empty), wantedConnections);
 
     public static FileDescriptorBudget Of(int limit, int wantedConnections)
     {

@@ -24,27 +24,28 @@ internal sealed class NodeShortages
     /// <summary>Records a shortage. Thread-safe.</summary>
     public void Record(Shortage what) => Volatile.Write(ref last[(int)what], Math.Max(1, time.GetTimestamp()));
 
-    public bool Has(Shortage what) => Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ReportDuration;
+    public bool Has(Shortage what) =>
+        Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ReportDuration;
 
     /// <summary>Describes each current shortage with its impact and remedy.</summary>
     public IReadOnlyList<string> Problems() => [.. Enum.GetValues<Shortage>().Where(Has).Select(Describe)];
 
-    private string Describe(Shortage what) => what switch
-    {
-        Shortage.Memory =>
-            $"this node rejected requests because its buffer budget of {memory.MaxBytes >> 20} MiB was exhausted: give it more memory, "
-            + "or reduce the data that clients send and read concurrently",
-        Shortage.Heap =>
-            "this node ran out of memory while processing requests: give it more memory, or lower http.body-memory and "
-            + "http.max-connections",
-        Shortage.Handles =>
-            "this node ran out of file handles for its partitions, even after closing unused files: raise its limit of open files "
-            + "(ulimit -n, LimitNOFILE)",
-        Shortage.Connections =>
-            "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
-            + "have clients share connections",
-        _ => throw new InvariantViolationException($"shortage {what} has no description"),
-    };
+    private string Describe(Shortage what) =>
+        what switch
+        {
+            Shortage.Memory =>
+                $"this node rejected requests because its buffer budget of {memory.MaxBytes >> 20} MiB was exhausted: give it more memory, "
+                    + "or reduce the data that clients send and read concurrently",
+            Shortage.Heap => "this node ran out of memory while processing requests: give it more memory, or lower http.body-memory and "
+                + "http.max-connections",
+            Shortage.Handles =>
+                "this node ran out of file handles for its partitions, even after closing unused files: raise its limit of open files "
+                    + "(ulimit -n, LimitNOFILE)",
+            Shortage.Connections =>
+                "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
+                    + "have clients share connections",
+            _ => throw new InvariantViolationException($"shortage {what} has no description"),
+        };
 }
 
 internal enum Shortage

@@ -34,5 +34,6 @@ internal readonly record struct TrafficStats(long Received, long Acknowledged)
         }
     }
 
-    private static long Native(ReadOnlySpan<byte> field) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReadInt64LittleEndian(field) : BinaryPrimitives.ReadInt64BigEndian(field);
+    private static long Native(ReadOnlySpan<byte> field) =>
+        BitConverter.IsLittleEndian ? BinaryPrimitives.ReadInt64LittleEndian(field) : BinaryPrimitives.ReadInt64BigEndian(field);
 }

@@ -18,7 +18,11 @@ internal static partial class AccessLog
         }
     }
 
-    [LoggerMessage(1700, LogLevel.Information, "Created an admin API key in {Path}; use it to create other keys (goqueue key create --key-file {Path})")]
+    [LoggerMessage(
+        1700,
+        LogLevel.Information,
+        "Created an admin API key in {Path}; use it to create other keys (goqueue key create --key-file {Path})"
+    )]
     public static partial void AdminKeyMade(ILogger log, string path);
 
     [LoggerMessage(1701, LogLevel.Warning, "The admin API key in {Path} is accessible to other users; restrict it with chmod 600")]

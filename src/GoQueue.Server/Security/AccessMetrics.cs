@@ -11,7 +11,11 @@ internal sealed class AccessMetrics
     public AccessMetrics(IMeterFactory meters)
     {
         Meter meter = meters.Create("GoQueue.Access");
-        failures = meter.CreateCounter<long>("goqueue.auth.failures", null, "Requests rejected because of a missing or invalid credential.");
+        failures = meter.CreateCounter<long>(
+            "goqueue.auth.failures",
+            null,
+            "Requests rejected because of a missing or invalid credential."
+        );
         denied = meter.CreateCounter<long>("goqueue.auth.denied", null, "Requests denied by authorization, by resource type.");
     }
 

@@ -13,8 +13,13 @@ namespace GoQueue.Server.Security;
 /// authorized when the body is read. Completed administrative operations are written to the audit log.
 /// </summary>
 internal sealed class AccessMiddleware(
-    Authorizer authorizer, CallerAuthentication authentication, CredentialCheck credentials, AuthenticationThrottle throttle,
-    AccessMetrics metrics, AuditLog audit)
+    Authorizer authorizer,
+    CallerAuthentication authentication,
+    CredentialCheck credentials,
+    AuthenticationThrottle throttle,
+    AccessMetrics metrics,
+    AuditLog audit
+)
 {
     /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, PermissionDenied.</summary>
     public ValueTask<Error?> CheckAsync(HttpContext http)
@@ -61,7 +66,8 @@ internal sealed class AccessMiddleware(
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) => await AuthenticateAsync(http) ?? Authorize(http, endpoint);
+    private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) =>
+        await AuthenticateAsync(http) ?? Authorize(http, endpoint);
 
     /// <summary>Authenticates the caller. Returns null on success. Codes: Unauthenticated, MetadataUnavailable.</summary>
     public async ValueTask<Error?> AuthenticateAsync(HttpContext http)
@@ -97,7 +103,11 @@ internal sealed class AccessMiddleware(
     private Error? Authorize(HttpContext http, Endpoint endpoint)
     {
         IReadOnlyList<NeedsAttribute> needs = endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>();
-        if (needs.Count == 0 && endpoint.Metadata.GetMetadata<NeedsNoRightAttribute>() is null && authorizer.RequireAdmin(http) is { } admins)
+        if (
+            needs.Count == 0
+            && endpoint.Metadata.GetMetadata<NeedsNoRightAttribute>() is null
+            && authorizer.RequireAdmin(http) is { } admins
+        )
         {
             return admins;
         }
@@ -124,7 +134,11 @@ internal sealed class AccessMiddleware(
             AuditTrail trail = new();
             IReadOnlyList<NeedsAttribute> needs = endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>();
             bool isFrequent = IsFrequent(endpoint);
-            foreach ((string name, object? value) in http.Request.RouteValues.Where(value => needs.Any(need => need.Names == value.Key) ? !authorizer.IsOn : !isFrequent))
+            foreach (
+                (string name, object? value) in http.Request.RouteValues.Where(value =>
+                    needs.Any(need => need.Names == value.Key) ? !authorizer.IsOn : !isFrequent
+                )
+            )
             {
                 trail.Add($"{name} {value}"); // such as a key or node, which no authorization check records
             }
@@ -136,11 +150,20 @@ internal sealed class AccessMiddleware(
     private static bool IsFrequent(Endpoint? endpoint) => endpoint?.Metadata.GetMetadata<AuditedAttribute>()?.IsFrequent == true;
 
     internal static bool IsAudited(string method, Endpoint endpoint) =>
-        !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)
-        && (endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null || endpoint.Metadata.GetMetadata<AuditedAttribute>() is not null
-            || endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => (need.Action & (AccessActions.Create | AccessActions.Alter | AccessActions.Delete)) != 0));
+        !HttpMethods.IsGet(method)
+        && !HttpMethods.IsHead(method)
+        && (
+            endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null
+            || endpoint.Metadata.GetMetadata<AuditedAttribute>() is not null
+            || endpoint
+                .Metadata.GetOrderedMetadata<NeedsAttribute>()
+                .Any(static need => (need.Action & (AccessActions.Create | AccessActions.Alter | AccessActions.Delete)) != 0)
+        );
 
-    private static string OperationOf(HttpContext http) => http.GetEndpoint() is RouteEndpoint endpoint
-        ? endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc ? grpc.Method.FullName : $"{http.Request.Method} {endpoint.RoutePattern.RawText}"
-        : http.Request.Method;
+    private static string OperationOf(HttpContext http) =>
+        http.GetEndpoint() is RouteEndpoint endpoint
+            ? endpoint.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
+                ? grpc.Method.FullName
+                : $"{http.Request.Method} {endpoint.RoutePattern.RawText}"
+            : http.Request.Method;
 }

@@ -22,17 +22,24 @@ internal static class AccessServices
             all.GetRequiredService<AccessOptions>(),
             all.GetService<IssuerKeys>(),
             all.GetRequiredService<IMetadataView>(),
-            all.GetRequiredService<TimeProvider>()));
+            all.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton(static all => new CallerAuthentication(
             all.GetService<KeyAuthentication>(),
             all.GetService<TokenAuthentication>(),
             all.GetRequiredService<CredentialCheck>(),
             all.GetRequiredService<IMetadataView>(),
-            all.GetRequiredService<TimeProvider>()));
+            all.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton<Authorizer>();
         services.AddSingleton<AccessMiddleware>();
         services.AddSingleton<WritingTenants>();
-        services.AddSingleton(static all => new QuotaGate(all.GetRequiredService<IMetadataView>(), () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas, all.GetRequiredService<WritingTenants>(), all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(static all => new QuotaGate(
+            all.GetRequiredService<IMetadataView>(),
+            () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas,
+            all.GetRequiredService<WritingTenants>(),
+            all.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton<CertificateWatch>();
         services.AddHostedService(static all => all.GetRequiredService<CertificateWatch>());
         if (!options.IsOn)

@@ -17,7 +17,12 @@ namespace GoQueue.Server.Security;
 /// existence, so neither responses nor timing reveal names. Hot paths may cache a decision while <see cref="Policy"/> is the same object.
 /// </summary>
 internal sealed class Authorizer(
-    AccessOptions options, CredentialCheck credentials, IMetadataView metadata, AccessMetrics metrics, AuditLog audit)
+    AccessOptions options,
+    CredentialCheck credentials,
+    IMetadataView metadata,
+    AccessMetrics metrics,
+    AuditLog audit
+)
 {
     private volatile Compiled compiled = new(AccessRegistry.Empty, TenantRegistry.Empty);
 
@@ -44,14 +49,21 @@ internal sealed class Authorizer(
         IsOn ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name) : new AccessDecision(IsAllowed: true, null);
 
     /// <summary>Returns whether listings may show the resource to the caller.</summary>
-    public bool IsVisible(HttpContext http, ResourceKind kind, string name) => !IsOn || Decide(http.Caller(), AccessActions.Describe, kind, name).IsAllowed;
+    public bool IsVisible(HttpContext http, ResourceKind kind, string name) =>
+        !IsOn || Decide(http.Caller(), AccessActions.Describe, kind, name).IsAllowed;
 
     /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
     public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name = "")
     {
         AuditTrail? act = http.Features.Get<AuditTrail>();
         act?.Add(kind, name);
-        if (act is null && kind == ResourceKind.Group && action == AccessActions.Consume && audit.IsOn && DeadLetterTopic.IsDeadLetterTopic(name))
+        if (
+            act is null
+            && kind == ResourceKind.Group
+            && action == AccessActions.Consume
+            && audit.IsOn
+            && DeadLetterTopic.IsDeadLetterTopic(name)
+        )
         {
             audit.RecordAggregated(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
         }
@@ -113,7 +125,12 @@ internal sealed class Authorizer(
         if (!image.Transactions.TryGet(producer, out TransactionImage? known))
         {
             // Producer IDs are never reused. An issued ID without a transaction will never get one, and the partition rejects it.
-            return producer.Value < image.NextProducerId.Value ? null : new Error(ErrorCode.MetadataUnavailable, $"the transaction of producer {producer} is not yet known to this node; retry the request");
+            return producer.Value < image.NextProducerId.Value
+                ? null
+                : new Error(
+                    ErrorCode.MetadataUnavailable,
+                    $"the transaction of producer {producer} is not yet known to this node; retry the request"
+                );
         }
 
         Caller caller = http.Caller();
@@ -187,7 +204,10 @@ internal sealed class Authorizer(
         string on = AccessRule.NameOf(kind);
         metrics.Denied(on);
         audit.RecordAggregated(caller, act, name.Length == 0 ? on : $"{on} {name}", "denied");
-        return new Error(ErrorCode.PermissionDenied, $"{caller} may not {act} {(kind == ResourceKind.Cluster ? "the cluster" : $"{on} '{name}', whether or not it exists")}");
+        return new Error(
+            ErrorCode.PermissionDenied,
+            $"{caller} may not {act} {(kind == ResourceKind.Cluster ? "the cluster" : $"{on} '{name}', whether or not it exists")}"
+        );
     }
 
     private sealed class Compiled(AccessRegistry access, TenantRegistry tenants)

@@ -60,26 +60,28 @@ internal sealed record Caller
     public CredentialStatus? Status { get; set; }
 
     /// <summary>Creates the anonymous caller, which has all permissions when authentication is off.</summary>
-    public static Caller Anonymous(HttpContext http) => new()
-    {
-        User = string.Empty,
-        Address = AddressOf(http),
-        ClientId = ClientIdOf(http),
-        CertificateExpires = CertificateExpiryOf(http),
-    };
+    public static Caller Anonymous(HttpContext http) =>
+        new()
+        {
+            User = string.Empty,
+            Address = AddressOf(http),
+            ClientId = ClientIdOf(http),
+            CertificateExpires = CertificateExpiryOf(http),
+        };
 
     /// <summary>Creates the caller that authenticated with the given key.</summary>
-    public static Caller Of(AccessKey key, HttpContext http) => new()
-    {
-        User = key.User,
-        Roles = key.Roles,
-        Tenant = key.Tenant,
-        Credential = CredentialKind.Key,
-        KeyId = key.Id,
-        Address = AddressOf(http),
-        ClientId = ClientIdOf(http),
-        CertificateExpires = CertificateExpiryOf(http),
-    };
+    public static Caller Of(AccessKey key, HttpContext http) =>
+        new()
+        {
+            User = key.User,
+            Roles = key.Roles,
+            Tenant = key.Tenant,
+            Credential = CredentialKind.Key,
+            KeyId = key.Id,
+            Address = AddressOf(http),
+            ClientId = ClientIdOf(http),
+            CertificateExpires = CertificateExpiryOf(http),
+        };
 
     /// <summary>The client certificate that the listener verified.</summary>
     public static X509Certificate2? CertificateOf(HttpContext http) => http.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
@@ -92,11 +94,16 @@ internal sealed record Caller
     /// <summary>Returns the client ID. Accepts only printable ASCII, because the ID appears in logs and listings.</summary>
     public static string ClientIdOf(HttpContext http)
     {
-        string said = http.Request.Headers[ClientIdHeader] is { Count: > 0 } named ? named.ToString() : http.Request.Headers.UserAgent.ToString();
+        string said = http.Request.Headers[ClientIdHeader] is { Count: > 0 } named
+            ? named.ToString()
+            : http.Request.Headers.UserAgent.ToString();
         return said.Length is 0 or > MaxClientId || said.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0 ? string.Empty : said;
     }
 
-    public override string ToString() => User.Length == 0 ? "anonymous" : Tenant == TenantName.Default ? $"user {User}" : $"user {User} of tenant {Tenant}";
+    public override string ToString() =>
+        User.Length == 0 ? "anonymous"
+        : Tenant == TenantName.Default ? $"user {User}"
+        : $"user {User} of tenant {Tenant}";
 }
 
 /// <summary>How a caller authenticated.</summary>

@@ -21,7 +21,8 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     public EndPoint? Remote { get; } = remote;
 
     /// <summary>The remote IP address, or null if there is none.</summary>
-    public IPAddress? Address { get; } = (remote as IPEndPoint)?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : (remote as IPEndPoint)?.Address;
+    public IPAddress? Address { get; } =
+        (remote as IPEndPoint)?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : (remote as IPEndPoint)?.Address;
 
     public DateTimeOffset Since => since;
 

@@ -39,10 +39,14 @@ internal static class HiddenNames
 
                 break;
             case V1.GroupsPriorityStatsResponse statistics:
-                Keep(statistics.Partitions, partition => Topic(partition.Topic) && (!partition.HasGroup || authorizer.IsVisible(http, ResourceKind.Group, partition.Group)));
+                Keep(statistics.Partitions, partition =>
+                    Topic(partition.Topic) && (!partition.HasGroup || authorizer.IsVisible(http, ResourceKind.Group, partition.Group))
+                );
                 break;
             case V1.TransactionsListResponse transactions:
-                Keep(transactions.Transactions, transaction => authorizer.IsVisible(http, ResourceKind.Transaction, transaction.TransactionalId));
+                Keep(transactions.Transactions, transaction =>
+                    authorizer.IsVisible(http, ResourceKind.Transaction, transaction.TransactionalId)
+                );
                 foreach (V1.TransactionDescription one in transactions.Transactions)
                 {
                     Keep(one.Partitions, partition => Topic(partition.Topic));

@@ -13,11 +13,29 @@ namespace GoQueue.Server.Security;
 internal static class NamedFields
 {
     private static readonly FrozenSet<string> Names = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase, "topic", "newTopic", "targetTopic", "topics", "unknownTopics", "deniedTopics", "group", "transactionalId", "subject", "subjectPrefix");
+        StringComparer.OrdinalIgnoreCase,
+        "topic",
+        "newTopic",
+        "targetTopic",
+        "topics",
+        "unknownTopics",
+        "deniedTopics",
+        "group",
+        "transactionalId",
+        "subject",
+        "subjectPrefix"
+    );
 
     private static readonly FrozenSet<Type> Topics =
     [
-        typeof(V1.Topic), typeof(V1.CreateTopicRequest), typeof(V1.GetTopicRequest), typeof(V1.AlterTopicRequest), typeof(V1.DeleteTopicRequest), typeof(V1.AddPartitionsRequest), typeof(V1.DeletedTopic), typeof(V1.TopicDeletion),
+        typeof(V1.Topic),
+        typeof(V1.CreateTopicRequest),
+        typeof(V1.GetTopicRequest),
+        typeof(V1.AlterTopicRequest),
+        typeof(V1.DeleteTopicRequest),
+        typeof(V1.AddPartitionsRequest),
+        typeof(V1.DeletedTopic),
+        typeof(V1.TopicDeletion),
     ];
 
     private static readonly ConcurrentDictionary<Type, Fields> Known = new();
@@ -83,29 +101,42 @@ internal static class NamedFields
     private static Fields Find(Type type)
     {
         PropertyInfo[] all = type.GetProperties(BindingFlags.Public | BindingFlags.Instance);
-        PropertyInfo[] named = Array.FindAll(all, property => IsName(property.Name) || (property.Name == nameof(V1.Topic.Name) && IsTopic(type)));
+        PropertyInfo[] named = Array.FindAll(all, property =>
+            IsName(property.Name) || (property.Name == nameof(V1.Topic.Name) && IsTopic(type))
+        );
         return new Fields(
             Array.FindAll(named, static property => property.PropertyType == typeof(string)),
             Array.FindAll(named, static property => ItemOf(property.PropertyType) == typeof(string)),
-            Array.FindAll(all, static property => HasNames(property.PropertyType, [])));
+            Array.FindAll(all, static property => HasNames(property.PropertyType, []))
+        );
     }
 
     /// <summary>Returns whether the type contains a resource name at any depth.</summary>
     private static bool HasNames(Type type, HashSet<Type> seen)
     {
         type = ItemOf(type) ?? type;
-        if (type.IsInterface || type == typeof(string) || (type.Assembly != typeof(NamedFields).Assembly && type.Assembly != typeof(V1.Topic).Assembly) || !seen.Add(type))
+        if (
+            type.IsInterface
+            || type == typeof(string)
+            || (type.Assembly != typeof(NamedFields).Assembly && type.Assembly != typeof(V1.Topic).Assembly)
+            || !seen.Add(type)
+        )
         {
             return false;
         }
 
-        return IsTopic(type) || type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Any(property => (IsName(property.Name) && (ItemOf(property.PropertyType) ?? property.PropertyType) == typeof(string)) || HasNames(property.PropertyType, seen));
+        return IsTopic(type)
+            || type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+                .Any(property =>
+                    (IsName(property.Name) && (ItemOf(property.PropertyType) ?? property.PropertyType) == typeof(string))
+                    || HasNames(property.PropertyType, seen)
+                );
     }
 
     private static bool IsTopic(Type type) => Topics.Contains(type) || type.IsDefined(typeof(NamesTopicAttribute), inherit: false);
 
-    private static Type? ItemOf(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && type.IsGenericType ? type.GetGenericArguments()[0] : null;
+    private static Type? ItemOf(Type type) =>
+        type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && type.IsGenericType ? type.GetGenericArguments()[0] : null;
 
     /// <param name="Others">Properties whose nested messages contain names.</param>
     private sealed record Fields(PropertyInfo[] Texts, PropertyInfo[] Lists, PropertyInfo[] Others);

@@ -22,14 +22,16 @@ internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource
 
     public ResourceKind Resource => resource;
 
-    public string Names => names ?? resource switch
-    {
-        ResourceKind.Topic => "topic",
-        ResourceKind.Group => "group",
-        ResourceKind.Transaction => "transactionalId",
-        ResourceKind.Schema => "subject",
-        _ => Handler,
-    };
+    public string Names =>
+        names
+        ?? resource switch
+        {
+            ResourceKind.Topic => "topic",
+            ResourceKind.Group => "group",
+            ResourceKind.Transaction => "transactionalId",
+            ResourceKind.Schema => "subject",
+            _ => Handler,
+        };
 }
 
 /// <summary>Requires the admin role.</summary>

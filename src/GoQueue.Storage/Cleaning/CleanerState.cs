@@ -69,7 +69,11 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
             passes.RemoveAt(1); // Its tombstones then count from the next pass, so they are removed later, never too early.
         }
 
-        return this with { HasTombstones = hasTombstones, Passes = passes };
+        return this with
+        {
+            HasTombstones = hasTombstones,
+            Passes = passes,
+        };
     }
 
     /// <summary>Returns the state after a truncation, in which offsets from <paramref name="end"/> on count as not compacted.</summary>
@@ -99,7 +103,9 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
         for (int at = FixedSize; at < payload.Length; at += EntrySize)
         {
             CleaningPass pass = new(
-                new Offset(BinaryPrimitives.ReadInt64BigEndian(payload[at..])), new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(payload[(at + 8)..])));
+                new Offset(BinaryPrimitives.ReadInt64BigEndian(payload[at..])),
+                new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(payload[(at + 8)..]))
+            );
             if (pass.UpTo.Value < 0 || (passes.Count > 0 && pass.UpTo <= passes[^1].UpTo))
             {
                 return null;

@@ -65,7 +65,10 @@ internal static class CleanerSwap
     /// </summary>
     public static void FinishInterrupted(LogFolder directory)
     {
-        if (FramedFile.TryRead(directory, FileName, FileKind.CleanerSwap) is byte[] payload && Parse(payload) is IReadOnlyList<Offset> sources)
+        if (
+            FramedFile.TryRead(directory, FileName, FileKind.CleanerSwap) is byte[] payload
+            && Parse(payload) is IReadOnlyList<Offset> sources
+        )
         {
             MoveFiles(directory, sources);
             RemoveIntent(directory);

@@ -33,7 +33,8 @@ internal sealed class CompactedSegmentWriter : IDisposable
             0,
             SegmentFile.Create(directory, CleanerSwap.CleanedName(baseOffset), baseOffset),
             Segment.NewIndex(directory, baseOffset, isTime: false),
-            Segment.NewIndex(directory, baseOffset, isTime: true));
+            Segment.NewIndex(directory, baseOffset, isTime: true)
+        );
     }
 
     /// <summary>The segments that the output replaces.</summary>

@@ -74,7 +74,9 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         Segment[] cleanable = log.CleanableSegments(notBeyond);
         long dirty = cleanable.Where(segment => segment.End > state.CleanedUpTo).Sum(segment => segment.Size);
         long all = cleanable.Sum(segment => segment.Size);
-        bool hasDueTombstones = state.HasTombstones && state.CleanedUpTo > Offset.Zero
+        bool hasDueTombstones =
+            state.HasTombstones
+            && state.CleanedUpTo > Offset.Zero
             && state.TombstoneHorizon(now, options.TombstoneMillis) == state.CleanedUpTo;
         bool isWorthIt = all > 0 && (hasMore || (dirty > 0 && dirty >= options.MinDirtyRatio * all) || hasDueTombstones);
         if (!isWorthIt)

@@ -30,7 +30,14 @@ internal sealed class Pass : IDisposable
     private bool isProducerGone; // Applies to all batches in the segment being copied.
     private int index;
 
-    public Pass(PartitionLog log, LogCleanerOptions options, CleanerState state, Segment[] segments, UnixMillis now, BatchCondition isAborted)
+    public Pass(
+        PartitionLog log,
+        LogCleanerOptions options,
+        CleanerState state,
+        Segment[] segments,
+        UnixMillis now,
+        BatchCondition isAborted
+    )
     {
         this.isAborted = isAborted;
         this.log = log;
@@ -119,8 +126,15 @@ internal sealed class Pass : IDisposable
         if (index == mapped.Length)
         {
             retention = new RecordRetention(
-                keys, lastBatches, log.Epochs.Entries, mappedUpTo, state.TombstoneHorizon(now, options.TombstoneMillis),
-                new UnixMillis(now.Value - options.TombstoneMillis), stateRecordHorizon, isAborted);
+                keys,
+                lastBatches,
+                log.Epochs.Entries,
+                mappedUpTo,
+                state.TombstoneHorizon(now, options.TombstoneMillis),
+                new UnixMillis(now.Value - options.TombstoneMillis),
+                stateRecordHorizon,
+                isAborted
+            );
             index = 0;
             return true;
         }
@@ -295,9 +309,11 @@ internal sealed class Pass : IDisposable
                 return false; // Truncated during the scan, not corrupt.
             }
 
-            Problem = new Error(ErrorCode.CorruptLog,
+            Problem = new Error(
+                ErrorCode.CorruptLog,
                 $"compaction stopped at position {scanner!.Position} of segment {segment.BaseOffset} in {log.Directory.Path}: the data "
-                + "is corrupt");
+                    + "is corrupt"
+            );
             return false;
         }
 

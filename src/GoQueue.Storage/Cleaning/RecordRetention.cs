@@ -15,7 +15,15 @@ namespace GoQueue.Storage.Cleaning;
 ///   replica could mistake a deposed leader's records there for its own.
 /// </summary>
 internal sealed class RecordRetention(
-    KeyMap keys, IReadOnlyDictionary<ProducerId, Offset> lastBatches, IEnumerable<EpochStart> epochs, Offset mappedUpTo, Offset tombstonesGoBelow, UnixMillis expiredBefore, Offset stateRecordsGoBelow, BatchCondition isAborted) : IDisposable
+    KeyMap keys,
+    IReadOnlyDictionary<ProducerId, Offset> lastBatches,
+    IEnumerable<EpochStart> epochs,
+    Offset mappedUpTo,
+    Offset tombstonesGoBelow,
+    UnixMillis expiredBefore,
+    Offset stateRecordsGoBelow,
+    BatchCondition isAborted
+) : IDisposable
 {
     private readonly HashSet<Offset> epochStarts = [.. epochs.Select(epoch => epoch.StartOffset)];
     private readonly RecordBatchRewriter rewriter = new();
@@ -36,7 +44,9 @@ internal sealed class RecordRetention(
         if (header.IsControl)
         {
             bool isMarkerNeeded = !isProducerGone && IsLastOfProducer(header); // The marker increments the producer epoch.
-            bool isSaidLater = header.BaseOffset < stateRecordsGoBelow && !epochStarts.Contains(header.BaseOffset)
+            bool isSaidLater =
+                header.BaseOffset < stateRecordsGoBelow
+                && !epochStarts.Contains(header.BaseOffset)
                 && (header.IsTransactional ? !isMarkerNeeded : TypeOf(batch) >= ControlRecordKey.FirstOwnType);
             return isSaidLater ? (SharedBuffer?)null : SharedBuffer.CopyOf(batch);
         }
@@ -114,7 +124,8 @@ internal sealed class RecordRetention(
     private bool IsNeededEmpty(in RecordBatchHeader header, bool isProducerGone) =>
         epochStarts.Contains(header.BaseOffset) || IsStateRecord(header) || (!isProducerGone && IsLastOfProducer(header));
 
-    private bool IsStateRecord(in RecordBatchHeader header) => header.BaseOffset >= stateRecordsGoBelow && DeliveredMessages.TryRead(header, out _);
+    private bool IsStateRecord(in RecordBatchHeader header) =>
+        header.BaseOffset >= stateRecordsGoBelow && DeliveredMessages.TryRead(header, out _);
 
     private bool IsLastOfProducer(in RecordBatchHeader header) =>
         !header.ProducerId.IsNone && (!lastBatches.TryGetValue(header.ProducerId, out Offset last) || last == header.BaseOffset);

@@ -24,7 +24,13 @@ internal static class DirectReader
             try
             {
                 using SafeFileHandle? direct = Posix.OpenDirect(file, FileAccess.Read);
-                return direct is not null && RandomAccess.Read(direct, room.Slice(aligned, (before + length + BlockBytes - 1) & ~(BlockBytes - 1)), position - before) >= before + length;
+                return direct is not null
+                    && RandomAccess.Read(
+                        direct,
+                        room.Slice(aligned, (before + length + BlockBytes - 1) & ~(BlockBytes - 1)),
+                        position - before
+                    )
+                        >= before + length;
             }
             catch (Exception rejection) when (rejection is IOException or UnauthorizedAccessException)
             {

@@ -45,14 +45,10 @@ public interface ILogFile : IDisposable
     /// <summary>
     /// Hints that the range should be evicted from the page cache, so that the next read comes from disk. Unflushed data is unaffected.
     /// </summary>
-    void DropFromCache(long position, long length)
-    {
-    }
+    void DropFromCache(long position, long length) { }
 
     /// <summary>Hints that the range will be read soon, so that the operating system can read ahead.</summary>
-    void Prefetch(long position, long length)
-    {
-    }
+    void Prefetch(long position, long length) { }
 
     /// <summary>Truncates or zero-extends the file.</summary>
     void SetLength(long length);

@@ -15,18 +15,14 @@ public sealed class PhysicalLogDirectory : ILogDirectory
 
     /// <summary>Opens a directory without a limit on open files.</summary>
     public PhysicalLogDirectory(string path)
-        : this(path, OpenFiles.Unlimited)
-    {
-    }
+        : this(path, OpenFiles.Unlimited) { }
 
     /// <param name="path">Absolute or relative to the working directory at this moment.</param>
     /// <param name="files">Limits the open files of this directory and its subdirectories.</param>
     /// <exception cref="IOException">The path is a file, or cannot be created.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not create it.</exception>
     public PhysicalLogDirectory(string path, OpenFiles files)
-        : this(System.IO.Path.GetFullPath(path), files, isDurable: true)
-    {
-    }
+        : this(System.IO.Path.GetFullPath(path), files, isDurable: true) { }
 
     private PhysicalLogDirectory(string path, OpenFiles files, bool isDurable)
     {
@@ -47,8 +43,10 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         [
             .. new FileSystemEnumerable<LogDirectoryEntry>(
                 Path,
-                static (ref FileSystemEntry entry) => new LogDirectoryEntry(entry.FileName.ToString(), entry.IsDirectory ? 0 : entry.Length, entry.IsDirectory),
-                new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false }),
+                static (ref FileSystemEntry entry) =>
+                    new LogDirectoryEntry(entry.FileName.ToString(), entry.IsDirectory ? 0 : entry.Length, entry.IsDirectory),
+                new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false }
+            ),
         ];
         entries.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return entries;
@@ -58,8 +56,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
 
     public ILogFile Create(string name) => OpenFile(name, FileMode.CreateNew, FileAccess.ReadWrite);
 
-    public ILogFile Open(string name, bool writable) =>
-        OpenFile(name, FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read);
+    public ILogFile Open(string name, bool writable) => OpenFile(name, FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read);
 
     public void Rename(string from, string to)
     {
@@ -152,7 +149,8 @@ public sealed class PhysicalLogDirectory : ILogDirectory
     }
 
     /// <summary>Opens a handle to a file in this directory. Called on every open and reopen.</summary>
-    internal SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access) => File.OpenHandle(Full(name), mode, access, FileShare.ReadWrite | FileShare.Delete);
+    internal SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access) =>
+        File.OpenHandle(Full(name), mode, access, FileShare.ReadWrite | FileShare.Delete);
 
     internal long LengthOf(string name) => new FileInfo(Full(name)).Length;
 
@@ -250,7 +248,8 @@ public sealed class PhysicalLogDirectory : ILogDirectory
     {
         Core.Invariant.Check(
             name.Length > 0 && name is not "." and not ".." && !name.AsSpan().ContainsAny('/', '\\', '\0'),
-            "a log directory is asked for plain names only");
+            "a log directory is asked for plain names only"
+        );
         return System.IO.Path.Join(Path, name);
     }
 }

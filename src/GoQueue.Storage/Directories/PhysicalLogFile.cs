@@ -81,7 +81,9 @@ internal sealed class PhysicalLogFile : ILogFile
     public (int Start, int Length) ReadThrough(long position, int length, Span<byte> room)
     {
         using Use use = new(this);
-        return DirectReader.TryRead(use.Handle, position, length, room, out int start) ? (start, length) : (0, Read(position, room[..length]));
+        return DirectReader.TryRead(use.Handle, position, length, room, out int start)
+            ? (start, length)
+            : (0, Read(position, room[..length]));
     }
 
     public void Write(long position, ReadOnlySpan<byte> data)

@@ -58,8 +58,7 @@ internal static partial class Posix
             do
             {
                 result = isWholeFileSystem ? SyncFileSystem(descriptor) : FSync(descriptor);
-            }
-            while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+            } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
             if (result < 0)
             {
                 throw new FlushFailedException(path, LastError(isWholeFileSystem ? "syncfs" : "fsync"));
@@ -83,8 +82,7 @@ internal static partial class Posix
         do
         {
             result = FDataSync(file);
-        }
-        while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
         if (result < 0)
         {
             throw LastError("fdatasync");
@@ -106,7 +104,10 @@ internal static partial class Posix
             return null;
         }
 
-        int descriptor = Open($"/proc/self/fd/{file.DangerousGetHandle()}", (access == FileAccess.Read ? ReadOnlyCloseOnExec : WriteOnlyCloseOnExec) | flag);
+        int descriptor = Open(
+            $"/proc/self/fd/{file.DangerousGetHandle()}",
+            (access == FileAccess.Read ? ReadOnlyCloseOnExec : WriteOnlyCloseOnExec) | flag
+        );
         if (descriptor >= 0)
         {
             return new SafeFileHandle(descriptor, ownsHandle: true);
@@ -164,8 +165,7 @@ internal static partial class Posix
         do
         {
             result = Fallocate(file, 0, (nint)from, (nint)(length - from));
-        }
-        while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
         if (result < 0 && Marshal.GetLastPInvokeError() is NoSpace or QuotaExceeded)
         {
             throw new DiskFullException(path, LastError("fallocate"));
@@ -208,8 +208,7 @@ internal static partial class Posix
         do
         {
             result = FLock(file, ExclusiveWithoutWaiting);
-        }
-        while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
         if (result < 0 && Marshal.GetLastPInvokeError() != (OperatingSystem.IsLinux() ? WouldBlockOnLinux : WouldBlockElsewhere))
         {
             throw LastError("flock");
@@ -218,14 +217,12 @@ internal static partial class Posix
         return result == 0;
     }
 
-    public static bool IsDiskFull(IOException failure) => OperatingSystem.IsWindows()
-        ? (failure.HResult & 0xFFFF) is 0x27 or 0x70
-        : failure.HResult is NoSpace or QuotaExceeded;
+    public static bool IsDiskFull(IOException failure) =>
+        OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) is 0x27 or 0x70 : failure.HResult is NoSpace or QuotaExceeded;
 
     /// <summary>Returns true if the process or the system has reached its limit of open files.</summary>
-    public static bool IsOutOfHandles(IOException failure) => OperatingSystem.IsWindows()
-        ? (failure.HResult & 0xFFFF) == 4
-        : failure.HResult is TooManyOfTheSystem or TooManyOfTheProcess;
+    public static bool IsOutOfHandles(IOException failure) =>
+        OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) == 4 : failure.HResult is TooManyOfTheSystem or TooManyOfTheProcess;
 
     private static void Advise(SafeFileHandle file, long from, long length, int advice)
     {
@@ -235,7 +232,8 @@ internal static partial class Posix
         }
     }
 
-    private static IOException LastError(string call) => new($"{call}: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
+    private static IOException LastError(string call) =>
+        new($"{call}: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -8,9 +8,7 @@ namespace GoQueue.Storage.Directories;
 public class DiskFullException : IOException
 {
     public DiskFullException(string path, Exception? inner = null)
-        : this(ErrorCode.DiskFull, $"no space left on the disk of {path}", inner)
-    {
-    }
+        : this(ErrorCode.DiskFull, $"no space left on the disk of {path}", inner) { }
 
     private protected DiskFullException(ErrorCode code, string message, Exception? inner)
         : base(message, inner) => Code = code;
@@ -21,20 +19,26 @@ public class DiskFullException : IOException
 
 /// <summary>The process has reached its limit of open files, even after closing idle ones.</summary>
 public sealed class OutOfHandlesException(string path, Exception inner)
-    : DiskFullException(ErrorCode.Overloaded,
-        $"{path} cannot be opened: this process has reached its limit of open files and connections (ulimit -n)", inner);
+    : DiskFullException(
+        ErrorCode.Overloaded,
+        $"{path} cannot be opened: this process has reached its limit of open files and connections (ulimit -n)",
+        inner
+    );
 
 /// <summary>An fsync failed, so the content on disk is unknown. The log stops and is recovered at the next startup.</summary>
-public sealed class FlushFailedException(string path, Exception? inner = null) : IOException(
-    $"flush (fsync) of {path} failed; the log cannot be used until the node restarts", inner);
+public sealed class FlushFailedException(string path, Exception? inner = null)
+    : IOException($"flush (fsync) of {path} failed; the log cannot be used until the node restarts", inner);
 
 /// <summary>The data directory is locked by another process.</summary>
 public sealed class DirectoryInUseException(string path) : IOException($"{path} is in use by another process");
 
 /// <summary>The file system of the data directory has no locks: two processes could write the same files.</summary>
-public sealed class LockUnsupportedException(string path, Exception cause) : IOException(
-    $"{path} cannot be locked ({cause.Message}), and without a lock a second server could start on the same files. Use a "
-        + "local disk, or mount the file system with lock support (for NFS, without nolock).", cause);
+public sealed class LockUnsupportedException(string path, Exception cause)
+    : IOException(
+        $"{path} cannot be locked ({cause.Message}), and without a lock a second server could start on the same files. Use a "
+            + "local disk, or mount the file system with lock support (for NFS, without nolock).",
+        cause
+    );
 
 /// <summary>
 /// The active segment was truncated externally and flushed data is missing. The log stops; reopening it finds and marks the lost range.
@@ -54,7 +58,8 @@ public sealed class LogFailedException(string path, Exception cause)
 public sealed class OlderFormatException(string path, int version, int supported)
     : IOException(
         $"{path} has format version {version}, a pre-release format, and this program supports version {supported}: move the directory "
-        + "away and start with an empty one");
+            + "away and start with an empty one"
+    );
 
 /// <summary>A file was written by a newer version of the format than this program reads.</summary>
 public sealed class NewerFormatException(string path, int version, int supported)

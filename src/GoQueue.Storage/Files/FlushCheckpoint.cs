@@ -58,9 +58,11 @@ internal sealed class FlushCheckpoint : IDisposable
         CheckpointEntry? newest = null;
         for (int index = 0; index < 2; index++)
         {
-            if (found.Read(index * SlotStride, slot) == SlotSize
+            if (
+                found.Read(index * SlotStride, slot) == SlotSize
                 && TryParse(slot, place, $"{directory.Path}/{FileName}", out long seen, out CheckpointEntry entry)
-                && seen > newestSequence)
+                && seen > newestSequence
+            )
             {
                 newestSequence = seen;
                 newest = entry;
@@ -126,8 +128,13 @@ internal sealed class FlushCheckpoint : IDisposable
     {
         sequence = 0;
         entry = default;
-        if (slot.Length < SlotSize || slot[0] != 'G' || slot[1] != 'Q' || slot[3] != (byte)FileKind.Checkpoint
-            || BinaryPrimitives.ReadUInt32BigEndian(slot[ChecksumAt..]) != Checksum(place, slot))
+        if (
+            slot.Length < SlotSize
+            || slot[0] != 'G'
+            || slot[1] != 'Q'
+            || slot[3] != (byte)FileKind.Checkpoint
+            || BinaryPrimitives.ReadUInt32BigEndian(slot[ChecksumAt..]) != Checksum(place, slot)
+        )
         {
             return false;
         }
@@ -142,9 +149,15 @@ internal sealed class FlushCheckpoint : IDisposable
             new Offset(BinaryPrimitives.ReadInt64BigEndian(slot[16..])),
             new Offset(BinaryPrimitives.ReadInt64BigEndian(slot[24..])),
             BinaryPrimitives.ReadInt64BigEndian(slot[32..]),
-            BinaryPrimitives.ReadInt32BigEndian(slot[40..]));
-        return sequence > 0 && entry.SegmentBase.Value >= 0 && entry.End >= entry.SegmentBase && entry.Position >= 0 && entry.UnflushedWindow >= 0;
+            BinaryPrimitives.ReadInt32BigEndian(slot[40..])
+        );
+        return sequence > 0
+            && entry.SegmentBase.Value >= 0
+            && entry.End >= entry.SegmentBase
+            && entry.Position >= 0
+            && entry.UnflushedWindow >= 0;
     }
 
-    private static uint Checksum(uint place, ReadOnlySpan<byte> slot) => Crc32C.Append(Crc32C.Append(place, slot[..ChecksumAt]), slot[(ChecksumAt + 4)..SlotSize]);
+    private static uint Checksum(uint place, ReadOnlySpan<byte> slot) =>
+        Crc32C.Append(Crc32C.Append(place, slot[..ChecksumAt]), slot[(ChecksumAt + 4)..SlotSize]);
 }

@@ -69,7 +69,9 @@ internal static class FramedFile
             return null;
         }
 
-        return TryParse(bytes, ChecksumSeed(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload) ? payload.ToArray() : null;
+        return TryParse(bytes, ChecksumSeed(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload)
+            ? payload.ToArray()
+            : null;
     }
 
     /// <summary>Validates a whole file. This is the fuzzing entry point for all framed files.</summary>
@@ -77,9 +79,14 @@ internal static class FramedFile
     public static bool TryParse(ReadOnlySpan<byte> bytes, uint place, FileKind kind, string path, out ReadOnlySpan<byte> payload)
     {
         payload = default;
-        if (bytes.Length < HeaderSize || bytes[0] != 'G' || bytes[1] != 'Q' || bytes[3] != (byte)kind
+        if (
+            bytes.Length < HeaderSize
+            || bytes[0] != 'G'
+            || bytes[1] != 'Q'
+            || bytes[3] != (byte)kind
             || BinaryPrimitives.ReadInt32BigEndian(bytes[4..]) != bytes.Length - HeaderSize
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes[ChecksumAt..]) != Checksum(place, bytes[..ChecksumAt], bytes[HeaderSize..]))
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes[ChecksumAt..]) != Checksum(place, bytes[..ChecksumAt], bytes[HeaderSize..])
+        )
         {
             return false;
         }
@@ -116,5 +123,6 @@ internal static class FramedFile
         file.Write(HeaderSize, payload);
     }
 
-    private static uint Checksum(uint place, ReadOnlySpan<byte> start, ReadOnlySpan<byte> payload) => Crc32C.Append(Crc32C.Append(place, start), payload);
+    private static uint Checksum(uint place, ReadOnlySpan<byte> start, ReadOnlySpan<byte> payload) =>
+        Crc32C.Append(Crc32C.Append(place, start), payload);
 }

@@ -45,7 +45,10 @@ internal static class StateFiles
         List<Offset> all = Find(directory);
         for (int index = all.Count - 1; index >= 0; index--)
         {
-            if (all[index] <= end && FramedFile.TryRead(directory, SegmentName.Of(all[index], SegmentName.State), FileKind.State) is byte[] payload)
+            if (
+                all[index] <= end
+                && FramedFile.TryRead(directory, SegmentName.Of(all[index], SegmentName.State), FileKind.State) is byte[] payload
+            )
             {
                 at = all[index];
                 state = payload;

@@ -30,7 +30,8 @@ public sealed class IncomingPendingFile : IDisposable
 
     /// <summary>Returns true if an identical file was received earlier.</summary>
     public static bool Exists(ILogDirectory directory, LogIdentity identity, in PendingFileDescription described) =>
-        directory.Exists(described.Name.ToString()) && PendingFile.Open(new LogFolder(directory, identity), described.Name).Description == described;
+        directory.Exists(described.Name.ToString())
+        && PendingFile.Open(new LogFolder(directory, identity), described.Name).Description == described;
 
     public void Write(ReadOnlySpan<byte> part)
     {

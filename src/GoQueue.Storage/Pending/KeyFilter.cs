@@ -63,7 +63,8 @@ internal sealed unsafe class KeyFilter : IDisposable
     public int SizeBytes => length * sizeof(uint);
 
     /// <summary>Creates an empty filter sized for the given number of keys.</summary>
-    public static KeyFilter For(long keys) => new((int)Math.Clamp(((keys * BitsPerKey / 8) + BlockBytes - 1) / BlockBytes, 1, MaxBytes / BlockBytes) * WordsPerBlock);
+    public static KeyFilter For(long keys) =>
+        new((int)Math.Clamp(((keys * BitsPerKey / 8) + BlockBytes - 1) / BlockBytes, 1, MaxBytes / BlockBytes) * WordsPerBlock);
 
     /// <summary>Creates an empty filter of the given number of huge pages.</summary>
     public static KeyFilter OfPages(long pages) => new((int)Math.Min(pages * PageBytes, MaxBytes) / sizeof(uint));
@@ -85,7 +86,7 @@ internal sealed unsafe class KeyFilter : IDisposable
     {
         byte[] bytes = ArrayPool<byte>.Shared.Rent(WriteBufferBytes);
         uint checksum = 0;
-        for (int next = 0; next < length;)
+        for (int next = 0; next < length; )
         {
             ReadOnlySpan<uint> some = new(words + next, Math.Min(WriteBufferBytes / sizeof(uint), length - next));
             Span<byte> stored = bytes.AsSpan(0, some.Length * sizeof(uint));
@@ -187,7 +188,8 @@ internal sealed unsafe class KeyFilter : IDisposable
 
     /// <summary>One bit in each word.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector256<uint> BitsOf(long hash) => Avx2.ShiftLeftLogicalVariable(Vector256<uint>.One, (Vector256.Create((uint)hash) * SaltVector) >>> 27);
+    private static Vector256<uint> BitsOf(long hash) =>
+        Avx2.ShiftLeftLogicalVariable(Vector256<uint>.One, (Vector256.Create((uint)hash) * SaltVector) >>> 27);
 
     private static uint BitOf(long hash, int word) => 1u << (int)((uint)hash * Salts[word] >> 27);
 

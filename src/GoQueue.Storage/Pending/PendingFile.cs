@@ -46,17 +46,25 @@ internal sealed class PendingFile
         string path = $"{directory.Path}/{name}";
         using ILogFile file = directory.Open(name.ToString(), writable: false);
         byte[] head = new byte[PendingLayout.HeaderSize];
-        bool isOurs = file.Read(0, head) == head.Length & PendingLayout.TryReadHeader(head, file.Length, out PendingHeader header, out byte version);
+        bool isOurs =
+            file.Read(0, head) == head.Length & PendingLayout.TryReadHeader(head, file.Length, out PendingHeader header, out byte version);
         if (isOurs && !PendingLayout.IsKnown(version))
         {
             throw new NewerFormatException(path, version, PendingLayout.PackedVersion);
         }
 
         byte[] list = new byte[isOurs ? header.BlockCount * PendingLayout.BlockSize : 0];
-        PendingBlock[]? blocks = isOurs && file.Read(header.BlocksAt, list) == list.Length
-            ? PendingLayout.TryReadBlocks(FramedFile.ChecksumSeed(directory.Identity, name.ToString()), head, header, list)
-            : null;
-        return new PendingFile(directory, name, file.Length, blocks is null ? new PendingHeader(1, PendingKey.Highest, 0, 0) : header, blocks);
+        PendingBlock[]? blocks =
+            isOurs && file.Read(header.BlocksAt, list) == list.Length
+                ? PendingLayout.TryReadBlocks(FramedFile.ChecksumSeed(directory.Identity, name.ToString()), head, header, list)
+                : null;
+        return new PendingFile(
+            directory,
+            name,
+            file.Length,
+            blocks is null ? new PendingHeader(1, PendingKey.Highest, 0, 0) : header,
+            blocks
+        );
     }
 
     /// <summary>Returns the entries after a key, in order.</summary>
@@ -74,9 +82,16 @@ internal sealed class PendingFile
         for (int index = Math.Max(0, FindBlock(sound, after)); index < sound.Length; index++)
         {
             PendingKey? previous = null;
-            for (ReadOnlyMemory<byte> rest = ReadBytes(file, sound[index], GC.AllocateUninitializedArray<byte>(sound[index].Length)); !rest.IsEmpty;)
+            for (
+                ReadOnlyMemory<byte> rest = ReadBytes(file, sound[index], GC.AllocateUninitializedArray<byte>(sound[index].Length));
+                !rest.IsEmpty;
+
+            )
             {
-                previous = PendingLayout.TryTakeEntry(ref rest, out PendingEntry entry) && !(entry.Key <= previous) ? entry.Key : throw CorruptBlock(sound[index]);
+                previous =
+                    PendingLayout.TryTakeEntry(ref rest, out PendingEntry entry) && !(entry.Key <= previous)
+                        ? entry.Key
+                        : throw CorruptBlock(sound[index]);
                 if (entry.Key > after)
                 {
                     yield return entry;
@@ -101,7 +116,9 @@ internal sealed class PendingFile
         try
         {
             using ILogFile file = directory.Open(Name.ToString(), writable: false);
-            return PendingLayout.Find(ReadBytes(file, sound[index], buffer), key) is { } value ? value.ToArray() : (ReadOnlyMemory<byte>?)null;
+            return PendingLayout.Find(ReadBytes(file, sound[index], buffer), key) is { } value
+                ? value.ToArray()
+                : (ReadOnlyMemory<byte>?)null;
         }
         finally
         {
@@ -155,7 +172,8 @@ internal sealed class PendingFile
             : throw new DamagedPendingException($"{directory.Path}/{Name}", "its filter is corrupt");
     }
 
-    private PendingBlock[] RequireBlocks() => blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or block list is incomplete");
+    private PendingBlock[] RequireBlocks() =>
+        blocks ?? throw new DamagedPendingException($"{directory.Path}/{Name}", "its header or block list is incomplete");
 
     private ReadOnlyMemory<byte> ReadBytes(ILogFile file, in PendingBlock block, byte[] buffer)
     {
@@ -167,7 +185,8 @@ internal sealed class PendingFile
             : SnappyBlock.Inflate(bytes.Span) ?? throw CorruptBlock(block);
     }
 
-    private DamagedPendingException CorruptBlock(in PendingBlock block) => new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
+    private DamagedPendingException CorruptBlock(in PendingBlock block) =>
+        new($"{directory.Path}/{Name}", $"the block at {block.Position} is corrupt");
 
     /// <summary>Returns the last block that starts at or before the key; -1 if all start after it.</summary>
     private static int FindBlock(PendingBlock[] blocks, PendingKey key)

@@ -18,10 +18,12 @@ internal readonly record struct PendingFileName(short Part, long First, long Las
     {
         parsed = default;
         string[] numbers = name.EndsWith(Suffix, StringComparison.Ordinal) ? name[..^Suffix.Length].Split('-') : [];
-        if (numbers.Length != 3
+        if (
+            numbers.Length != 3
             || !short.TryParse(numbers[0], NumberStyles.None, CultureInfo.InvariantCulture, out short part)
             || !long.TryParse(numbers[1], NumberStyles.None, CultureInfo.InvariantCulture, out long first)
-            || !long.TryParse(numbers[2], NumberStyles.None, CultureInfo.InvariantCulture, out long last))
+            || !long.TryParse(numbers[2], NumberStyles.None, CultureInfo.InvariantCulture, out long last)
+        )
         {
             return false;
         }

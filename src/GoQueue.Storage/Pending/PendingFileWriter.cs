@@ -84,7 +84,12 @@ internal sealed class PendingFileWriter : IDisposable
         WriteWaiting();
         uint place = FramedFile.ChecksumSeed(directory.Identity, name.ToString());
         uint filterChecksum = filter?.Write(file, position + blocks.WrittenCount) ?? 0;
-        PendingHeader described = new(count, last, position, blockCount) { FilterBytes = filter?.SizeBytes ?? 0, FilterChecksum = filterChecksum, IsPacked = filter is not null };
+        PendingHeader described = new(count, last, position, blockCount)
+        {
+            FilterBytes = filter?.SizeBytes ?? 0,
+            FilterChecksum = filterChecksum,
+            IsPacked = filter is not null,
+        };
         byte[] header = PendingLayout.WriteHeader(place, described, blocks.WrittenSpan);
         file.Write(position, blocks.WrittenSpan);
         file.Write(0, header);

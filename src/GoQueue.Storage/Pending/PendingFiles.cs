@@ -57,7 +57,12 @@ public sealed class PendingFiles : IDisposable
     public void Write(SealedEntries entries)
     {
         KeyFilter? filter = isSearched ? filters.Begin(entries) : null;
-        using PendingFileWriter writer = new(directory, new PendingFileName(part, entries.Number, entries.Number), isSearched ? entries.Entries.Count : 0, filter);
+        using PendingFileWriter writer = new(
+            directory,
+            new PendingFileName(part, entries.Number, entries.Number),
+            isSearched ? entries.Entries.Count : 0,
+            filter
+        );
         foreach (PendingEntry entry in entries.Entries)
         {
             writer.Add(entry);
@@ -111,7 +116,19 @@ public sealed class PendingFiles : IDisposable
             try
             {
                 PendingFile[] concerned = Array.FindAll(files, file => file.FirstAfter(after) <= upTo);
-                return use(PendingMerge.Of([.. concerned.Reverse().Select(file => limits is { DifferBySeal: true } ? file.ReadAfter(after).Where(entry => !limits.IsGone(file.Name.Last, entry.Key)) : file.ReadAfter(after))]).TakeWhile(entry => entry.Key <= upTo));
+                return use(
+                    PendingMerge
+                        .Of([
+                            .. concerned
+                                .Reverse()
+                                .Select(file =>
+                                    limits is { DifferBySeal: true }
+                                        ? file.ReadAfter(after).Where(entry => !limits.IsGone(file.Name.Last, entry.Key))
+                                        : file.ReadAfter(after)
+                                ),
+                        ])
+                        .TakeWhile(entry => entry.Key <= upTo)
+                );
             }
             catch (FileNotFoundException)
             {
@@ -136,7 +153,13 @@ public sealed class PendingFiles : IDisposable
             try
             {
                 // Null if there are no files or no keys.
-                return files.Select(file => file.FirstAfter(limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after)).Min();
+                return files
+                    .Select(file =>
+                        file.FirstAfter(
+                            limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after
+                        )
+                    )
+                    .Min();
             }
             catch (FileNotFoundException)
             {
@@ -172,7 +195,9 @@ public sealed class PendingFiles : IDisposable
         {
             try
             {
-                PendingFile[] now = isSearched ? Array.FindAll(files, file => filters.MayHold(keys[0].Second, file.Name.First, file.Name.Last)) : files;
+                PendingFile[] now = isSearched
+                    ? Array.FindAll(files, file => filters.MayHold(keys[0].Second, file.Name.First, file.Name.Last))
+                    : files;
                 return keys.SelectMany(key => now.Select(file => file.Find(key))).FirstOrDefault(static value => value is not null);
             }
             catch (FileNotFoundException)
@@ -189,7 +214,9 @@ public sealed class PendingFiles : IDisposable
     public IReadOnlyList<PendingFileDescription>? Describe(long seals)
     {
         PendingFile[] now = files;
-        return Array.Exists(now, file => file.Name.First <= seals && file.Name.Last > seals) ? null : [.. now.Where(file => file.Name.Last <= seals).Select(static file => file.Description)];
+        return Array.Exists(now, file => file.Name.First <= seals && file.Name.Last > seals)
+            ? null
+            : [.. now.Where(file => file.Name.Last <= seals).Select(static file => file.Description)];
     }
 
     /// <summary>Reads a file's raw bytes. Returns false if the file no longer exists. Thread-safe.</summary>

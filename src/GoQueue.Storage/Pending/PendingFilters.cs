@@ -71,7 +71,11 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             {
                 // Half the size of all earlier filters together, which keeps both their number and unused memory small.
                 long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2));
-                known = [.. known, new Part(KeyFilter.OfPages(pages)) { RemainingCapacity = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number }];
+                known =
+                [
+                    .. known,
+                    new Part(KeyFilter.OfPages(pages)) { RemainingCapacity = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number },
+                ];
             }
 
             Part newest = known[^1];
@@ -125,7 +129,16 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             {
                 try
                 {
-                    parts = [.. files().Select(file => new Part(ReadFilter(file, ref damage)) { Count = file.Count, FirstSeal = file.Name.First, LastSeal = file.Name.Last })];
+                    parts =
+                    [
+                        .. files()
+                            .Select(file => new Part(ReadFilter(file, ref damage))
+                            {
+                                Count = file.Count,
+                                FirstSeal = file.Name.First,
+                                LastSeal = file.Name.Last,
+                            }),
+                    ];
                 }
                 catch (FileNotFoundException)
                 {

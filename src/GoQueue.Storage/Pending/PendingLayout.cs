@@ -49,15 +49,25 @@ internal static class PendingLayout
         version = from.ReadByte();
         isOurs &= from.ReadByte() == (byte)FileKind.Pending;
         uint checksum = from.ReadUInt32();
-        header = new PendingHeader(from.ReadNumber(), new PendingKey(from.ReadInt64(), from.ReadInt64()), from.ReadNumber(), from.ReadInt32())
+        header = new PendingHeader(
+            from.ReadNumber(),
+            new PendingKey(from.ReadInt64(), from.ReadInt64()),
+            from.ReadNumber(),
+            from.ReadInt32()
+        )
         {
             FilterBytes = from.ReadInt32(),
             FilterChecksum = from.ReadUInt32(),
             Checksum = checksum,
             IsPacked = version == PackedVersion,
         };
-        return isOurs && !from.IsBroken && header.BlockCount >= 0 && header.FilterBytes >= 0 && header.FilterBytes % KeyFilter.BlockBytes == 0
-            && header.BlocksAt >= HeaderSize && fileLength - header.BlocksAt == ((long)header.BlockCount * BlockSize) + header.FilterBytes;
+        return isOurs
+            && !from.IsBroken
+            && header.BlockCount >= 0
+            && header.FilterBytes >= 0
+            && header.FilterBytes % KeyFilter.BlockBytes == 0
+            && header.BlocksAt >= HeaderSize
+            && fileLength - header.BlocksAt == ((long)header.BlockCount * BlockSize) + header.FilterBytes;
     }
 
     public static bool IsKnown(byte version) => version is FirstVersion or PackedVersion;
@@ -136,7 +146,9 @@ internal static class PendingLayout
             int length = BinaryPrimitives.ReadInt32BigEndian(rest[(2 * sizeof(long))..]);
             if (at >= key || length > rest.Length - EntryHead)
             {
-                return at == key && length >= 0 && length <= rest.Length - EntryHead ? block.Slice(block.Length - rest.Length + EntryHead, length) : (ReadOnlyMemory<byte>?)null;
+                return at == key && length >= 0 && length <= rest.Length - EntryHead
+                    ? block.Slice(block.Length - rest.Length + EntryHead, length)
+                    : (ReadOnlyMemory<byte>?)null;
             }
 
             rest = rest[(EntryHead + Math.Max(length, 0))..];

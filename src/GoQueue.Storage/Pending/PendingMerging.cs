@@ -13,12 +13,25 @@ internal sealed class PendingMerging : IDisposable
     /// <param name="sources">The files to merge, oldest first.</param>
     /// <param name="isSearched">True if the files serve point lookups.</param>
     /// <param name="isOldest">True if no older file exists, so that tombstones can be dropped.</param>
-    public PendingMerging(LogFolder directory, PendingFileName name, IReadOnlyList<PendingFile> sources, PendingLimits limits, bool isSearched, bool isOldest)
+    public PendingMerging(
+        LogFolder directory,
+        PendingFileName name,
+        IReadOnlyList<PendingFile> sources,
+        PendingLimits limits,
+        bool isSearched,
+        bool isOldest
+    )
     {
         Sources = sources;
         this.isOldest = isOldest;
         writer = new PendingFileWriter(directory, name, isSearched ? sources.Sum(static source => source.Count) : 0);
-        entries = PendingMerge.Of([.. sources.Reverse().Select(source => source.ReadAfter(PendingKey.Lowest).Where(entry => !limits.IsGone(source.Name.Last, entry.Key)))]).GetEnumerator();
+        entries = PendingMerge
+            .Of([
+                .. sources
+                    .Reverse()
+                    .Select(source => source.ReadAfter(PendingKey.Lowest).Where(entry => !limits.IsGone(source.Name.Last, entry.Key))),
+            ])
+            .GetEnumerator();
     }
 
     public IReadOnlyList<PendingFile> Sources { get; }

@@ -56,6 +56,7 @@ internal static class AppendPreparation
     {
         Span<byte> header = stackalloc byte[RecordBatchLayout.HeaderSize];
         return segment.File.Read(entry.Value, header) == header.Length
-            && BatchScanner.TryMeasure(header, long.MaxValue, out _) && new RecordBatchHeader(header).BaseOffset.Value == entry.Key;
+            && BatchScanner.TryMeasure(header, long.MaxValue, out _)
+            && new RecordBatchHeader(header).BaseOffset.Value == entry.Key;
     }
 }

@@ -40,7 +40,8 @@ internal static class CleanMarker
             new Offset(BinaryPrimitives.ReadInt64BigEndian(payload)),
             new Offset(BinaryPrimitives.ReadInt64BigEndian(payload[8..])),
             BinaryPrimitives.ReadInt64BigEndian(payload[16..]),
-            0);
+            0
+        );
         return entry.SegmentBase.Value >= 0 && entry.End >= entry.SegmentBase && entry.Position >= 0 ? entry : null;
     }
 }

@@ -70,15 +70,27 @@ internal sealed partial class LogOpener
         return Result(checkpoint, recovered, wasClean: false, hasMarker: false);
     }
 
-    private RecoveredLog Result(FlushCheckpoint checkpoint, Offset end, bool wasClean, bool hasMarker) => new(
-        [.. segments], end, checkpoint, epochs, cleaner, hasMarker, new LogRecovery(wasClean, truncatedBytes, scannedSegments, scannedBytes, corruptRanges));
+    private RecoveredLog Result(FlushCheckpoint checkpoint, Offset end, bool wasClean, bool hasMarker) =>
+        new(
+            [.. segments],
+            end,
+            checkpoint,
+            epochs,
+            cleaner,
+            hasMarker,
+            new LogRecovery(wasClean, truncatedBytes, scannedSegments, scannedBytes, corruptRanges)
+        );
 
     /// <summary>Removes the obsolete files left by an interrupted replacement or deletion.</summary>
     private void Sweep()
     {
         foreach (string name in directory.FileNames)
         {
-            if (name.EndsWith(SegmentName.Deleted, StringComparison.Ordinal) || name.EndsWith(FramedFile.TemporarySuffix, StringComparison.Ordinal) || IsOrphan(name))
+            if (
+                name.EndsWith(SegmentName.Deleted, StringComparison.Ordinal)
+                || name.EndsWith(FramedFile.TemporarySuffix, StringComparison.Ordinal)
+                || IsOrphan(name)
+            )
             {
                 directory.Delete(name);
             }
@@ -87,8 +99,10 @@ internal sealed partial class LogOpener
 
     /// <summary>Returns true for an index without a segment. A later segment with the same name must not use it.</summary>
     private bool IsOrphan(string name) =>
-        (SegmentName.TryParse(name, SegmentName.OffsetIndex, out Offset baseOffset) || SegmentName.TryParse(name, SegmentName.TimeIndex, out baseOffset))
-        && !directory.Exists(SegmentName.Of(baseOffset, SegmentName.Log));
+        (
+            SegmentName.TryParse(name, SegmentName.OffsetIndex, out Offset baseOffset)
+            || SegmentName.TryParse(name, SegmentName.TimeIndex, out baseOffset)
+        ) && !directory.Exists(SegmentName.Of(baseOffset, SegmentName.Log));
 
     private void ListSegments()
     {
@@ -111,7 +125,10 @@ internal sealed partial class LogOpener
 
     /// <summary>Returns true if the clean-shutdown marker matches the last segment and its length.</summary>
     private bool MatchesFiles(CheckpointEntry end) =>
-        segments.Count > 0 && segments[^1].BaseOffset == end.SegmentBase && segments[^1].Size == end.Position && !foreign.Contains(segments[^1]);
+        segments.Count > 0
+        && segments[^1].BaseOffset == end.SegmentBase
+        && segments[^1].Size == end.Position
+        && !foreign.Contains(segments[^1]);
 
     private Offset Recover(FlushCheckpoint checkpoint, bool hasLostEpochs)
     {
@@ -162,8 +179,11 @@ internal sealed partial class LogOpener
     /// <summary>Returns the checkpoint if it matches the files, or else the start of the first segment.</summary>
     private CheckpointEntry StartOfScan(CheckpointEntry? newest)
     {
-        if (newest is CheckpointEntry entry
-            && segments.Find(segment => segment.BaseOffset == entry.SegmentBase) is Segment found && (found.Size >= entry.Position || found == segments[^1]))
+        if (
+            newest is CheckpointEntry entry
+            && segments.Find(segment => segment.BaseOffset == entry.SegmentBase) is Segment found
+            && (found.Size >= entry.Position || found == segments[^1])
+        )
         {
             // A last segment shorter than the checkpoint has lost data, so verify all of it. Earlier segments were complete when the
             // checkpoint entered it.
@@ -179,7 +199,11 @@ internal sealed partial class LogOpener
     private Offset Scan(CheckpointEntry from)
     {
         Offset expected = from.End;
-        for (int index = segments.FindIndex(segment => segment.BaseOffset == from.SegmentBase); index >= 0 && index < segments.Count; index++)
+        for (
+            int index = segments.FindIndex(segment => segment.BaseOffset == from.SegmentBase);
+            index >= 0 && index < segments.Count;
+            index++
+        )
         {
             Segment segment = segments[index];
             if (segment.BaseOffset > expected && segment.BaseOffset > cleaner.GapsBelow)
@@ -202,7 +226,13 @@ internal sealed partial class LogOpener
                 AppendPreparation.Run(segment, position, options, now);
             }
 
-            expected = ScanSegment(segment, position, expected, isLast ? Offset.None : segments[index + 1].BaseOffset, from.UnflushedWindow);
+            expected = ScanSegment(
+                segment,
+                position,
+                expected,
+                isLast ? Offset.None : segments[index + 1].BaseOffset,
+                from.UnflushedWindow
+            );
             if (!isLast)
             {
                 FinishSeal(segment, position);
@@ -274,8 +304,13 @@ internal sealed partial class LogOpener
 
             long bad = scanner.Position;
             GoodBatch? behind = TornTail.FindValidBatchAfter(segment.File, bad, limit, expected, epoch);
-            if (behind is not GoodBatch good
-                || (isLast && TornTail.IsUnwritten(segment.File, bad, good.Position, TornTail.DataEnd(segment.File, good.Position, limit), window)))
+            if (
+                behind is not GoodBatch good
+                || (
+                    isLast
+                    && TornTail.IsUnwritten(segment.File, bad, good.Position, TornTail.DataEnd(segment.File, good.Position, limit), window)
+                )
+            )
             {
                 if (isLast)
                 {

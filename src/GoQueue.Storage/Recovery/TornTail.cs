@@ -51,8 +51,10 @@ internal static class TornTail
                 }
 
                 at += hit;
-                if (IsPlausible(chunk[at..], limit - start - at, expected, epoch, out int size)
-                    && IsValidBatch(file, start + at, size, limit, ref budget))
+                if (
+                    IsPlausible(chunk[at..], limit - start - at, expected, epoch, out int size)
+                    && IsValidBatch(file, start + at, size, limit, ref budget)
+                )
                 {
                     return new GoodBatch(start + at, new RecordBatchHeader(chunk[at..]).BaseOffset);
                 }
@@ -82,7 +84,7 @@ internal static class TornTail
         }
 
         Span<byte> sector = stackalloc byte[SectorBytes];
-        for (long from = bad; from < good;)
+        for (long from = bad; from < good; )
         {
             // The last sector may extend into the valid batch, whose first bytes (the high bytes of the offset) are zero even when written.
             long boundary = ((from / SectorBytes) + 1) * SectorBytes;
@@ -121,7 +123,9 @@ internal static class TornTail
 
     private static bool IsPlausible(ReadOnlySpan<byte> seen, long room, Offset expected, LeaderEpoch epoch, out int size) =>
         BatchScanner.TryMeasure(seen, room, out size)
-        && BinaryPrimitives.ReadInt64BigEndian(seen) is long offset && offset > expected.Value && offset - expected.Value <= int.MaxValue
+        && BinaryPrimitives.ReadInt64BigEndian(seen) is long offset
+        && offset > expected.Value
+        && offset - expected.Value <= int.MaxValue
         && new RecordBatchHeader(seen).LeaderEpoch >= epoch;
 
     /// <summary>

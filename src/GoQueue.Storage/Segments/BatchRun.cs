@@ -30,8 +30,10 @@ internal readonly struct BatchRun
             bool isCut = rest.Length < RecordBatchLayout.HeaderSize && position + at + RecordBatchLayout.HeaderSize <= segmentSize;
             if (!isCut)
             {
-                if (!BatchScanner.TryMeasure(rest, segmentSize - position - at, out int size)
-                    || !Follows(new RecordBatchHeader(rest), expected, from, mayHaveGaps))
+                if (
+                    !BatchScanner.TryMeasure(rest, segmentSize - position - at, out int size)
+                    || !Follows(new RecordBatchHeader(rest), expected, from, mayHaveGaps)
+                )
                 {
                     Status = Start < 0 ? RunStatus.Bad : RunStatus.Found; // the batches before it are served, the next read fails
                     BadAt = at;

@@ -76,9 +76,15 @@ internal sealed class BatchScanner(ILogFile file, long position, long limit, boo
         }
 
         RecordBatchHeader header = new(seen);
-        if (header.Magic != RecordBatchLayout.CurrentMagic || header.TotalSize < RecordBatchLayout.HeaderSize || header.TotalSize > room
-            || header.BaseOffset.Value < 0 || header.LastOffsetDelta < 0 || header.RecordCount < 0
-            || header.RecordCount > (long)header.LastOffsetDelta + 1)
+        if (
+            header.Magic != RecordBatchLayout.CurrentMagic
+            || header.TotalSize < RecordBatchLayout.HeaderSize
+            || header.TotalSize > room
+            || header.BaseOffset.Value < 0
+            || header.LastOffsetDelta < 0
+            || header.RecordCount < 0
+            || header.RecordCount > (long)header.LastOffsetDelta + 1
+        )
         {
             return false;
         }

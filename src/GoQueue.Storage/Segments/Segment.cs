@@ -149,7 +149,14 @@ internal sealed class Segment
             throw;
         }
 
-        return new Segment(directory, baseOffset, 0, created, NewIndex(directory, baseOffset, isTime: false, previous?.Offsets.Count ?? 0), NewIndex(directory, baseOffset, isTime: true, previous?.Times.Count ?? 0))
+        return new Segment(
+            directory,
+            baseOffset,
+            0,
+            created,
+            NewIndex(directory, baseOffset, isTime: false, previous?.Offsets.Count ?? 0),
+            NewIndex(directory, baseOffset, isTime: true, previous?.Times.Count ?? 0)
+        )
         {
             ReservedSize = created.Length,
         };
@@ -157,20 +164,24 @@ internal sealed class Segment
 
     /// <summary>Creates the instance for a complete segment found at startup. Its files are opened lazily.</summary>
     /// <param name="fileLength">Bytes of the file, the header included.</param>
-    public static Segment Sealed(LogFolder directory, Offset baseOffset, long fileLength) => new(
-        directory,
-        baseOffset,
-        Math.Max(0, fileLength - SegmentHeader.Size),
-        null,
-        SparseIndex.OnDisk(directory, SegmentName.Of(baseOffset, SegmentName.OffsetIndex), FileKind.OffsetIndex, baseOffset),
-        SparseIndex.OnDisk(directory, SegmentName.Of(baseOffset, SegmentName.TimeIndex), FileKind.TimeIndex, baseOffset));
+    public static Segment Sealed(LogFolder directory, Offset baseOffset, long fileLength) =>
+        new(
+            directory,
+            baseOffset,
+            Math.Max(0, fileLength - SegmentHeader.Size),
+            null,
+            SparseIndex.OnDisk(directory, SegmentName.Of(baseOffset, SegmentName.OffsetIndex), FileKind.OffsetIndex, baseOffset),
+            SparseIndex.OnDisk(directory, SegmentName.Of(baseOffset, SegmentName.TimeIndex), FileKind.TimeIndex, baseOffset)
+        );
 
-    public static SparseIndex NewIndex(LogFolder directory, Offset baseOffset, bool isTime, int expectedEntries = 0) => SparseIndex.InMemory(
-        directory,
-        SegmentName.Of(baseOffset, isTime ? SegmentName.TimeIndex : SegmentName.OffsetIndex),
-        isTime ? FileKind.TimeIndex : FileKind.OffsetIndex,
-        baseOffset,
-        expectedEntries);
+    public static SparseIndex NewIndex(LogFolder directory, Offset baseOffset, bool isTime, int expectedEntries = 0) =>
+        SparseIndex.InMemory(
+            directory,
+            SegmentName.Of(baseOffset, isTime ? SegmentName.TimeIndex : SegmentName.OffsetIndex),
+            isTime ? FileKind.TimeIndex : FileKind.OffsetIndex,
+            baseOffset,
+            expectedEntries
+        );
 
     /// <summary>Takes a reader's reference. Returns false if the segment has been removed.</summary>
     public bool TryAcquire()
@@ -263,7 +274,8 @@ internal sealed class Segment
     /// <summary>
     /// Returns the position from which to scan for <paramref name="offset"/>: that of a batch that starts at or before it.
     /// </summary>
-    public long FloorPosition(Offset offset) => Offsets.TryFloor(offset.Value, out IndexEntry entry) && entry.Value < Size ? entry.Value : 0;
+    public long FloorPosition(Offset offset) =>
+        Offsets.TryFloor(offset.Value, out IndexEntry entry) && entry.Value < Size ? entry.Value : 0;
 
     /// <summary>
     /// Gets a sealed segment's largest timestamp from the last time index entry, which points to the segment's end. Returns false if the

@@ -47,8 +47,11 @@ internal sealed class SegmentFile : ILogFile
         }
     }
 
-    public static SegmentFile Open(LogFolder directory, Offset baseOffset) => new(
-        directory.Open(SegmentName.Of(baseOffset, SegmentName.Log), writable: true), SegmentHeader.Make(directory.Identity, baseOffset));
+    public static SegmentFile Open(LogFolder directory, Offset baseOffset) =>
+        new(
+            directory.Open(SegmentName.Of(baseOffset, SegmentName.Log), writable: true),
+            SegmentHeader.Make(directory.Identity, baseOffset)
+        );
 
     /// <summary>Returns true if the file still has the expected header.</summary>
     public bool IsOwn()
@@ -74,7 +77,8 @@ internal sealed class SegmentFile : ILogFile
 
     public void Write(long position, IReadOnlyList<ReadOnlyMemory<byte>> data) => file.Write(position + SegmentHeader.Size, data);
 
-    public void WriteThrough(long position, IReadOnlyList<ReadOnlyMemory<byte>> data) => file.WriteThrough(position + SegmentHeader.Size, data);
+    public void WriteThrough(long position, IReadOnlyList<ReadOnlyMemory<byte>> data) =>
+        file.WriteThrough(position + SegmentHeader.Size, data);
 
     public void Reserve(long length) => file.Reserve(length + SegmentHeader.Size);
 

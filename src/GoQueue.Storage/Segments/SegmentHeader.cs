@@ -48,8 +48,10 @@ internal static class SegmentHeader
         string name = SegmentName.Of(baseOffset, SegmentName.Log);
         using ILogFile file = directory.Open(name, writable: false);
         byte[] block = new byte[Size];
-        return file.Read(0, block) == Size && TryParse(block, $"{directory.Path}/{name}", out LogIdentity identity, out Offset found)
-            && identity == directory.Identity && found == baseOffset;
+        return file.Read(0, block) == Size
+            && TryParse(block, $"{directory.Path}/{name}", out LogIdentity identity, out Offset found)
+            && identity == directory.Identity
+            && found == baseOffset;
     }
 
     /// <summary>Rejects a segment in the unreleased headerless format, without modifying the directory.</summary>
@@ -76,8 +78,13 @@ internal static class SegmentHeader
     {
         identity = default;
         baseOffset = Offset.None;
-        if (block.Length < Size || block[0] != 'G' || block[1] != 'Q' || block[3] != (byte)FileKind.Segment
-            || BinaryPrimitives.ReadUInt32BigEndian(block[ChecksumAt..]) != Checksum(block))
+        if (
+            block.Length < Size
+            || block[0] != 'G'
+            || block[1] != 'Q'
+            || block[3] != (byte)FileKind.Segment
+            || BinaryPrimitives.ReadUInt32BigEndian(block[ChecksumAt..]) != Checksum(block)
+        )
         {
             return false;
         }
@@ -92,5 +99,6 @@ internal static class SegmentHeader
         return baseOffset.Value >= 0;
     }
 
-    private static uint Checksum(ReadOnlySpan<byte> block) => Crc32C.Append(Crc32C.Compute(block[..ChecksumAt]), block[(ChecksumAt + 4)..Size]);
+    private static uint Checksum(ReadOnlySpan<byte> block) =>
+        Crc32C.Append(Crc32C.Compute(block[..ChecksumAt]), block[(ChecksumAt + 4)..Size]);
 }

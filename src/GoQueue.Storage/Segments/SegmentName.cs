@@ -19,8 +19,11 @@ internal static class SegmentName
     public static bool TryParse(string name, string suffix, out Offset baseOffset)
     {
         baseOffset = Offset.None;
-        if (name.Length != Digits + suffix.Length || !name.EndsWith(suffix, StringComparison.Ordinal)
-            || !long.TryParse(name.AsSpan(0, Digits), NumberStyles.None, CultureInfo.InvariantCulture, out long value))
+        if (
+            name.Length != Digits + suffix.Length
+            || !name.EndsWith(suffix, StringComparison.Ordinal)
+            || !long.TryParse(name.AsSpan(0, Digits), NumberStyles.None, CultureInfo.InvariantCulture, out long value)
+        )
         {
             return false;
         }

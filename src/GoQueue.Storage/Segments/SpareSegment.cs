@@ -133,7 +133,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
 
         long unflushed = 0;
-        for (long position = 0; position < length;)
+        for (long position = 0; position < length; )
         {
             if (Volatile.Read(ref isStopped))
             {

@@ -327,8 +327,11 @@ internal sealed class SparseIndex : IDisposable
         entry = default;
         Span<byte> bytes = stackalloc byte[EntrySize];
         ILogFile? source = FileOrNull(writable: false);
-        if (source is null || source.Read(HeaderSize + ((long)index * EntrySize), bytes) != EntrySize
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes[12..]) != EntryChecksum(bytes))
+        if (
+            source is null
+            || source.Read(HeaderSize + ((long)index * EntrySize), bytes) != EntrySize
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes[12..]) != EntryChecksum(bytes)
+        )
         {
             return false;
         }
@@ -354,8 +357,14 @@ internal sealed class SparseIndex : IDisposable
 
             ILogFile opened = directory.Open(name, writable: true);
             Span<byte> header = stackalloc byte[HeaderSize];
-            bool isSound = opened.Read(0, header) == HeaderSize && header[0] == 'G' && header[1] == 'Q' && header[2] is OffsetVersion or TimeVersion && header[2] <= Version
-                && header[3] == (byte)kind && BinaryPrimitives.ReadInt64BigEndian(header[4..]) == baseOffset.Value
+            bool isSound =
+                opened.Read(0, header) == HeaderSize
+                && header[0] == 'G'
+                && header[1] == 'Q'
+                && header[2] is OffsetVersion or TimeVersion
+                && header[2] <= Version
+                && header[3] == (byte)kind
+                && BinaryPrimitives.ReadInt64BigEndian(header[4..]) == baseOffset.Value
                 && BinaryPrimitives.ReadUInt32BigEndian(header[20..]) == Crc32C.Append(identityChecksum, header[..20]);
             if (!isSound && !writable)
             {

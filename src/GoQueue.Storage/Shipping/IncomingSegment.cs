@@ -49,7 +49,8 @@ public sealed class IncomingSegment : IDisposable
             0,
             file,
             Segment.NewIndex(directory, described.BaseOffset, isTime: false),
-            Segment.NewIndex(directory, described.BaseOffset, isTime: true));
+            Segment.NewIndex(directory, described.BaseOffset, isTime: true)
+        );
     }
 
     /// <summary>The sender's description of the segment.</summary>
@@ -71,7 +72,12 @@ public sealed class IncomingSegment : IDisposable
     /// <exception cref="DiskFullException">The disk is full. Abandon the transfer.</exception>
     public void Write(ReadOnlySpan<byte> part)
     {
-        Invariant.Check(Position + part.Length <= Described.SizeBytes, "a segment is no larger than announced", Described.SizeBytes, Position + part.Length);
+        Invariant.Check(
+            Position + part.Length <= Described.SizeBytes,
+            "a segment is no larger than announced",
+            Described.SizeBytes,
+            Position + part.Length
+        );
         segment.File.Write(Position, part);
         Position += part.Length;
         unflushed += part.Length;
@@ -99,9 +105,16 @@ public sealed class IncomingSegment : IDisposable
         {
             RecordBatchHeader header = new(batch);
             LeaderEpoch epoch = epochs is [.., EpochStart last] ? last.Epoch : LeaderEpoch.Zero;
-            if (header.BaseOffset < next || header.NextOffset > Described.EndOffset || header.LeaderEpoch < epoch || header.LeaderEpoch > newest)
+            if (
+                header.BaseOffset < next
+                || header.NextOffset > Described.EndOffset
+                || header.LeaderEpoch < epoch
+                || header.LeaderEpoch > newest
+            )
             {
-                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {newest}");
+                return Corrupt(
+                    $"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {newest}"
+                );
             }
 
             if (epochs.Count == 0 || header.LeaderEpoch > epoch)
@@ -118,7 +131,9 @@ public sealed class IncomingSegment : IDisposable
 
         if (scanner.Position != Position || checksum != Described.Checksum)
         {
-            return Corrupt($"its batches end at {scanner.Position} of {Position} bytes with the checksum {checksum:x8}, not {Described.Checksum:x8}");
+            return Corrupt(
+                $"its batches end at {scanner.Position} of {Position} bytes with the checksum {checksum:x8}, not {Described.Checksum:x8}"
+            );
         }
 
         HasGaps |= next < Described.EndOffset;

@@ -23,7 +23,13 @@ internal static class OneNode
             }
 
             Expect.That((await node.ReadAsync("orders")).SequenceEqual(["kept"]), $"the message is there after start {start}");
-            Expect.That((await node.Container.ExecAsync(["/opt/goqueue/goqueue", "topic", "list"])).Stdout.Contains("orders", StringComparison.Ordinal), "the command line in the image shows the topic");
+            Expect.That(
+                (await node.Container.ExecAsync(["/opt/goqueue/goqueue", "topic", "list"])).Stdout.Contains(
+                    "orders",
+                    StringComparison.Ordinal
+                ),
+                "the command line in the image shows the topic"
+            );
             await node.Container.StopAsync();
             long status = await node.Container.GetExitCodeAsync();
             Expect.That(status == 0, $"it stops with exit code 0, not {status}: {(await node.Container.GetLogsAsync()).Stdout}");
@@ -40,11 +46,15 @@ internal static class OneNode
         await node.StartAsync();
         await node.CreateTopicAsync("orders", replicas: 1);
         string filling = new('x', 100_000);
-        int stored = 0, refused = 0;
+        int stored = 0,
+            refused = 0;
         for (int i = 0; i < 1000; i++)
         {
             HttpStatusCode status = await node.PublishAsync("orders", filling);
-            Expect.That(status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests, $"a message is stored or refused: {status}");
+            Expect.That(
+                status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests,
+                $"a message is stored or refused: {status}"
+            );
             _ = status == HttpStatusCode.OK ? stored++ : refused++;
         }
 
@@ -58,7 +68,9 @@ internal static class OneNode
         string folder = Directory.CreateTempSubdirectory("goqueue-").FullName;
         try
         {
-            await using Node node = new(Node.Of(image).WithBindMount(folder, Data).WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged(Data)).Build());
+            await using Node node = new(
+                Node.Of(image).WithBindMount(folder, Data).WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged(Data)).Build()
+            );
             try
             {
                 await node.Container.StartAsync();
@@ -71,7 +83,10 @@ internal static class OneNode
             long status = await node.Container.GetExitCodeAsync();
             (string output, string errors) = await node.Container.GetLogsAsync();
             string said = output + errors;
-            Expect.That(status != 0 && said.Contains("10001", StringComparison.Ordinal), $"it ends with a message that names the user who has to own the folder: {status} {said}");
+            Expect.That(
+                status != 0 && said.Contains("10001", StringComparison.Ordinal),
+                $"it ends with a message that names the user who has to own the folder: {status} {said}"
+            );
             Console.WriteLine($"with a folder of another user it ends: {said.Trim().Split('\n')[^1]}");
         }
         finally

@@ -16,11 +16,18 @@ internal static class ThreeNodes
     {
         await using INetwork network = new NetworkBuilder().Build();
         await network.CreateAsync();
-        List<Node> nodes = [.. Names.Select(name => new Node(Node.Of(image)
-            .WithNetwork(network).WithNetworkAliases(name).WithHostname(name)
-            .WithEnvironment("GOQUEUE_NODE_ID", name)
-            .WithEnvironment("GOQUEUE_PEERS", string.Join(',', Names.Select(static peer => $"{peer}={peer}:7000")))
-            .Build()))];
+        List<Node> nodes =
+        [
+            .. Names.Select(name => new Node(
+                Node.Of(image)
+                    .WithNetwork(network)
+                    .WithNetworkAliases(name)
+                    .WithHostname(name)
+                    .WithEnvironment("GOQUEUE_NODE_ID", name)
+                    .WithEnvironment("GOQUEUE_PEERS", string.Join(',', Names.Select(static peer => $"{peer}={peer}:7000")))
+                    .Build()
+            )),
+        ];
         try
         {
             await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
@@ -43,7 +50,10 @@ internal static class ThreeNodes
             await enough.CancelAsync();
             await publishing;
             HashSet<string> there = [.. await nodes[0].ReadAsync("orders")];
-            Expect.That(stored.All(there.Contains), $"all of {stored.Count} acknowledged messages are there, not only {stored.Count(there.Contains)}");
+            Expect.That(
+                stored.All(there.Contains),
+                $"all of {stored.Count} acknowledged messages are there, not only {stored.Count(there.Contains)}"
+            );
             Console.WriteLine($"three nodes restarted in turn: all of {stored.Count} acknowledged messages are there");
         }
         finally

@@ -45,7 +45,8 @@ internal sealed record DemoOptions
         };
         return values.Count == 0 ? options : throw new DemoException($"unknown option {values.Keys.First()}\n{Usage}");
 
-        int Number(string name, int otherwise, int least) => !values.Remove(name, out string? text) ? otherwise
+        int Number(string name, int otherwise, int least) =>
+            !values.Remove(name, out string? text) ? otherwise
             : int.TryParse(text, out int value) && value >= least ? value
             : throw new DemoException($"{name} takes a number of at least {least}, not '{text}'");
     }

@@ -11,7 +11,14 @@ internal static class FirstLoad
 {
     private const string Topic = "debian-packages";
 
-    public static async Task RunAsync(BrokerProcess broker, GoQueueClient client, IReadOnlyList<SentMessage> messages, DemoOptions options, Report report, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        BrokerProcess broker,
+        GoQueueClient client,
+        IReadOnlyList<SentMessage> messages,
+        DemoOptions options,
+        Report report,
+        CancellationToken cancellationToken
+    )
     {
         await client.Admin.CreateTopicAsync(Topic, options.Partitions, cancellationToken: cancellationToken);
         Load load = new(client, messages);
@@ -21,7 +28,11 @@ internal static class FirstLoad
         report.Judge(
             "publish",
             $"{load.Acknowledged:N0} messages acknowledged in {Report.Rate(load.Acknowledged, Report.Since(started))}, each flushed first: {(load.AreAllFlushed ? "yes" : "no")}",
-            [.. load.Failures, .. load.AreAllFlushed ? Array.Empty<string>() : ["an answer did not promise that its message is on the device"]]);
+            [
+                .. load.Failures,
+                .. load.AreAllFlushed ? Array.Empty<string>() : ["an answer did not promise that its message is on the device"],
+            ]
+        );
 
         using RestReader rest = new(broker.Ports.HttpAddress);
         using GrpcReader grpc = new(broker.Ports.GrpcAddress);
@@ -31,13 +42,26 @@ internal static class FirstLoad
             started = Stopwatch.GetTimestamp();
             last = await ReadAllAsync(reader, Topic, options.Partitions, cancellationToken);
             TimeSpan took = Report.Since(started);
-            report.Judge(reader.Name, $"{last.Count:N0} messages read in {Report.Rate(last.Count, took)}: same bytes, order per key kept", Comparison.Differences(messages, last));
+            report.Judge(
+                reader.Name,
+                $"{last.Count:N0} messages read in {Report.Rate(last.Count, took)}: same bytes, order per key kept",
+                Comparison.Differences(messages, last)
+            );
         }
 
-        report.Judge("check", "the comparison was shown seven damaged copies and saw the damage in each", [.. Sabotage.Unseen(messages, last).Select(kind => $"not seen: {kind}")]);
+        report.Judge(
+            "check",
+            "the comparison was shown seven damaged copies and saw the damage in each",
+            [.. Sabotage.Unseen(messages, last).Select(kind => $"not seen: {kind}")]
+        );
     }
 
-    internal static async Task<List<StoredMessage>> ReadAllAsync(ITopicReader reader, string topic, int partitions, CancellationToken cancellationToken)
+    internal static async Task<List<StoredMessage>> ReadAllAsync(
+        ITopicReader reader,
+        string topic,
+        int partitions,
+        CancellationToken cancellationToken
+    )
     {
         List<StoredMessage> all = [];
         for (int partition = 0; partition < partitions; partition++)

@@ -13,7 +13,15 @@ internal static class KilledLoad
     private const string Topic = "debian-packages-killed";
 
     /// <summary>Answers the broker that is running at the end.</summary>
-    public static async Task<BrokerProcess> RunAsync(BrokerProcess broker, GoQueueClient client, IReadOnlyList<SentMessage> messages, DemoOptions options, string data, Report report, CancellationToken cancellationToken)
+    public static async Task<BrokerProcess> RunAsync(
+        BrokerProcess broker,
+        GoQueueClient client,
+        IReadOnlyList<SentMessage> messages,
+        DemoOptions options,
+        string data,
+        Report report,
+        CancellationToken cancellationToken
+    )
     {
         await client.Admin.CreateTopicAsync(Topic, options.Partitions, cancellationToken: cancellationToken);
         Load load = new(client, messages);
@@ -38,7 +46,8 @@ internal static class KilledLoad
             report.Judge(
                 "SIGKILL",
                 $"process {victim.Id}, with {answered:N0} of {messages.Count:N0} acknowledged and {inFlight:N0} unanswered",
-                inFlight > 0 ? [] : ["nothing was on its way: the kill did not fall into the load"]);
+                inFlight > 0 ? [] : ["nothing was on its way: the kill did not fall into the load"]
+            );
             await victim.DisposeAsync();
             broker = await BrokerProcess.StartAsync(options.Bin, data, victim.Ports, cancellationToken);
             report.Say("restart", $"process {broker.Id} on the same data, ready after {broker.StartTime.TotalSeconds:0.00} s");
@@ -56,7 +65,8 @@ internal static class KilledLoad
             report.Judge(
                 reader.Name,
                 $"{stored.Count:N0} messages read in {Report.Rate(stored.Count, Report.Since(started))}: every acknowledged one once, at its offset, in order per key",
-                Comparison.Differences(messages, stored));
+                Comparison.Differences(messages, stored)
+            );
         }
 
         return broker;
@@ -64,5 +74,11 @@ internal static class KilledLoad
 
     /// <summary>The packages again, each with its number in front, so that no two messages are alike and a duplicate cannot hide.</summary>
     public static List<SentMessage> Numbered(IEnumerable<SentMessage> messages) =>
-        [.. messages.Select(message => new SentMessage(message.Index, message.Key, [.. Encoding.UTF8.GetBytes($"Number: {message.Index}\n"), .. message.Value]))];
+        [
+            .. messages.Select(message => new SentMessage(
+                message.Index,
+                message.Key,
+                [.. Encoding.UTF8.GetBytes($"Number: {message.Index}\n"), .. message.Value]
+            )),
+        ];
 }

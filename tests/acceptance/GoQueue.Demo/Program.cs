@@ -28,7 +28,9 @@ static async Task<int> RunAsync(DemoOptions options)
     List<Package> packages = await PackageIndex.ReadAsync(options.Packages, stop.Token);
     List<SentMessage> messages = [.. packages.Select((package, index) => new SentMessage(index, package.Name, package.Stanza))];
     int names = packages.Select(package => Convert.ToBase64String(package.Name)).Distinct().Count();
-    Console.WriteLine($"The Debian package index: {packages.Count:N0} packages of {names:N0} names, {packages.Sum(package => (long)package.Stanza.Length) / 1048576.0:0.0} MiB");
+    Console.WriteLine(
+        $"The Debian package index: {packages.Count:N0} packages of {names:N0} names, {packages.Sum(package => (long)package.Stanza.Length) / 1048576.0:0.0} MiB"
+    );
 
     string data = options.Data ?? Directory.CreateTempSubdirectory("goqueue-demo-").FullName;
     BrokerProcess? broker = null;

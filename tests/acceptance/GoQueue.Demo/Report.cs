@@ -11,7 +11,7 @@ internal sealed class Report
 
     public void Title(string text) => Console.WriteLine($"\n{text}");
 
-    public void Say(string what, string text) => Console.WriteLine($"  {what,-10} {text}");
+    public void Say(string what, string text) => Console.WriteLine($"  {what, -10} {text}");
 
     /// <summary>A line that holds when there are no differences, and shows them when there are.</summary>
     public void Judge(string what, string text, IReadOnlyCollection<string> differences)
@@ -30,7 +30,8 @@ internal sealed class Report
         }
     }
 
-    public static string Rate(long count, TimeSpan time) => $"{time.TotalSeconds:0.00} s ({count / Math.Max(time.TotalSeconds, 0.001):N0}/s)";
+    public static string Rate(long count, TimeSpan time) =>
+        $"{time.TotalSeconds:0.00} s ({count / Math.Max(time.TotalSeconds, 0.001):N0}/s)";
 
     public static TimeSpan Since(long started) => Stopwatch.GetElapsedTime(started);
 }

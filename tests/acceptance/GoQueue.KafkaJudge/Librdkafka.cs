@@ -13,7 +13,10 @@ internal static partial class Librdkafka
 {
     private const string Library = "librdkafka";
 
-    static Librdkafka() => NativeLibrary.SetDllImportResolver(typeof(Librdkafka).Assembly, static (name, assembly, path) => Builds(name, assembly, path).FirstOrDefault());
+    static Librdkafka() =>
+        NativeLibrary.SetDllImportResolver(typeof(Librdkafka).Assembly, static (name, assembly, path) =>
+            Builds(name, assembly, path).FirstOrDefault()
+        );
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_conf_new")]
     public static partial nint NewSettings();
@@ -29,7 +32,16 @@ internal static partial class Librdkafka
     public static partial nint NewTopic(nint client, string name, nint settings);
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_produce")]
-    public static partial int Produce(nint topic, int partition, int flags, nint value, nuint valueLength, nint key, nuint keyLength, nint tag);
+    public static partial int Produce(
+        nint topic,
+        int partition,
+        int flags,
+        nint value,
+        nuint valueLength,
+        nint key,
+        nuint keyLength,
+        nint tag
+    );
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_last_error")]
     public static partial int LastError();

@@ -26,11 +26,15 @@ internal static class Load
     /// </summary>
     public static int Write(string servers, string topic, int seconds, int batchBytes, bool isIdempotent)
     {
-        nint producer = NewClient(0, [
-            servers == Mock ? ("test.mock.num.brokers", "1") : ("bootstrap.servers", servers),
-            ("enable.idempotence", isIdempotent ? "true" : "false"),
-            ("batch.size", batchBytes.ToString(CultureInfo.InvariantCulture)),
-            ("queue.buffering.max.messages", "30000")]); // as much as our own client holds
+        nint producer = NewClient(
+            0,
+            [
+                servers == Mock ? ("test.mock.num.brokers", "1") : ("bootstrap.servers", servers),
+                ("enable.idempotence", isIdempotent ? "true" : "false"),
+                ("batch.size", batchBytes.ToString(CultureInfo.InvariantCulture)),
+                ("queue.buffering.max.messages", "30000"),
+            ]
+        ); // as much as our own client holds
         nint to = Librdkafka.NewTopic(producer, topic, 0);
         byte[] value = GC.AllocateArray<byte>(ValueBytes, pinned: true);
         new Random(1).NextBytes(value);
@@ -60,10 +64,10 @@ internal static class Load
     /// <summary>Reads so many messages from the beginning; the time counts from the first.</summary>
     public static unsafe int Read(string servers, string topic, int partitions, int count)
     {
-        nint consumer = NewClient(1, [
-            ("bootstrap.servers", servers),
-            ("enable.auto.offset.store", "false"),
-            ("fetch.queue.backoff.ms", "1")]); // by default it rests for a second whenever its own queue is full
+        nint consumer = NewClient(
+            1,
+            [("bootstrap.servers", servers), ("enable.auto.offset.store", "false"), ("fetch.queue.backoff.ms", "1")]
+        ); // by default it rests for a second whenever its own queue is full
         nint from = Librdkafka.NewTopic(consumer, topic, 0);
         nint queue = Librdkafka.NewQueue(consumer);
         if (Enumerable.Range(0, partitions).Any(partition => Librdkafka.StartReading(from, partition, Offset.Beginning.Value, queue) != 0))
@@ -96,13 +100,19 @@ internal static class Load
             isSound = isSound && Librdkafka.Set(settings, name, value, why, (nuint)why.Length) == 0;
         }
 
-        return isSound && Librdkafka.NewClient(kind, settings, why, (nuint)why.Length) is not 0 and var client ? client : throw new InvalidOperationException(Encoding.UTF8.GetString(why).TrimEnd('\0'));
+        return isSound && Librdkafka.NewClient(kind, settings, why, (nuint)why.Length) is not 0 and var client
+            ? client
+            : throw new InvalidOperationException(Encoding.UTF8.GetString(why).TrimEnd('\0'));
     }
 
     private static int Say(long messages, TimeSpan time)
     {
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $$"""{"messages":{{messages}},"messagesPerSecond":{{(long)(messages / time.TotalSeconds)}},"clientCpuSecondsPerMillion":{{ClientSeconds() / messages * 1e6:0.00}}}"""));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $$"""{"messages":{{messages}},"messagesPerSecond":{{(long)(messages / time.TotalSeconds)}},"clientCpuSecondsPerMillion":{{ClientSeconds() / messages * 1e6:0.00}}}"""
+            )
+        );
         return 0;
     }
 
@@ -110,6 +120,9 @@ internal static class Load
     private static double ClientSeconds()
     {
         using Process self = Process.GetCurrentProcess();
-        return self.Threads.Cast<ProcessThread>().Where(static one => File.ReadAllText($"/proc/self/task/{one.Id}/comm").Trim() != "rdk:mock").Sum(static one => one.TotalProcessorTime.TotalSeconds);
+        return self
+            .Threads.Cast<ProcessThread>()
+            .Where(static one => File.ReadAllText($"/proc/self/task/{one.Id}/comm").Trim() != "rdk:mock")
+            .Sum(static one => one.TotalProcessorTime.TotalSeconds);
     }
 }

@@ -23,16 +23,52 @@ const string Usage = """
 
 return args switch
 {
-    ["create", string servers, string topic, string partitions, string replicas] => await CreateAsync(servers, topic, Number(partitions), (short)Number(replicas)),
-    ["produce", string servers, string topic, string count, string seconds, .. string[] codec] => await ProduceAsync(servers, topic, Number(count), Number(seconds), codec),
-    ["consume", string servers, string topic, string group, .. string[] protocol] => UntilStopped(ended => Consume(servers, topic, group, protocol, ended)),
+    ["create", string servers, string topic, string partitions, string replicas] => await CreateAsync(
+        servers,
+        topic,
+        Number(partitions),
+        (short)Number(replicas)
+    ),
+    ["produce", string servers, string topic, string count, string seconds, .. string[] codec] => await ProduceAsync(
+        servers,
+        topic,
+        Number(count),
+        Number(seconds),
+        codec
+    ),
+    ["consume", string servers, string topic, string group, .. string[] protocol] => UntilStopped(ended =>
+        Consume(servers, topic, group, protocol, ended)
+    ),
     ["share", string servers, string topic, string group] => UntilStopped(ended => ShareWorker.Run(servers, topic, group, ended)),
-    ["transform", string servers, string from, string to, string group, string id, string count] => new Transformer(servers, from, to, group, id).Run(Number(count)),
+    ["transform", string servers, string from, string to, string group, string id, string count] => new Transformer(
+        servers,
+        from,
+        to,
+        group,
+        id
+    ).Run(Number(count)),
     ["streams", string servers, string from, string to, string name] => UntilStopped(ended => Streams.Run(servers, from, to, name, ended)),
-    ["transfer", string servers, string topic, string partitions, string seconds, string file] => Transfers.Run(servers, topic, Number(partitions), Number(seconds), file),
-    ["tools", string servers, string mechanism, string user, string password] => await Tools.AdministrateAsync(servers, mechanism, user, password),
+    ["transfer", string servers, string topic, string partitions, string seconds, string file] => Transfers.Run(
+        servers,
+        topic,
+        Number(partitions),
+        Number(seconds),
+        file
+    ),
+    ["tools", string servers, string mechanism, string user, string password] => await Tools.AdministrateAsync(
+        servers,
+        mechanism,
+        user,
+        password
+    ),
     ["mock", string topic, string count] => UntilStopped(ended => Tools.Mock(topic, Number(count), ended)),
-    ["write", string servers, string topic, string seconds, string batchBytes, "plain" or "idempotent"] => Load.Write(servers, topic, Number(seconds), Number(batchBytes), args[^1] == "idempotent"),
+    ["write", string servers, string topic, string seconds, string batchBytes, "plain" or "idempotent"] => Load.Write(
+        servers,
+        topic,
+        Number(seconds),
+        Number(batchBytes),
+        args[^1] == "idempotent"
+    ),
     ["read", string servers, string topic, string partitions, string count] => Load.Read(servers, topic, Number(partitions), Number(count)),
     _ => Misused(),
 };
@@ -48,8 +84,20 @@ static int Misused()
 static async Task<int> CreateAsync(string servers, string topic, int partitions, short replicas)
 {
     using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = servers }).Build();
-    await admin.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = partitions, ReplicationFactor = replicas }]);
-    Console.WriteLine(string.Join(' ', admin.GetMetadata(topic, TimeSpan.FromSeconds(10)).Topics.Select(static one => $"{one.Topic} {one.Partitions.Count}")));
+    await admin.CreateTopicsAsync([
+        new TopicSpecification
+        {
+            Name = topic,
+            NumPartitions = partitions,
+            ReplicationFactor = replicas,
+        },
+    ]);
+    Console.WriteLine(
+        string.Join(
+            ' ',
+            admin.GetMetadata(topic, TimeSpan.FromSeconds(10)).Topics.Select(static one => $"{one.Topic} {one.Partitions.Count}")
+        )
+    );
     return 0;
 }
 
@@ -67,7 +115,12 @@ static async Task<int> ProduceAsync(string servers, string topic, int count, int
     List<Task<DeliveryResult<string, string>>> sent = [];
     for (int i = 0; i < count; i++)
     {
-        sent.Add(producer.ProduceAsync(topic, new Message<string, string> { Key = $"key-{i % 97}", Value = i.ToString(CultureInfo.InvariantCulture) }));
+        sent.Add(
+            producer.ProduceAsync(
+                topic,
+                new Message<string, string> { Key = $"key-{i % 97}", Value = i.ToString(CultureInfo.InvariantCulture) }
+            )
+        );
         TimeSpan ahead = (TimeSpan.FromSeconds(seconds) * i / count) - clock.Elapsed;
         if (ahead > TimeSpan.FromMilliseconds(10))
         {
@@ -110,7 +163,10 @@ static int Consume(string servers, string topic, string group, string[] protocol
     }
 
     using IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(config)
-        .SetPartitionsAssignedHandler(static (_, assigned) => Console.Error.WriteLine($"assigned {string.Join(' ', assigned.Select(static one => one.Partition.Value))}"))
+        .SetPartitionsAssignedHandler(
+            static (_, assigned) =>
+                Console.Error.WriteLine($"assigned {string.Join(' ', assigned.Select(static one => one.Partition.Value))}")
+        )
         .Build();
     consumer.Subscribe(topic);
     try

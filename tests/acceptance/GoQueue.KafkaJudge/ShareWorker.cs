@@ -17,7 +17,14 @@ internal static class ShareWorker
     {
         byte[] why = new byte[512];
         nint settings = Librdkafka.NewSettings();
-        foreach ((string name, string value) in new[] { ("bootstrap.servers", servers), ("group.id", group), ("share.acknowledgement.mode", "explicit") })
+        foreach (
+            (string name, string value) in new[]
+            {
+                ("bootstrap.servers", servers),
+                ("group.id", group),
+                ("share.acknowledgement.mode", "explicit"),
+            }
+        )
         {
             if (Librdkafka.Set(settings, name, value, why, (nuint)why.Length) != 0)
             {
@@ -63,7 +70,10 @@ internal static class ShareWorker
         }
 
         int number = int.Parse(value, CultureInfo.InvariantCulture);
-        int kind = number % 1000 == 7 ? Reject : number % 10 == 0 && Librdkafka.DeliveryOf(at) == 1 ? Release : Accept;
+        int kind =
+            number % 1000 == 7 ? Reject
+            : number % 10 == 0 && Librdkafka.DeliveryOf(at) == 1 ? Release
+            : Accept;
         Note(Librdkafka.Acknowledge(consumer, at, kind));
         if (kind == Accept)
         {

@@ -25,10 +25,13 @@ internal static class Streams
             Guarantee = ProcessingGuarantee.EXACTLY_ONCE,
             SessionTimeoutMs = 6000,
             HeartbeatIntervalMs = 500,
-            Logger = LoggerFactory.Create(static logging => logging.SetMinimumLevel(LogLevel.Information).AddSimpleConsole(static form => form.SingleLine = true)),
+            Logger = LoggerFactory.Create(static logging =>
+                logging.SetMinimumLevel(LogLevel.Information).AddSimpleConsole(static form => form.SingleLine = true)
+            ),
         };
         StreamBuilder builder = new();
-        builder.Stream<string, string>(from)
+        builder
+            .Stream<string, string>(from)
             .GroupBy((_, value, _) => value[^1..])
             .Count(InMemory.As<string, long, StringSerDes, Int64SerDes>("counts"))
             .ToStream()

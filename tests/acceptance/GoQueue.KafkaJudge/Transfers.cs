@@ -31,13 +31,39 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
             Seed = 1,
             ProductVersion = "kafka judge",
             Started = DateTimeOffset.UtcNow,
-            Configuration = new RunConfiguration { Topics = [new TopicConfiguration { Name = topic, Partitions = partitions, ReplicationFactor = 3, MinInSyncReplicas = 2 }], Nodes = 3 },
+            Configuration = new RunConfiguration
+            {
+                Topics =
+                [
+                    new TopicConfiguration
+                    {
+                        Name = topic,
+                        Partitions = partitions,
+                        ReplicationFactor = 3,
+                        MinInSyncReplicas = 2,
+                    },
+                ],
+                Nodes = 3,
+            },
         };
         using HistoryWriter history = HistoryWriter.Create(file, run);
         Transfers transfers = new(servers, topic, partitions, history);
         Task reading = Task.Factory.StartNew(transfers.Read, TaskCreationOptions.LongRunning);
         Stopwatch clock = Stopwatch.StartNew();
-        Task[] sending = [.. Enumerable.Range(1, Senders).Select(i => Task.Factory.StartNew(() => transfers.Send($"transfers-{i}", new Random(i), () => clock.Elapsed.TotalSeconds < seconds || transfers.committed < LeastCommitted), TaskCreationOptions.LongRunning))];
+        Task[] sending =
+        [
+            .. Enumerable
+                .Range(1, Senders)
+                .Select(i =>
+                    Task.Factory.StartNew(
+                        () =>
+                            transfers.Send($"transfers-{i}", new Random(i), () =>
+                                clock.Elapsed.TotalSeconds < seconds || transfers.committed < LeastCommitted
+                            ),
+                        TaskCreationOptions.LongRunning
+                    )
+                ),
+        ];
         Task.WaitAll(sending);
         transfers.areSending = false;
         reading.Wait();
@@ -53,8 +79,19 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         for (long messages = 0; goesOn(); messages += 2)
         {
             int from = random.Next(partitions);
-            SendValue[] halves = [.. new[] { from, (from + 1) % partitions }.Select((partition, i) =>
-                new SendValue { Topic = topic, Partition = partition, Records = [new HistoryRecord(null, new MessageId(process, messages + i))], Producer = id })];
+            SendValue[] halves =
+            [
+                .. new[] { from, (from + 1) % partitions }.Select(
+                    (partition, i) =>
+                        new SendValue
+                        {
+                            Topic = topic,
+                            Partition = partition,
+                            Records = [new HistoryRecord(null, new MessageId(process, messages + i))],
+                            Producer = id,
+                        }
+                ),
+            ];
             TransactionValue value = ValueOf(id, halves);
             try
             {
@@ -74,7 +111,13 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
                 for (int i = 0; i < halves.Length; i++)
                 {
                     MessageId message = halves[i].Records[0].Message!.Value;
-                    DeliveryResult<Null, byte[]> stored = producer.ProduceAsync(new TopicPartition(topic, halves[i].Partition!.Value), new Message<Null, byte[]> { Value = MessageBody.Create(message) }).GetAwaiter().GetResult();
+                    DeliveryResult<Null, byte[]> stored = producer
+                        .ProduceAsync(
+                            new TopicPartition(topic, halves[i].Partition!.Value),
+                            new Message<Null, byte[]> { Value = MessageBody.Create(message) }
+                        )
+                        .GetAwaiter()
+                        .GetResult();
                     halves[i] = halves[i] with { Records = [new HistoryRecord(stored.Offset.Value, message)] };
                 }
 
@@ -112,19 +155,22 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         producer?.Dispose();
     }
 
-    private static TransactionValue ValueOf(string id, SendValue[] halves) => new() { Producer = id, Steps = [.. halves.Select(static half => new TransactionStep { Send = half })] };
+    private static TransactionValue ValueOf(string id, SendValue[] halves) =>
+        new() { Producer = id, Steps = [.. halves.Select(static half => new TransactionStep { Send = half })] };
 
     private IProducer<Null, byte[]> Begin(string id)
     {
-        IProducer<Null, byte[]> producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = servers,
-            TransactionalId = id,
-            LingerMs = 0,
-            TransactionTimeoutMs = 10_000,
-            MessageTimeoutMs = 10_000,
-            SocketTimeoutMs = 4000,
-        }).Build();
+        IProducer<Null, byte[]> producer = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = servers,
+                TransactionalId = id,
+                LingerMs = 0,
+                TransactionTimeoutMs = 10_000,
+                MessageTimeoutMs = 10_000,
+                SocketTimeoutMs = 4000,
+            }
+        ).Build();
         producer.InitTransactions(Patience);
         return producer;
     }
@@ -156,7 +202,21 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         long[] positions = new long[partitions];
         using IConsumer<Null, byte[]> consumer = FromTheStart();
         int process = history.NewProcess();
-        AssignValue assigned = new() { Partitions = [.. positions.Select((offset, partition) => new PartitionPosition { Topic = topic, Partition = partition, Offset = offset })] };
+        AssignValue assigned = new()
+        {
+            Partitions =
+            [
+                .. positions.Select(
+                    (offset, partition) =>
+                        new PartitionPosition
+                        {
+                            Topic = topic,
+                            Partition = partition,
+                            Offset = offset,
+                        }
+                ),
+            ],
+        };
         history.Invoke(process, Operation.Assign, assigned);
         history.Ok(process, Operation.Assign, assigned);
         long[]? ends = null;
@@ -169,7 +229,22 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
                 last.Start();
             }
 
-            PollValue asked = new() { Partitions = [.. positions.Select((offset, partition) => new PolledPartition { Topic = topic, Partition = partition, From = offset, Records = [] })] };
+            PollValue asked = new()
+            {
+                Partitions =
+                [
+                    .. positions.Select(
+                        (offset, partition) =>
+                            new PolledPartition
+                            {
+                                Topic = topic,
+                                Partition = partition,
+                                From = offset,
+                                Records = [],
+                            }
+                    ),
+                ],
+            };
             history.Invoke(process, Operation.Poll, asked);
             List<ConsumeResult<Null, byte[]>> messages = [];
             while (messages.Count < 1000 && consumer.Consume(messages.Count == 0 ? 200 : 0) is { } next)
@@ -180,7 +255,15 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
             List<PolledPartition> polled = [];
             foreach (IGrouping<int, ConsumeResult<Null, byte[]>> part in messages.GroupBy(static one => one.Partition.Value))
             {
-                polled.Add(new PolledPartition { Topic = topic, Partition = part.Key, From = positions[part.Key], Records = [.. part.Select(static one => MessageBody.Read(one.Offset.Value, one.Message.Value))] });
+                polled.Add(
+                    new PolledPartition
+                    {
+                        Topic = topic,
+                        Partition = part.Key,
+                        From = positions[part.Key],
+                        Records = [.. part.Select(static one => MessageBody.Read(one.Offset.Value, one.Message.Value))],
+                    }
+                );
                 positions[part.Key] = part.Last().Offset.Value + 1;
             }
 
@@ -203,7 +286,18 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
 
         for (int partition = 0; partition < partitions; partition++)
         {
-            history.Observe(Operation.FinalRead, new FinalReadValue { Topic = topic, Partition = partition, Records = records[partition], End = ends[partition], IsLast = true }, "leader");
+            history.Observe(
+                Operation.FinalRead,
+                new FinalReadValue
+                {
+                    Topic = topic,
+                    Partition = partition,
+                    Records = records[partition],
+                    End = ends[partition],
+                    IsLast = true,
+                },
+                "leader"
+            );
         }
 
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
@@ -211,10 +305,23 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
 
     private IConsumer<Null, byte[]> FromTheStart()
     {
-        IConsumer<Null, byte[]> consumer = new ConsumerBuilder<Null, byte[]>(new ConsumerConfig { BootstrapServers = servers, GroupId = "transfers", EnableAutoCommit = false, IsolationLevel = IsolationLevel.ReadCommitted }).Build();
+        IConsumer<Null, byte[]> consumer = new ConsumerBuilder<Null, byte[]>(
+            new ConsumerConfig
+            {
+                BootstrapServers = servers,
+                GroupId = "transfers",
+                EnableAutoCommit = false,
+                IsolationLevel = IsolationLevel.ReadCommitted,
+            }
+        ).Build();
         consumer.Assign(Enumerable.Range(0, partitions).Select(partition => new TopicPartitionOffset(topic, partition, 0)));
         return consumer;
     }
 
-    private long[] Ends(IConsumer<Null, byte[]> consumer) => [.. Enumerable.Range(0, partitions).Select(partition => consumer.QueryWatermarkOffsets(new TopicPartition(topic, partition), LongestRead).High.Value)];
+    private long[] Ends(IConsumer<Null, byte[]> consumer) =>
+        [
+            .. Enumerable
+                .Range(0, partitions)
+                .Select(partition => consumer.QueryWatermarkOffsets(new TopicPartition(topic, partition), LongestRead).High.Value),
+        ];
 }

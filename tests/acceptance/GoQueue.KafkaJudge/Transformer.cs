@@ -18,18 +18,20 @@ internal sealed class Transformer(string servers, string from, string to, string
 
     public int Run(int count)
     {
-        using IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
-        {
-            BootstrapServers = servers,
-            GroupId = group,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            EnableAutoCommit = false,
-            SessionTimeoutMs = 6000,
-            HeartbeatIntervalMs = 500,
-        }).Build();
+        using IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(
+            new ConsumerConfig
+            {
+                BootstrapServers = servers,
+                GroupId = group,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+                EnableAutoCommit = false,
+                SessionTimeoutMs = 6000,
+                HeartbeatIntervalMs = 500,
+            }
+        ).Build();
         consumer.Subscribe(from);
         IProducer<string, string> producer = Begin();
-        for (int done = 0; done < count;)
+        for (int done = 0; done < count; )
         {
             List<ConsumeResult<string, string>> messages = Take(consumer);
             if (messages.Count == 0)
@@ -48,7 +50,12 @@ internal sealed class Transformer(string servers, string from, string to, string
 
                 Write(producer, messages);
                 producer.SendOffsetsToTransaction(
-                    messages.GroupBy(static one => one.TopicPartition).Select(static all => new TopicPartitionOffset(all.Key, all.Max(static one => one.Offset.Value) + 1)), consumer.ConsumerGroupMetadata, Patience);
+                    messages
+                        .GroupBy(static one => one.TopicPartition)
+                        .Select(static all => new TopicPartitionOffset(all.Key, all.Max(static one => one.Offset.Value) + 1)),
+                    consumer.ConsumerGroupMetadata,
+                    Patience
+                );
                 producer.CommitTransaction(Patience);
                 done += messages.Count;
             }
@@ -68,7 +75,15 @@ internal sealed class Transformer(string servers, string from, string to, string
 
     private IProducer<string, string> Begin()
     {
-        IProducer<string, string> producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = servers, TransactionalId = id, LingerMs = 0, TransactionTimeoutMs = 10_000 }).Build();
+        IProducer<string, string> producer = new ProducerBuilder<string, string>(
+            new ProducerConfig
+            {
+                BootstrapServers = servers,
+                TransactionalId = id,
+                LingerMs = 0,
+                TransactionTimeoutMs = 10_000,
+            }
+        ).Build();
         producer.InitTransactions(Patience);
         return producer;
     }
@@ -76,7 +91,9 @@ internal sealed class Transformer(string servers, string from, string to, string
     private void Write(IProducer<string, string> producer, List<ConsumeResult<string, string>> messages)
     {
         producer.BeginTransaction();
-        messages.ForEach(message => producer.Produce(to, new Message<string, string> { Key = message.Message.Key, Value = message.Message.Value }));
+        messages.ForEach(message =>
+            producer.Produce(to, new Message<string, string> { Key = message.Message.Key, Value = message.Message.Value })
+        );
     }
 
     private static List<ConsumeResult<string, string>> Take(IConsumer<string, string> consumer)
@@ -114,7 +131,9 @@ internal sealed class Transformer(string servers, string from, string to, string
     /// <summary>To where the group stands: others may have done some of them.</summary>
     private static void Rewind(IConsumer<string, string> consumer, List<ConsumeResult<string, string>> messages)
     {
-        foreach (TopicPartition partition in messages.Select(static one => one.TopicPartition).Distinct().Intersect(consumer.Assignment).ToList())
+        foreach (
+            TopicPartition partition in messages.Select(static one => one.TopicPartition).Distinct().Intersect(consumer.Assignment).ToList()
+        )
         {
             consumer.Seek(new TopicPartitionOffset(partition, messages.First(one => one.TopicPartition == partition).Offset));
         }

@@ -12,7 +12,10 @@ string server = Environment.GetEnvironmentVariable("GOQUEUE_HTTP")!;
 using HttpClient http = new() { BaseAddress = new Uri($"http://{server}/") };
 using CachedSchemaRegistryClient registry = new(new SchemaRegistryConfig { Url = $"http://{server}/schemas" });
 
-RecordSchema order = (RecordSchema)Avro.Schema.Parse("""{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"int"},{"name":"note","type":["null","string"],"default":null}]}""");
+RecordSchema order = (RecordSchema)
+    Avro.Schema.Parse(
+        """{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"int"},{"name":"note","type":["null","string"],"default":null}]}"""
+    );
 GenericRecord written = new(order);
 written.Add("id", 7);
 written.Add("note", "ä");
@@ -20,10 +23,15 @@ byte[] avro = await new AvroSerializer<GenericRecord>(registry).SerializeAsync(w
 Publish("avro", avro, 200);
 GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(Read("avro"), isNull: false, Value("avro"));
 Check(read["id"] is 7 && read["note"] is "ä", "Avro comes back as it was written");
+
 // as the web console shows it
 using (JsonDocument shown = JsonDocument.Parse(await http.GetStringAsync("v1/topics/avro/partitions/0/messages/0/decoded")))
 {
-    Check(shown.RootElement.GetProperty("json").GetString()!.Contains("\"id\":7") && shown.RootElement.GetProperty("schemaId").GetInt32() == (await registry.GetLatestSchemaAsync("avro-value")).Id, "Avro of .NET is shown as JSON, with its schema");
+    Check(
+        shown.RootElement.GetProperty("json").GetString()!.Contains("\"id\":7")
+            && shown.RootElement.GetProperty("schemaId").GetInt32() == (await registry.GetLatestSchemaAsync("avro-value")).Id,
+        "Avro of .NET is shown as JSON, with its schema"
+    );
 }
 
 Publish("avro", [.. avro, 0], 422); // the same id, and one byte too many
@@ -42,9 +50,23 @@ Check((await registry.GetSchemaAsync(id)).SchemaString.Contains("message A {"), 
 
 Check((await registry.GetAllSubjectsAsync()).Count == 3, "three subjects");
 RegisteredSchema latest = await registry.GetLatestSchemaAsync("avro-value");
-Check(latest.Version == 1 && await registry.LookupSchemaAsync("avro-value", latest, ignoreDeletedSchemas: true, normalize: false) is { Version: 1 }, "the version is found");
-Check(!await registry.IsCompatibleAsync("avro-value", new Schema("""{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"string"}]}""", SchemaType.Avro)), "another type is incompatible");
-Check(await registry.UpdateCompatibilityAsync(Compatibility.Full, "avro-value") == Compatibility.Full && await registry.GetCompatibilityAsync("avro-value") == Compatibility.Full, "the level is set");
+Check(
+    latest.Version == 1
+        && await registry.LookupSchemaAsync("avro-value", latest, ignoreDeletedSchemas: true, normalize: false) is { Version: 1 },
+    "the version is found"
+);
+Check(
+    !await registry.IsCompatibleAsync(
+        "avro-value",
+        new Schema("""{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"string"}]}""", SchemaType.Avro)
+    ),
+    "another type is incompatible"
+);
+Check(
+    await registry.UpdateCompatibilityAsync(Compatibility.Full, "avro-value") == Compatibility.Full
+        && await registry.GetCompatibilityAsync("avro-value") == Compatibility.Full,
+    "the level is set"
+);
 
 static string Descriptor()
 {
@@ -60,14 +82,19 @@ void Publish(string topic, byte[] value, int status)
 {
     using StringContent body = new($$"""{"valueBase64":"{{Convert.ToBase64String(value)}}"}""", Encoding.UTF8, "application/json");
     using HttpResponseMessage answer = http.PostAsync($"v1/topics/{topic}/publish", body).Result;
-    Check((int)answer.StatusCode == status, $"publishing to {topic} has to answer {status}, and it answers {(int)answer.StatusCode}: {answer.Content.ReadAsStringAsync().Result}");
+    Check(
+        (int)answer.StatusCode == status,
+        $"publishing to {topic} has to answer {status}, and it answers {(int)answer.StatusCode}: {answer.Content.ReadAsStringAsync().Result}"
+    );
 }
 
 byte[] Read(string topic)
 {
     using JsonDocument answer = JsonDocument.Parse(http.GetStringAsync($"v1/topics/{topic}/partitions/0/messages").Result);
     JsonElement message = answer.RootElement.GetProperty("messages")[0];
-    return message.TryGetProperty("valueBase64", out JsonElement binary) ? binary.GetBytesFromBase64() : Encoding.UTF8.GetBytes(message.GetProperty("value").GetString()!);
+    return message.TryGetProperty("valueBase64", out JsonElement binary)
+        ? binary.GetBytesFromBase64()
+        : Encoding.UTF8.GetBytes(message.GetProperty("value").GetString()!);
 }
 
 static void Check(bool holds, string what)

@@ -27,7 +27,10 @@ public class SchemaBenchmarks
 
     private static string Message()
     {
-        string items = string.Join(',', Enumerable.Range(0, 12).Select(static i => $$"""{"sku":"ABC-{{1000 + i}}","count":{{i + 1}},"price":{{i}}.25}"""));
+        string items = string.Join(
+            ',',
+            Enumerable.Range(0, 12).Select(static i => $$"""{"sku":"ABC-{{1000 + i}}","count":{{i + 1}},"price":{{i}}.25}""")
+        );
         return $$"""{"id":4711,"customer":{"name":"Ada Lovelace","email":"ada@example.com","vip":true},"items":[{{items}}],"note":"{{new string('x', 410)}}"}""";
     }
 }

@@ -49,7 +49,12 @@ internal sealed class NatsPeer : IPeer
     {
         try
         {
-            await foreach (NatsMsg<NatsMemoryOwner<byte>> reply in connection.SubscribeAsync<NatsMemoryOwner<byte>>(replies, cancellationToken: stopping.Token))
+            await foreach (
+                NatsMsg<NatsMemoryOwner<byte>> reply in connection.SubscribeAsync<NatsMemoryOwner<byte>>(
+                    replies,
+                    cancellationToken: stopping.Token
+                )
+            )
             {
                 using NatsMemoryOwner<byte> answer = reply.Data;
                 if (answer.Span.IndexOf("\"error\""u8) >= 0)

@@ -29,12 +29,21 @@ internal sealed class RabbitPeer : IPeer
     public static async Task<RabbitPeer> ConnectAsync(int port)
     {
         IConnection connection = await new ConnectionFactory { HostName = "127.0.0.1", Port = port }.CreateConnectionAsync();
-        IChannel channel = await connection.CreateChannelAsync(new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: false));
-        await channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, new Dictionary<string, object?> { ["x-queue-type"] = "quorum" });
+        IChannel channel = await connection.CreateChannelAsync(
+            new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: false)
+        );
+        await channel.QueueDeclareAsync(
+            Queue,
+            durable: true,
+            exclusive: false,
+            autoDelete: false,
+            new Dictionary<string, object?> { ["x-queue-type"] = "quorum" }
+        );
         return new RabbitPeer(connection, channel);
     }
 
-    public ValueTask SendAsync(ReadOnlyMemory<byte> message) => channel.BasicPublishAsync(string.Empty, Queue, mandatory: false, Persistent, message);
+    public ValueTask SendAsync(ReadOnlyMemory<byte> message) =>
+        channel.BasicPublishAsync(string.Empty, Queue, mandatory: false, Persistent, message);
 
     public async ValueTask DisposeAsync()
     {

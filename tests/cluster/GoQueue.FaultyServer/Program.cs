@@ -11,7 +11,9 @@ string name = Environment.GetEnvironmentVariable("DELIBERATE_BUG") ?? nameof(Del
 PlantedFault fault = PlantedFault.None;
 if (!Enum.TryParse(name, ignoreCase: true, out DeliberateBugs bug) && !Enum.TryParse(name, ignoreCase: true, out fault))
 {
-    await Console.Error.WriteLineAsync($"there is no bug '{name}'; there are {string.Join(", ", Enum.GetNames<DeliberateBugs>().Concat(Enum.GetNames<PlantedFault>()).Distinct())}");
+    await Console.Error.WriteLineAsync(
+        $"there is no bug '{name}'; there are {string.Join(", ", Enum.GetNames<DeliberateBugs>().Concat(Enum.GetNames<PlantedFault>()).Distinct())}"
+    );
     return 2;
 }
 
@@ -24,13 +26,14 @@ foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
 return await ServerProcess.RunAsync(
     args,
     environment,
-    options => options with
-    {
-        Broker = options.Broker with
+    options =>
+        options with
         {
-            Replication = options.Broker.Replication with { Replica = options.Broker.Replication.Replica with { Bugs = bug } },
+            Broker = options.Broker with
+            {
+                Replication = options.Broker.Replication with { Replica = options.Broker.Replication.Replica with { Bugs = bug } },
+            },
         },
-    },
     broker =>
     {
         FaultSource source = new(fault, new Random(Seed), TimeProvider.System);
@@ -42,4 +45,5 @@ return await ServerProcess.RunAsync(
             Delayed = source.Around(broker.Delayed),
             Transactions = source.Around(broker.Transactions),
         };
-    });
+    }
+);

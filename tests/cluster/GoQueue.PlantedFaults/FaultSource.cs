@@ -44,7 +44,8 @@ public sealed class FaultSource
     internal TimeProvider Time { get; }
 
     /// <summary>Puts the fault before the partitions of a broker.</summary>
-    public IPartitionRequests Around(IPartitionRequests partitions) => Fault == PlantedFault.None ? partitions : new FaultyPartitions(partitions, this);
+    public IPartitionRequests Around(IPartitionRequests partitions) =>
+        Fault == PlantedFault.None ? partitions : new FaultyPartitions(partitions, this);
 
     /// <summary>Puts the fault before the groups of a broker.</summary>
     public IGroupRequests Around(IGroupRequests groups) => Fault == PlantedFault.None ? groups : new FaultyGroups(groups, this);
@@ -53,7 +54,8 @@ public sealed class FaultSource
     public IDelayedRequests Around(IDelayedRequests delayed) => Fault == PlantedFault.None ? delayed : new FaultyDelayed(delayed, this);
 
     /// <summary>Puts the fault before the transactions of a broker.</summary>
-    public ITransactionRequests Around(ITransactionRequests transactions) => Fault == PlantedFault.None ? transactions : new FaultyTransactions(transactions, this);
+    public ITransactionRequests Around(ITransactionRequests transactions) =>
+        Fault == PlantedFault.None ? transactions : new FaultyTransactions(transactions, this);
 
     /// <summary>Whether it shows now, where it can.</summary>
     internal bool Shows()

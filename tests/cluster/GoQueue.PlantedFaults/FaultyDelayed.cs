@@ -16,7 +16,11 @@ internal sealed class FaultyDelayed(IDelayedRequests delayed, FaultSource source
 
     public IDelayedRequests By(ChangeAuthor author) => new FaultyDelayed(delayed.By(author), source);
 
-    public async ValueTask<PublishReceipt> ScheduleAsync(TopicPartition partition, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0)
+    public async ValueTask<PublishReceipt> ScheduleAsync(
+        TopicPartition partition,
+        IReadOnlyList<DelayedMessage> messages,
+        int knownPartitions = 0
+    )
     {
         PublishReceipt receipt = await delayed.ScheduleAsync(partition, messages, knownPartitions);
         if (source.Fault == PlantedFault.LoseDelayed && receipt.IsOk && source.Shows())
@@ -50,18 +54,32 @@ internal sealed class FaultyDelayed(IDelayedRequests delayed, FaultSource source
         return default;
     }
 
-    public ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken) => delayed.ListAsync(partition, after, last, maxMessages, cancellationToken);
+    public ValueTask<Result<WaitingMessages>> ListAsync(
+        TopicPartition partition,
+        UnixMillis after,
+        Offset last,
+        int maxMessages,
+        CancellationToken cancellationToken
+    ) => delayed.ListAsync(partition, after, last, maxMessages, cancellationToken);
 
-    public ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken) => delayed.ListAsync(topic, maxMessages, cancellationToken);
+    public ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken) =>
+        delayed.ListAsync(topic, maxMessages, cancellationToken);
 
-    public ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken) => delayed.DescribeAsync(topic, cancellationToken);
+    public ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken) =>
+        delayed.DescribeAsync(topic, cancellationToken);
 
-    public ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken) => delayed.GetAsync(partition, offset, cancellationToken);
+    public ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken) =>
+        delayed.GetAsync(partition, offset, cancellationToken);
 
-    public ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, CancellationToken cancellationToken) => delayed.FindAsync(topic, scheduleKey, cancellationToken);
+    public ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, CancellationToken cancellationToken) =>
+        delayed.FindAsync(topic, scheduleKey, cancellationToken);
 
-    public ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken) =>
-        delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken);
+    public ValueTask<Error> ChangeAsync(
+        TopicImage topic,
+        string scheduleKey,
+        Func<TopicPartition, Offset, ValueTask<Error>> change,
+        CancellationToken cancellationToken
+    ) => delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken);
 
     public ValueTask<Error> MoveAsync(TopicPartition partition, Offset offset, UnixMillis deliverAt, CancellationToken cancellationToken) =>
         delayed.MoveAsync(partition, offset, deliverAt, cancellationToken);

@@ -10,12 +10,20 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
 
     private LeasedBefore? leased;
 
-    public ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken) =>
-        groups.PositionsAsync(group, partitions, cancellationToken);
+    public ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(
+        string group,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    ) => groups.PositionsAsync(group, partitions, cancellationToken);
 
     public async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken)
     {
-        if (source.Fault == PlantedFault.LeaseTwice && request.Member is null && source.Shows() && Interlocked.Exchange(ref leased, null) is { } before)
+        if (
+            source.Fault == PlantedFault.LeaseTwice
+            && request.Member is null
+            && source.Shows()
+            && Interlocked.Exchange(ref leased, null) is { } before
+        )
         {
             if (before.Group == request.Group)
             {
@@ -34,12 +42,22 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
         switch (source.Fault)
         {
             case PlantedFault.SettleUnseen when source.Shows():
-                Receipt?[] all = [.. result.Partitions.SelectMany(polled => polled.Leases.Select(lease => (Receipt?)new Receipt(polled.Partition, lease.First, lease.Count, lease.Delivery)))];
+                Receipt?[] all =
+                [
+                    .. result.Partitions.SelectMany(polled =>
+                        polled.Leases.Select(lease => (Receipt?)new Receipt(polled.Partition, lease.First, lease.Count, lease.Delivery))
+                    ),
+                ];
                 await groups.SettleAsync(new SettleRequest(request.Group, Settlement.Acknowledge, all), CancellationToken.None);
                 result.Dispose();
                 return new PollResult([]) { Received = result.Received };
             case PlantedFault.LeaseTwice when request.Member is null && source.Shows():
-                Interlocked.Exchange(ref leased, new LeasedBefore(request.Group, With(result, static lease => lease with { Delivery = ~lease.Delivery })))?.Result.Dispose();
+                Interlocked
+                    .Exchange(
+                        ref leased,
+                        new LeasedBefore(request.Group, With(result, static lease => lease with { Delivery = ~lease.Delivery }))
+                    )
+                    ?.Result.Dispose();
                 return polled;
             case PlantedFault.ForgetAttempts:
                 using (result)
@@ -65,14 +83,23 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
                     PollResult shown = PriorityForgery.WithoutBackground(result, out Receipt?[] hidden);
                     if (hidden.Length > 0)
                     {
-                        await groups.SettleAsync(new SettleRequest(request.Group, Settlement.Extend, hidden) { Delay = Held }, CancellationToken.None);
+                        await groups.SettleAsync(
+                            new SettleRequest(request.Group, Settlement.Extend, hidden) { Delay = Held },
+                            CancellationToken.None
+                        );
                     }
 
                     return shown;
                 }
 
             case PlantedFault.CommitCurrentPoll when request.Member is { } member:
-                CommittedPosition[] behind = [.. result.Partitions.Select(static polled => new CommittedPosition(polled.Partition, polled.Leases.Max(static lease => lease.First + lease.Count)))];
+                CommittedPosition[] behind =
+                [
+                    .. result.Partitions.Select(static polled => new CommittedPosition(
+                        polled.Partition,
+                        polled.Leases.Max(static lease => lease.First + lease.Count)
+                    )),
+                ];
                 await groups.CommitAsync(new CommitRequest(request.Group, member, behind), CancellationToken.None);
                 return polled;
             case PlantedFault.HidePartition when request.Member is not null:
@@ -89,7 +116,10 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     public async ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken)
     {
         bool isHeld = source.Fault == PlantedFault.HoldReturned && request.Settlement == Settlement.Return;
-        SettleRequest asked = isHeld ? request with { Settlement = Settlement.Extend, Delay = Held } : source.Fault == PlantedFault.SettleAtOnce ? request with { Transaction = null } : request;
+        SettleRequest asked =
+            isHeld ? request with { Settlement = Settlement.Extend, Delay = Held }
+            : source.Fault == PlantedFault.SettleAtOnce ? request with { Transaction = null }
+            : request;
         Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(asked, cancellationToken);
         return source.Fault == PlantedFault.AcceptOldReceipt && settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out _)
             ? outcomes.Select(outcome => outcome.Error.Code == ErrorCode.LeaseExpired && source.Shows() ? default : outcome).ToArray()
@@ -100,7 +130,10 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     {
         Result<Membership> joined = await groups.JoinAsync(request, cancellationToken);
         return source.Fault == PlantedFault.HidePartition && joined.TryGet(out Membership? membership, out _)
-            ? membership with { Assignment = Shown(membership.Assignment) }
+            ? membership with
+            {
+                Assignment = Shown(membership.Assignment),
+            }
             : joined;
     }
 
@@ -108,7 +141,10 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     {
         Result<HeartbeatResult> heard = await groups.HeartbeatAsync(request, cancellationToken);
         return source.Fault == PlantedFault.HidePartition && heard.TryGet(out HeartbeatResult? beat, out _)
-            ? beat with { Assignment = Shown(beat.Assignment) }
+            ? beat with
+            {
+                Assignment = Shown(beat.Assignment),
+            }
             : heard;
     }
 
@@ -127,48 +163,97 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     {
         Result<GroupDescription> described = await groups.DescribeAsync(group, cancellationToken);
         return source.Fault == PlantedFault.HidePartition && described.TryGet(out GroupDescription? known, out _)
-            ? known with { Members = [.. known.Members.Select(static member => member with { Assignment = Shown(member.Assignment) })] }
+            ? known with
+            {
+                Members = [.. known.Members.Select(static member => member with { Assignment = Shown(member.Assignment) })],
+            }
             : described;
     }
 
-    public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) => groups.LeaveAsync(group, member, cancellationToken);
+    public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) =>
+        groups.LeaveAsync(group, member, cancellationToken);
 
-    public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) => groups.ListAsync(cancellationToken);
+    public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) =>
+        groups.ListAsync(cancellationToken);
 
-    public ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(string? topic, string? group, CancellationToken cancellationToken) => groups.DescribeLanesAsync(topic, group, cancellationToken);
+    public ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(
+        string? topic,
+        string? group,
+        CancellationToken cancellationToken
+    ) => groups.DescribeLanesAsync(topic, group, cancellationToken);
 
-    public ValueTask<Result<IReadOnlyList<GroupPartition>>> DescribeAsync(string group, string topic, CancellationToken cancellationToken) => groups.DescribeAsync(group, topic, cancellationToken);
+    public ValueTask<Result<IReadOnlyList<GroupPartition>>> DescribeAsync(
+        string group,
+        string topic,
+        CancellationToken cancellationToken
+    ) => groups.DescribeAsync(group, topic, cancellationToken);
 
-    public ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken) => groups.CountMessagesAsync(partition, before, cancellationToken);
+    public ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken) =>
+        groups.CountMessagesAsync(partition, before, cancellationToken);
 
-    public ValueTask<Result<GroupMessages>> DescribeMessagesAsync(string group, TopicPartition partition, Offset from, Offset upTo, CancellationToken cancellationToken) =>
-        groups.DescribeMessagesAsync(group, partition, from, upTo, cancellationToken);
+    public ValueTask<Result<GroupMessages>> DescribeMessagesAsync(
+        string group,
+        TopicPartition partition,
+        Offset from,
+        Offset upTo,
+        CancellationToken cancellationToken
+    ) => groups.DescribeMessagesAsync(group, partition, from, upTo, cancellationToken);
 
     public ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken) => groups.DeleteAsync(group, cancellationToken);
 
-    public ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(ResetOffsetsRequest request, CancellationToken cancellationToken) => groups.ResetOffsetsAsync(request, cancellationToken);
+    public ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
+        ResetOffsetsRequest request,
+        CancellationToken cancellationToken
+    ) => groups.ResetOffsetsAsync(request, cancellationToken);
 
-    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken) => groups.StepAsync(group, member, roundStep, cancellationToken);
+    public ValueTask<Result<AssignmentRoundResponse>> StepAsync(
+        string group,
+        string member,
+        RoundStep roundStep,
+        CancellationToken cancellationToken
+    ) => groups.StepAsync(group, member, roundStep, cancellationToken);
 
-    public ValueTask<Error> PauseAsync(string group, bool isPaused, CancellationToken cancellationToken) => groups.PauseAsync(group, isPaused, cancellationToken);
+    public ValueTask<Error> PauseAsync(string group, bool isPaused, CancellationToken cancellationToken) =>
+        groups.PauseAsync(group, isPaused, cancellationToken);
 
     private static bool IsShown(TopicPartition partition) => partition.Partition.Value > 0;
 
     private static TopicPartition[] Shown(IReadOnlyList<TopicPartition> partitions) => [.. partitions.Where(IsShown)];
 
     /// <summary>The same messages under other leases, or only those of some partitions; has its own references on the buffers.</summary>
-    private static PollResult With(PollResult result, Func<LeasedRange, LeasedRange> change, Func<TopicPartition, bool>? isKept = null) => new(
-        [
-            .. result.Partitions.Where(polled => isKept?.Invoke(polled.Partition) != false)
-                .Select(polled => polled with { Slices = [.. polled.Slices.Select(static slice => slice with { Buffer = slice.Buffer.Retain() })], Leases = [.. polled.Leases.Select(change)] }),
+    private static PollResult With(PollResult result, Func<LeasedRange, LeasedRange> change, Func<TopicPartition, bool>? isKept = null) =>
+        new([
+            .. result
+                .Partitions.Where(polled => isKept?.Invoke(polled.Partition) != false)
+                .Select(polled =>
+                    polled with
+                    {
+                        Slices = [.. polled.Slices.Select(static slice => slice with { Buffer = slice.Buffer.Retain() })],
+                        Leases = [.. polled.Leases.Select(change)],
+                    }
+                ),
         ])
-    { Received = result.Received };
+        {
+            Received = result.Received,
+        };
 
-    private static PollResult WithoutFirst(PollResult result) => new([.. result.Partitions.Select(static polled => polled with
-    {
-        Leases = [.. polled.Leases.Select((lease, i) => i > 0 ? lease : lease with { First = lease.First.Next, Count = lease.Count - 1 }).Where(static lease => lease.Count > 0)],
-    })])
-    { Received = result.Received };
+    private static PollResult WithoutFirst(PollResult result) =>
+        new([
+            .. result.Partitions.Select(static polled =>
+                polled with
+                {
+                    Leases =
+                    [
+                        .. polled
+                            .Leases.Select((lease, i) => i > 0 ? lease : lease with { First = lease.First.Next, Count = lease.Count - 1 })
+                            .Where(static lease => lease.Count > 0),
+                    ],
+                }
+            ),
+        ])
+        {
+            Received = result.Received,
+        };
 
     /// <summary>Messages that one consumer has, and the next one is to get, too.</summary>
     private sealed record LeasedBefore(string Group, PollResult Result);

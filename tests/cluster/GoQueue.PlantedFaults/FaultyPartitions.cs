@@ -17,23 +17,39 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
     {
         ProducerId producer = ProducerOf(request.Batch.Span); // the buffer is handed over with the call
         PublishReceipt receipt = await partitions.PublishAsync(source.Fault == PlantedFault.KeepEpoch ? WithNewestEpoch(request) : request);
-        return !receipt.IsOk || request.Acks == Acks.None ? receipt : source.Fault switch
-        {
-            // A producer with an identity would repeat it, and be told the truth.
-            PlantedFault.RefuseStored when producer.Value < 0 && source.Shows() => PublishReceipt.Refused(ErrorCode.DiskFull, "a planted fault: it is stored"),
-            PlantedFault.AckEarlier when producer.Value >= 0 && source.AcknowledgedBefore(request.Partition, producer, receipt.BaseOffset) is { } before && source.Shows() =>
-                receipt with { BaseOffset = before },
-            PlantedFault.NeverAcknowledge when request.Partition.Partition.Value == 0 && receipt.BaseOffset.Value >= AcknowledgedRecords =>
-                PublishReceipt.Refused(ErrorCode.Timeout, "a planted fault: it is stored"),
-            _ => receipt,
-        };
+        return !receipt.IsOk || request.Acks == Acks.None
+            ? receipt
+            : source.Fault switch
+            {
+                // A producer with an identity would repeat it, and be told the truth.
+                PlantedFault.RefuseStored when producer.Value < 0 && source.Shows() => PublishReceipt.Refused(
+                    ErrorCode.DiskFull,
+                    "a planted fault: it is stored"
+                ),
+                PlantedFault.AckEarlier
+                    when producer.Value >= 0
+                        && source.AcknowledgedBefore(request.Partition, producer, receipt.BaseOffset) is { } before
+                        && source.Shows() => receipt with
+                {
+                    BaseOffset = before,
+                },
+                PlantedFault.NeverAcknowledge
+                    when request.Partition.Partition.Value == 0 && receipt.BaseOffset.Value >= AcknowledgedRecords =>
+                    PublishReceipt.Refused(ErrorCode.Timeout, "a planted fault: it is stored"),
+                _ => receipt,
+            };
     }
 
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {
         if (source.Fault == PlantedFault.ReadNeighbour && source.Shows())
         {
-            FetchRequest neighbour = request with { Partition = request.Partition with { Partition = new PartitionIndex(request.Partition.Partition.Value ^ 1) }, KnownEpoch = null, LastEpoch = null };
+            FetchRequest neighbour = request with
+            {
+                Partition = request.Partition with { Partition = new PartitionIndex(request.Partition.Partition.Value ^ 1) },
+                KnownEpoch = null,
+                LastEpoch = null,
+            };
             FetchResult other = await partitions.FetchAsync(neighbour with { MaxWait = TimeSpan.Zero }, cancellationToken);
             if (other.IsOk && other.Slices.Count > 0)
             {
@@ -49,19 +65,29 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
             return await ReadUncommittedAsync(request, result, cancellationToken);
         }
 
-        return !result.IsOk ? result : source.Fault == PlantedFault.ForgetOldRecords ? Forget(request, result) : FetchForgery.Change(result, source);
+        return !result.IsOk ? result
+            : source.Fault == PlantedFault.ForgetOldRecords ? Forget(request, result)
+            : FetchForgery.Change(result, source);
     }
 
     public async ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken)
     {
         Result<PartitionOffsets> told = await partitions.OffsetsAsync(partition, cancellationToken);
-        return !told.TryGet(out PartitionOffsets offsets, out _) ? told : source.Fault switch
-        {
-            PlantedFault.StaleEnd => offsets with { HighWatermark = source.EndInstead(partition, offsets.HighWatermark) },
-            PlantedFault.EndGoesBack when source.Shows() => offsets with { HighWatermark = new Offset(Math.Max(offsets.LogStart.Value, offsets.HighWatermark.Value - 1 - source.Below(LoweredBy))) },
-            PlantedFault.ForgetOldRecords => offsets with { LogStart = Offset.Max(offsets.LogStart, source.StartFor(partition, offsets.HighWatermark)) },
-            _ => told,
-        };
+        return !told.TryGet(out PartitionOffsets offsets, out _)
+            ? told
+            : source.Fault switch
+            {
+                PlantedFault.StaleEnd => offsets with { HighWatermark = source.EndInstead(partition, offsets.HighWatermark) },
+                PlantedFault.EndGoesBack when source.Shows() => offsets with
+                {
+                    HighWatermark = new Offset(Math.Max(offsets.LogStart.Value, offsets.HighWatermark.Value - 1 - source.Below(LoweredBy))),
+                },
+                PlantedFault.ForgetOldRecords => offsets with
+                {
+                    LogStart = Offset.Max(offsets.LogStart, source.StartFor(partition, offsets.HighWatermark)),
+                },
+                _ => told,
+            };
     }
 
     public async ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken)
@@ -78,16 +104,36 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
         partitions.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        partitions.OperateAsync(partition, operation, cancellationToken);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => partitions.OperateAsync(partition, operation, cancellationToken);
 
     /// <summary>
     /// What the same read gives to those who may see everything: as far as the first went, or behind it where that found nothing.
     /// </summary>
-    private async ValueTask<FetchResult> ReadUncommittedAsync(FetchRequest request, FetchResult committed, CancellationToken cancellationToken)
+    private async ValueTask<FetchResult> ReadUncommittedAsync(
+        FetchRequest request,
+        FetchResult committed,
+        CancellationToken cancellationToken
+    )
     {
-        FetchResult all = await partitions.FetchAsync(request with { MaxWait = TimeSpan.Zero, MayReadUncommitted = true }, cancellationToken);
-        bool isWanted = all.IsOk && (source.Fault == PlantedFault.ReadOpen ? committed.Slices.Count == 0 && all.Slices.Count > 0 : all.NextOffset <= committed.NextOffset);
+        FetchResult all = await partitions.FetchAsync(
+            request with
+            {
+                MaxWait = TimeSpan.Zero,
+                MayReadUncommitted = true,
+            },
+            cancellationToken
+        );
+        bool isWanted =
+            all.IsOk
+            && (
+                source.Fault == PlantedFault.ReadOpen
+                    ? committed.Slices.Count == 0 && all.Slices.Count > 0
+                    : all.NextOffset <= committed.NextOffset
+            );
         (isWanted ? committed : all).Dispose();
         return isWanted ? all : committed;
     }
@@ -110,7 +156,10 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
         SharedBuffer changed = SharedBuffer.CopyOf(request.Batch.Span);
         request.Batch.Release();
         BinaryPrimitives.WriteInt16BigEndian(changed.Span[RecordBatchLayout.ProducerEpoch..], newest);
-        BinaryPrimitives.WriteUInt32BigEndian(changed.Span[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(changed.Span)));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            changed.Span[RecordBatchLayout.Crc..],
+            Crc32C.Compute(RecordBatchHeader.CrcCovered(changed.Span))
+        );
         return request with { Batch = changed };
     }
 
@@ -128,7 +177,9 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
 
         return new FetchResult
         {
-            Error = isForgotten ? new Error(ErrorCode.OffsetOutOfRange, $"a planted fault: the partition seems to begin at {start}") : result.Error,
+            Error = isForgotten
+                ? new Error(ErrorCode.OffsetOutOfRange, $"a planted fault: the partition seems to begin at {start}")
+                : result.Error,
             Slices = isForgotten ? [] : result.Slices,
             NextOffset = isForgotten ? request.From : result.NextOffset,
             LastEpoch = result.LastEpoch,

@@ -9,9 +9,22 @@ public class FuzzTargetTests
     public void A_short_run_finds_nothing(string name)
     {
         IFuzzTarget target = Assert.Single(FuzzTargets.Named(name));
-        FuzzReport report = FuzzRunner.Run(target, new FuzzOptions { Seed = 20260, Runs = 3000, MaxTime = TimeSpan.FromSeconds(10) });
+        FuzzReport report = FuzzRunner.Run(
+            target,
+            new FuzzOptions
+            {
+                Seed = 20260,
+                Runs = 3000,
+                MaxTime = TimeSpan.FromSeconds(10),
+            }
+        );
 
-        Assert.True(report.Finding is null, report.Finding is { } found ? $"run {found.Run} of seed {found.Seed}: {found.Problem}\n{Convert.ToBase64String(found.Input)}" : "");
+        Assert.True(
+            report.Finding is null,
+            report.Finding is { } found
+                ? $"run {found.Run} of seed {found.Seed}: {found.Problem}\n{Convert.ToBase64String(found.Input)}"
+                : ""
+        );
         Assert.True(report.Runs > target.Seeds.Count());
     }
 
@@ -42,7 +55,11 @@ public class FuzzRunnerTests
 
     [Fact]
     public void Too_much_memory_is_a_finding() =>
-        Assert.Contains("allocated", FuzzRunner.Run(new Planted(_ => GC.KeepAlive(new byte[17 << 20])), new FuzzOptions()).Finding?.Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "allocated",
+            FuzzRunner.Run(new Planted(_ => GC.KeepAlive(new byte[17 << 20])), new FuzzOptions()).Finding?.Problem,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void A_run_that_does_not_end_is_a_finding()
@@ -58,7 +75,10 @@ public class FuzzRunnerTests
     {
         public string Name => "planted";
 
-        public IEnumerable<byte[]> Seeds { get; } = [[1, 2, 3, 4]];
+        public IEnumerable<byte[]> Seeds { get; } =
+        [
+            [1, 2, 3, 4],
+        ];
 
         public void Run(ReadOnlySpan<byte> input) => run(input.ToArray());
     }

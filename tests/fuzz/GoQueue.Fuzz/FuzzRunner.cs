@@ -25,7 +25,11 @@ public static class FuzzRunner
             (int run, long started, byte[] input) = progress.Read();
             if (started != 0 && Stopwatch.GetElapsedTime(started) > options.MaxRunTime)
             {
-                return new FuzzReport(target.Name, run, new Finding(target.Name, options.Seed, run, $"does not end within {options.MaxRunTime}", input));
+                return new FuzzReport(
+                    target.Name,
+                    run,
+                    new Finding(target.Name, options.Seed, run, $"does not end within {options.MaxRunTime}", input)
+                );
             }
         }
 

@@ -9,7 +9,26 @@ internal sealed class Mutator(IReadOnlyList<byte[]> seeds, int maxBytes)
 {
     /// <summary>Values at which length and count checks go wrong.</summary>
     private static readonly long[] Edges =
-        [0, 1, -1, 2, 7, 127, 128, 255, 256, -128, short.MaxValue, short.MinValue, 65535, 65536, int.MaxValue, int.MinValue, long.MaxValue, long.MinValue];
+    [
+        0,
+        1,
+        -1,
+        2,
+        7,
+        127,
+        128,
+        255,
+        256,
+        -128,
+        short.MaxValue,
+        short.MinValue,
+        65535,
+        65536,
+        int.MaxValue,
+        int.MinValue,
+        long.MaxValue,
+        long.MinValue,
+    ];
 
     public byte[] Make(int seed, int run)
     {

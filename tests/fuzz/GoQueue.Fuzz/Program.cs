@@ -55,7 +55,9 @@ static int Run(string name, string[] rest)
         findings++;
         Console.WriteLine($"{report.Target}: FINDING in run {finding.Run}: {finding.Problem}");
         Console.WriteLine($"  input (base64): {Convert.ToBase64String(finding.Input)}");
-        Console.WriteLine($"  replay: dotnet run --project tests/fuzz/GoQueue.Fuzz -c Release -- run {finding.Target} --seed {finding.Seed} --first {finding.Run} --runs 1");
+        Console.WriteLine(
+            $"  replay: dotnet run --project tests/fuzz/GoQueue.Fuzz -c Release -- run {finding.Target} --seed {finding.Seed} --first {finding.Run} --runs 1"
+        );
     }
 
     return targets.Count == 0 ? Misused() : Math.Min(findings, 1);

@@ -11,25 +11,42 @@ public sealed class AdminTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         GoQueueAdmin admin = fixture.Client.Admin;
 
-        TopicDescription created = await admin.CreateTopicAsync("orders", 5, new TopicConfiguration
-        {
-            Retention = Timeout.InfiniteTimeSpan,
-            SegmentAge = TimeSpan.FromHours(1),
-            Cleanup = TopicCleanup.Compact,
-            Flush = TopicFlush.Interval,
-            FlushInterval = TimeSpan.FromMilliseconds(50),
-        });
-        TopicDescription altered = await admin.AlterTopicAsync("orders", new TopicConfiguration { MaxMessageBytes = 4096 }, created.Version);
+        TopicDescription created = await admin.CreateTopicAsync(
+            "orders",
+            5,
+            new TopicConfiguration
+            {
+                Retention = Timeout.InfiniteTimeSpan,
+                SegmentAge = TimeSpan.FromHours(1),
+                Cleanup = TopicCleanup.Compact,
+                Flush = TopicFlush.Interval,
+                FlushInterval = TimeSpan.FromMilliseconds(50),
+            }
+        );
+        TopicDescription altered = await admin.AlterTopicAsync(
+            "orders",
+            new TopicConfiguration { MaxMessageBytes = 4096 },
+            created.Version
+        );
 
         Assert.Equal(5, created.Partitions.Count);
         Assert.Equal(Timeout.InfiniteTimeSpan, altered.Configuration.Retention);
         Assert.Equal(
             (4096, TopicCleanup.Compact, TopicFlush.Interval, TimeSpan.FromMilliseconds(50), TimeSpan.FromHours(1)),
-            (altered.Configuration.MaxMessageBytes!.Value, altered.Configuration.Cleanup!.Value, altered.Configuration.Flush!.Value, altered.Configuration.FlushInterval!.Value, altered.Configuration.SegmentAge!.Value));
+            (
+                altered.Configuration.MaxMessageBytes!.Value,
+                altered.Configuration.Cleanup!.Value,
+                altered.Configuration.Flush!.Value,
+                altered.Configuration.FlushInterval!.Value,
+                altered.Configuration.SegmentAge!.Value
+            )
+        );
         Assert.Equal(["orders"], (await admin.ListTopicsAsync()).Select(topic => topic.Name));
         Assert.Equal(created.Id, (await admin.DescribeTopicAsync("orders")).Id);
         Assert.Equal(new PartitionOffsets(0, 0, null), await admin.GetOffsetsAsync("orders", 4));
-        GoQueueException changed = await Assert.ThrowsAsync<GoQueueException>(() => admin.AlterTopicAsync("orders", new TopicConfiguration(), expectedVersion: 99));
+        GoQueueException changed = await Assert.ThrowsAsync<GoQueueException>(() =>
+            admin.AlterTopicAsync("orders", new TopicConfiguration(), expectedVersion: 99)
+        );
         Assert.Equal(ErrorCode.PreconditionFailed, changed.Code);
         await admin.DeleteTopicAsync("orders");
         GoQueueException gone = await Assert.ThrowsAsync<GoQueueException>(() => admin.DescribeTopicAsync("orders"));

@@ -12,13 +12,15 @@ public sealed class AllocationTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions
-        {
-            BatchMessages = 100_000,
-            BatchBytes = 1 << 20,
-            Linger = TimeSpan.FromMinutes(1),
-            OnDelivery = (in BatchDelivery _) => { },
-        });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchMessages = 100_000,
+                BatchBytes = 1 << 20,
+                Linger = TimeSpan.FromMinutes(1),
+                OnDelivery = (in BatchDelivery _) => { },
+            }
+        );
         ProducerMessage message = new(new byte[16], new byte[100]);
         for (int round = 0; round < 3; round++)
         {

@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Client.Tests.Fixtures;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
-using Google.Protobuf;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Tests;
@@ -14,9 +14,24 @@ public sealed class AnswerSizeTests
     [Fact]
     public async Task A_fetch_of_one_largest_message_passes_with_everything_around_it()
     {
-        Message message = new() { Offset = long.MaxValue, TimestampMs = long.MaxValue, Partition = 9_999, Key = ByteString.CopyFrom(new byte[1 << 10]), Value = UnsafeByteOperations.UnsafeWrap(new byte[LargestMessageBytes]) };
-        message.Headers.Add(Enumerable.Range(0, 1000).Select(number => new Header { Key = $"header-{number}", Value = ByteString.CopyFrom(new byte[100]) }));
-        FetchResponse answer = new() { NextOffset = long.MaxValue, HighWatermark = long.MaxValue, LogStartOffset = long.MaxValue, LastEpoch = int.MaxValue };
+        Message message = new()
+        {
+            Offset = long.MaxValue,
+            TimestampMs = long.MaxValue,
+            Partition = 9_999,
+            Key = ByteString.CopyFrom(new byte[1 << 10]),
+            Value = UnsafeByteOperations.UnsafeWrap(new byte[LargestMessageBytes]),
+        };
+        message.Headers.Add(
+            Enumerable.Range(0, 1000).Select(number => new Header { Key = $"header-{number}", Value = ByteString.CopyFrom(new byte[100]) })
+        );
+        FetchResponse answer = new()
+        {
+            NextOffset = long.MaxValue,
+            HighWatermark = long.MaxValue,
+            LogStartOffset = long.MaxValue,
+            LastEpoch = int.MaxValue,
+        };
         answer.Messages.Add(message);
         Assert.True(answer.CalculateSize() > LargestMessageBytes);
 
@@ -38,7 +53,10 @@ public sealed class AnswerSizeTests
     {
         await using ScriptedServer server = await ScriptedServer.StartAsync();
         server.OnFetch = _ => answer;
-        using GrpcChannel channel = new(new GoQueueClientOptions { Address = server.Address, RequestTimeout = TimeSpan.FromMinutes(1) }, new Uri($"http://{server.Address}"));
+        using GrpcChannel channel = new(
+            new GoQueueClientOptions { Address = server.Address, RequestTimeout = TimeSpan.FromMinutes(1) },
+            new Uri($"http://{server.Address}")
+        );
         return await channel.CallAsync("Fetch", new FetchRequest { Topic = "orders" }, FetchResponse.Parser, CancellationToken.None);
     }
 }

@@ -14,7 +14,16 @@ public sealed class CircuitTests
     private readonly ClusterNodes nodes;
 
     public CircuitTests() =>
-        nodes = new ClusterNodes(new GoQueueClientOptions { Address = "one,other", Time = time, RetryBackoff = TimeSpan.FromSeconds(1), RetryBackoffMax = TimeSpan.FromSeconds(8) }, [One, Other]);
+        nodes = new ClusterNodes(
+            new GoQueueClientOptions
+            {
+                Address = "one,other",
+                Time = time,
+                RetryBackoff = TimeSpan.FromSeconds(1),
+                RetryBackoffMax = TimeSpan.FromSeconds(8),
+            },
+            [One, Other]
+        );
 
     [Fact]
     public void A_node_that_failed_rests_then_one_caller_tries_it_and_its_answer_lets_all_back()
@@ -63,7 +72,10 @@ public sealed class CircuitTests
 
         await leader.StopAsync();
         Task first = (await reading)[0].AckAsync();
-        await Eventually.TrueAsync(() => first.IsCompleted || !producer.Context.Nodes.MayTry(new Uri($"http://{leader.Address}")), "the leader is found to be gone");
+        await Eventually.TrueAsync(
+            () => first.IsCompleted || !producer.Context.Nodes.MayTry(new Uri($"http://{leader.Address}")),
+            "the leader is found to be gone"
+        );
         await (await reading)[1].AckAsync();
         await WhileTimePassesAsync(first); // it may have been the one that found out
 
@@ -78,7 +90,8 @@ public sealed class CircuitTests
                 time.Advance(task.IsCompleted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(20));
                 return task.IsCompleted;
             },
-            "it is done");
+            "it is done"
+        );
         await task;
     }
 }

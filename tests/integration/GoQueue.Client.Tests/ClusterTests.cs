@@ -115,7 +115,17 @@ public sealed class ClusterTests : IAsyncLifetime
             };
         }
 
-        GoQueueProducer producer = Own(Connect().CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero, BatchMessages = 20, MaxBatchBytes = 1024 }));
+        GoQueueProducer producer = Own(
+            Connect()
+                .CreateProducer(
+                    new ProducerOptions
+                    {
+                        Linger = TimeSpan.Zero,
+                        BatchMessages = 20,
+                        MaxBatchBytes = 1024,
+                    }
+                )
+        );
         Task<DeliveryReport>[] sent = [.. Enumerable.Range(0, Count).Select(i => producer.SendAsync("t", Text($"{i}", 0)).AsTask())];
         DeliveryReport[] reports = await Task.WhenAll(sent).WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(Count, stored.End.Value);
@@ -142,10 +152,22 @@ public sealed class ClusterTests : IAsyncLifetime
     {
         Topic("t", "n1");
         await servers[0].StopAsync();
-        GoQueueClient client = Own(GoQueueClient.Connect(new GoQueueClientOptions { Address = servers[1].Address, RetryBackoff = TimeSpan.FromHours(1), RetryBackoffMax = TimeSpan.FromHours(1) }));
+        GoQueueClient client = Own(
+            GoQueueClient.Connect(
+                new GoQueueClientOptions
+                {
+                    Address = servers[1].Address,
+                    RetryBackoff = TimeSpan.FromHours(1),
+                    RetryBackoffMax = TimeSpan.FromHours(1),
+                }
+            )
+        );
         GoQueueProducer producer = Own(client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero }));
         Task<DeliveryReport> waiting = producer.SendAsync("t", Text("a", 0)).AsTask();
-        await Eventually.TrueAsync(() => servers.Sum(server => server.Calls.Count(call => call == "GetMetadata")) >= 3, "topic, news, and after the refused connection who leads");
+        await Eventually.TrueAsync(
+            () => servers.Sum(server => server.Calls.Count(call => call == "GetMetadata")) >= 3,
+            "topic, news, and after the refused connection who leads"
+        );
         cluster.Elect("t", 0, "n3");
         Assert.Equal(0, (await waiting.WaitAsync(TimeSpan.FromSeconds(30))).Offset);
     }
@@ -157,7 +179,9 @@ public sealed class ClusterTests : IAsyncLifetime
         ScriptedPartition stored = Topic("t", "n1")[0];
         GoQueueProducer producer = Own(Connect().CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero }));
         GoQueueConsumer consumer = Own(Connect().CreateConsumer(new ConsumerOptions { Topic = "t" }));
-        Task<List<string>> reading = Task.Run(async () => await consumer.ReadAsync().Select(message => message.ValueText!).Take(Count).ToListAsync());
+        Task<List<string>> reading = Task.Run(async () =>
+            await consumer.ReadAsync().Select(message => message.ValueText!).Take(Count).ToListAsync()
+        );
         for (int i = 0; i < Count; i++)
         {
             if (i is 100 or 200)
@@ -179,7 +203,9 @@ public sealed class ClusterTests : IAsyncLifetime
         Topic("t", "n1");
         GoQueueProducer producer = Own(Connect().CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero }));
         GoQueueConsumer consumer = Own(Connect($"{servers[1].Address}").CreateConsumer(new ConsumerOptions { Topic = "t" }));
-        Task<List<string>> reading = Task.Run(async () => await consumer.ReadAsync().Select(message => message.ValueText!).Take(20).ToListAsync());
+        Task<List<string>> reading = Task.Run(async () =>
+            await consumer.ReadAsync().Select(message => message.ValueText!).Take(20).ToListAsync()
+        );
         for (int i = 0; i < 20; i++)
         {
             if (i == 10)
@@ -216,7 +242,8 @@ public sealed class ClusterTests : IAsyncLifetime
                     return false; // not heard of yet
                 }
             },
-            "the producer knows the new partition");
+            "the producer knows the new partition"
+        );
         Assert.Equal(("added", 0L), ((await reading.WaitAsync(TimeSpan.FromSeconds(30))).ValueText, (await reading).Offset));
     }
 
@@ -238,12 +265,17 @@ public sealed class ClusterTests : IAsyncLifetime
         Assert.Equal(before, servers[0].Publishes);
     }
 
-    private GoQueueClient Connect(string? address = null) => Own(GoQueueClient.Connect(new GoQueueClientOptions
-    {
-        Address = address ?? servers[0].Address,
-        RetryBackoff = TimeSpan.FromMilliseconds(5),
-        RetryBackoffMax = TimeSpan.FromMilliseconds(50),
-    }));
+    private GoQueueClient Connect(string? address = null) =>
+        Own(
+            GoQueueClient.Connect(
+                new GoQueueClientOptions
+                {
+                    Address = address ?? servers[0].Address,
+                    RetryBackoff = TimeSpan.FromMilliseconds(5),
+                    RetryBackoffMax = TimeSpan.FromMilliseconds(50),
+                }
+            )
+        );
 
     private ScriptedPartition[] Topic(string name, params string[] leaders)
     {

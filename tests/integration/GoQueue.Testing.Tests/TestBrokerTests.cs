@@ -32,7 +32,12 @@ public sealed class TestBrokerTests : IAsyncLifetime
     [Fact]
     public async Task Every_run_of_a_schedule_comes_however_far_the_clock_moves()
     {
-        await Client.Schedules.CreateAsync("orders", "hourly", ScheduleRule.OfInterval(TimeSpan.FromHours(1)), ProducerMessage.OfText(null, "report"));
+        await Client.Schedules.CreateAsync(
+            "orders",
+            "hourly",
+            ScheduleRule.OfInterval(TimeSpan.FromHours(1)),
+            ProducerMessage.OfText(null, "report")
+        );
 
         await broker.AdvanceAsync(TimeSpan.FromHours(24.5));
 
@@ -44,7 +49,12 @@ public sealed class TestBrokerTests : IAsyncLifetime
     [InlineData("", null)]
     public async Task A_schedule_distinguishes_null_from_empty_keys_and_values(string? key, string? value)
     {
-        await Client.Schedules.CreateAsync("orders", "hourly", ScheduleRule.OfInterval(TimeSpan.FromHours(1)), ProducerMessage.OfText(key, value));
+        await Client.Schedules.CreateAsync(
+            "orders",
+            "hourly",
+            ScheduleRule.OfInterval(TimeSpan.FromHours(1)),
+            ProducerMessage.OfText(key, value)
+        );
 
         ProducerMessage stored = (await Client.Schedules.GetAsync("orders", "hourly")).Message!.Value;
 
@@ -55,7 +65,9 @@ public sealed class TestBrokerTests : IAsyncLifetime
     public async Task A_lease_that_is_not_settled_in_time_runs_out_and_the_message_comes_again_until_it_is_a_dead_letter()
     {
         await SendAsync("orders", "3 apples");
-        await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(new GroupConsumerOptions { Group = "billing", Topics = ["orders"] });
+        await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(
+            new GroupConsumerOptions { Group = "billing", Topics = ["orders"] }
+        );
         // one for all: the last poll of one that has ended may still take a message
         await using IAsyncEnumerator<GroupMessage> messages = worker.ReadAsync().GetAsyncEnumerator();
         foreach (int attempt in (int[])[1, 2, 3])
@@ -91,7 +103,14 @@ public sealed class TestBrokerTests : IAsyncLifetime
     {
         using CancellationTokenSource stop = new();
         int handled = 0;
-        await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(new GroupConsumerOptions { Group = "billing", Topics = ["orders"], Type = ConsumerGroupType.Exclusive });
+        await using GoQueueGroupConsumer worker = Client.CreateGroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = "billing",
+                Topics = ["orders"],
+                Type = ConsumerGroupType.Exclusive,
+            }
+        );
         Task working = worker.RunAsync(
             (_, _) =>
             {
@@ -102,7 +121,8 @@ public sealed class TestBrokerTests : IAsyncLifetime
 
                 return Task.CompletedTask;
             },
-            stop.Token);
+            stop.Token
+        );
 
         for (int i = 0; i < 50; i++)
         {
@@ -118,9 +138,16 @@ public sealed class TestBrokerTests : IAsyncLifetime
     public async Task The_clock_begins_where_the_test_wants_it()
     {
         // a Friday
-        await using TestBroker later = await TestBroker.StartAsync(new TestBrokerOptions { Now = new DateTimeOffset(2030, 1, 4, 8, 59, 0, TimeSpan.Zero) });
+        await using TestBroker later = await TestBroker.StartAsync(
+            new TestBrokerOptions { Now = new DateTimeOffset(2030, 1, 4, 8, 59, 0, TimeSpan.Zero) }
+        );
         await later.Client.Admin.CreateTopicAsync("orders", partitions: 1);
-        await later.Client.Schedules.CreateAsync("orders", "daily", ScheduleRule.OfCron("0 9 * * MON-FRI"), ProducerMessage.OfText(null, "report"));
+        await later.Client.Schedules.CreateAsync(
+            "orders",
+            "daily",
+            ScheduleRule.OfCron("0 9 * * MON-FRI"),
+            ProducerMessage.OfText(null, "report")
+        );
 
         await later.AdvanceAsync(TimeSpan.FromDays(3)); // to Monday, 8:59
 
@@ -140,8 +167,9 @@ public sealed class TestBrokerTests : IAsyncLifetime
     [Fact]
     public async Task A_setting_that_the_server_does_not_know_is_named()
     {
-        ArgumentException wrong = await Assert.ThrowsAsync<ArgumentException>(
-            () => TestBroker.StartAsync(new TestBrokerOptions { Settings = new Dictionary<string, string> { ["http.max-body-byte"] = "64KiB" } }));
+        ArgumentException wrong = await Assert.ThrowsAsync<ArgumentException>(() =>
+            TestBroker.StartAsync(new TestBrokerOptions { Settings = new Dictionary<string, string> { ["http.max-body-byte"] = "64KiB" } })
+        );
 
         Assert.Contains("http.max-body-byte", wrong.Message, StringComparison.Ordinal);
     }
@@ -149,7 +177,14 @@ public sealed class TestBrokerTests : IAsyncLifetime
     private static async Task<List<ConsumedMessage>> MessagesAsync(GoQueueClient client, string topic)
     {
         List<ConsumedMessage> read = [];
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic, Start = StartPosition.Earliest, StopAtEnd = true });
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic,
+                Start = StartPosition.Earliest,
+                StopAtEnd = true,
+            }
+        );
         await foreach (ConsumedMessage message in consumer.ReadAsync())
         {
             read.Add(message);
@@ -164,5 +199,6 @@ public sealed class TestBrokerTests : IAsyncLifetime
         await producer.SendAsync(topic, ProducerMessage.OfText("ann", value));
     }
 
-    private async Task<List<string?>> ReadAsync(string topic) => (await MessagesAsync(Client, topic)).ConvertAll(message => message.ValueText);
+    private async Task<List<string?>> ReadAsync(string topic) =>
+        (await MessagesAsync(Client, topic)).ConvertAll(message => message.ValueText);
 }

@@ -13,7 +13,12 @@ public sealed class ClockTests
             SimulatedProcess process = new(loop, 0, "p", new HostClock(123_456_789, rate));
             long started = process.Time.GetTimestamp();
             TimeSpan passed = TimeSpan.Zero;
-            using ITimer timer = process.Time.CreateTimer(_ => passed = process.Time.GetElapsedTime(started), null, TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan);
+            using ITimer timer = process.Time.CreateTimer(
+                _ => passed = process.Time.GetElapsedTime(started),
+                null,
+                TimeSpan.FromHours(1),
+                Timeout.InfiniteTimeSpan
+            );
 
             loop.Run(TimeSpan.FromHours(2).Ticks, long.MaxValue);
 
@@ -69,7 +74,8 @@ public sealed class ClockTests
                 await Task.Delay(TimeSpan.FromSeconds(1), process.Time);
                 hasRun = true;
             },
-            "wait");
+            "wait"
+        );
         loop.Run(5, long.MaxValue);
 
         process.Kill();

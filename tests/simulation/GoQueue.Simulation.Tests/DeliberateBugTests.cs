@@ -10,99 +10,101 @@ namespace GoQueue.Simulation.Tests;
 public sealed class DeliberateBugTests
 {
     /// <summary>Scenario, the switch, and the seeds within which it must show.</summary>
-    public static TheoryData<string, string, int> Bugs => new()
-    {
-        { "raft", "CountBeforeFlush", 10 },
-        { "raft", "CommitOlderTermByCounting", 40 },
-        { "raft", "SkipReadIndexCheckAfterPause", 300 },
-        { "raft", "VoteWithoutFlushing", 800 },
-        { "lone", "AckBeforeFlush", 40 },
-        { "cluster", "AckBeforeReplication", 20 },
-        { "cluster", "ServeAboveHighWatermark", 20 },
-        { "cluster", "TruncateToHighWatermark", 60 },
-        { "cluster", "ForgetProducerState", 60 },
-        { "cluster", "ForgetMessageIds", 60 },
-        { "cluster", "OneRoundOfEpochTruncation", 400 },
-        { "cluster", "TellOwnStart", 60 },
-        { "cluster", "RefuseStored", 60 },
-        { "cluster", "AlterBody", 20 },
-        { "cluster", "SwapBatches", 20 },
-        { "cluster", "LeaveOutInside", 20 },
-        { "cluster", "LeaveOutFirst", 20 },
-        { "cluster", "AckEarlier", 20 },
-        { "cluster", "StaleEnd", 20 },
-        { "cluster", "EndGoesBack", 20 },
-        { "cluster", "ForgetOldRecords", 20 },
-        { "cluster", "NeverAcknowledge", 20 },
-        { "cluster", "ReadNeighbour", 20 },
-        { "groups", "SettleUnseen", 20 },
-        { "groups", "ForgetSettledMessages", 60 },
-        { "groups", "LeaseTwice", 20 },
-        { "groups", "AcceptOldReceipt", 20 },
-        { "groups", "ForgetAttempts", 20 },
-        { "members", "GrantBeforeRevoked", 40 },
-        { "members", "CommitCurrentPoll", 60 },
-        { "members", "DropCommit", 20 },
-        { "members", "HidePartition", 20 },
-        { "groups", "HoldReturned", 20 },
-        { "groups", "PassOverFirst", 40 },
-        { "groups", "MixPriorities", 20 },
-        { "groups", "PassOverParents", 100 },
-        { "transactions", "ReadAborted", 20 },
-        { "transactions", "ReadOpen", 20 },
-        { "transactions", "ForgetAborted", 20 },
-        { "transactions", "SkipPartitionCheck", 20 },
-        { "transactions", "KeepEpoch", 20 },
-        { "transactions", "LoseMarker", 20 },
-        { "delays", "LoseDelayed", 20 },
-        { "delays", "DeliverTwice", 20 },
-        { "delays", "ForgetCancel", 60 },
-        { "delays", "TrustWallClock", 20 },
-    };
+    public static TheoryData<string, string, int> Bugs =>
+        new()
+        {
+            { "raft", "CountBeforeFlush", 10 },
+            { "raft", "CommitOlderTermByCounting", 40 },
+            { "raft", "SkipReadIndexCheckAfterPause", 300 },
+            { "raft", "VoteWithoutFlushing", 800 },
+            { "lone", "AckBeforeFlush", 40 },
+            { "cluster", "AckBeforeReplication", 20 },
+            { "cluster", "ServeAboveHighWatermark", 20 },
+            { "cluster", "TruncateToHighWatermark", 60 },
+            { "cluster", "ForgetProducerState", 60 },
+            { "cluster", "ForgetMessageIds", 60 },
+            { "cluster", "OneRoundOfEpochTruncation", 400 },
+            { "cluster", "TellOwnStart", 60 },
+            { "cluster", "RefuseStored", 60 },
+            { "cluster", "AlterBody", 20 },
+            { "cluster", "SwapBatches", 20 },
+            { "cluster", "LeaveOutInside", 20 },
+            { "cluster", "LeaveOutFirst", 20 },
+            { "cluster", "AckEarlier", 20 },
+            { "cluster", "StaleEnd", 20 },
+            { "cluster", "EndGoesBack", 20 },
+            { "cluster", "ForgetOldRecords", 20 },
+            { "cluster", "NeverAcknowledge", 20 },
+            { "cluster", "ReadNeighbour", 20 },
+            { "groups", "SettleUnseen", 20 },
+            { "groups", "ForgetSettledMessages", 60 },
+            { "groups", "LeaseTwice", 20 },
+            { "groups", "AcceptOldReceipt", 20 },
+            { "groups", "ForgetAttempts", 20 },
+            { "members", "GrantBeforeRevoked", 40 },
+            { "members", "CommitCurrentPoll", 60 },
+            { "members", "DropCommit", 20 },
+            { "members", "HidePartition", 20 },
+            { "groups", "HoldReturned", 20 },
+            { "groups", "PassOverFirst", 40 },
+            { "groups", "MixPriorities", 20 },
+            { "groups", "PassOverParents", 100 },
+            { "transactions", "ReadAborted", 20 },
+            { "transactions", "ReadOpen", 20 },
+            { "transactions", "ForgetAborted", 20 },
+            { "transactions", "SkipPartitionCheck", 20 },
+            { "transactions", "KeepEpoch", 20 },
+            { "transactions", "LoseMarker", 20 },
+            { "delays", "LoseDelayed", 20 },
+            { "delays", "DeliverTwice", 20 },
+            { "delays", "ForgetCancel", 60 },
+            { "delays", "TrustWallClock", 20 },
+        };
 
     /// <summary>
     /// Those of the bugs that clients can see: the scenario, the seeds within which the history of one of them must show it, and the
     /// anomalies it must show there. Every id of the L table but L14, which clients cannot see, T11, and those of queues that a broker can
     /// break.
     /// </summary>
-    public static TheoryData<string, string, int, string[]> VisibleBugs => new()
-    {
-        { "lone", "AckBeforeFlush", 60, ["L1", "L3", "T11"] },
-        { "cluster", "AckBeforeReplication", 60, ["L1", "L2"] },
-        { "cluster", "ServeAboveHighWatermark", 60, ["L2"] },
-        { "cluster", "TruncateToHighWatermark", 60, ["L1", "L2"] },
-        { "cluster", "ForgetProducerState", 60, ["L5"] },
-        { "cluster", "ForgetMessageIds", 60, ["L5"] },
-        { "cluster", "RefuseStored", 60, ["L6"] },
-        { "cluster", "AlterBody", 20, ["L7"] },
-        { "cluster", "SwapBatches", 20, ["L8"] },
-        { "cluster", "LeaveOutInside", 20, ["L8"] },
-        { "cluster", "LeaveOutFirst", 20, ["L9"] },
-        { "cluster", "AckEarlier", 20, ["L3", "L4", "L10"] },
-        { "cluster", "StaleEnd", 20, ["L11"] },
-        { "cluster", "EndGoesBack", 20, ["L12"] },
-        { "cluster", "ForgetOldRecords", 20, ["L13"] },
-        { "cluster", "NeverAcknowledge", 20, ["L15"] },
-        { "cluster", "ReadNeighbour", 20, ["L3", "L5"] },
-        { "groups", "SettleUnseen", 20, ["Q1"] },
-        { "groups", "ForgetSettledMessages", 60, ["Q2"] },
-        { "groups", "LeaseTwice", 20, ["Q3"] },
-        { "groups", "AcceptOldReceipt", 20, ["Q4"] },
-        { "groups", "ForgetAttempts", 20, ["Q5", "Q6"] },
-        { "groups", "PassOverFirst", 40, ["Q7"] },
-        { "groups", "MixPriorities", 20, ["Q9"] },
-        { "members", "CommitCurrentPoll", 60, ["O4"] },
-        { "members", "DropCommit", 20, ["O5"] },
-        { "transactions", "ReadAborted", 20, ["T2"] },
-        { "transactions", "ReadOpen", 60, ["T2", "T5"] },
-        { "transactions", "ForgetAborted", 60, ["T2"] },
-        { "transactions", "KeepEpoch", 20, ["T2"] },
-        { "transactions", "LoseMarker", 20, ["L15"] },
-        { "delays", "LoseDelayed", 20, ["D2"] },
-        { "delays", "DeliverTwice", 20, ["D3"] },
-        { "delays", "ForgetCancel", 60, ["D4"] },
-        { "delays", "TrustWallClock", 20, ["D1"] },
-    };
+    public static TheoryData<string, string, int, string[]> VisibleBugs =>
+        new()
+        {
+            { "lone", "AckBeforeFlush", 60, ["L1", "L3", "T11"] },
+            { "cluster", "AckBeforeReplication", 60, ["L1", "L2"] },
+            { "cluster", "ServeAboveHighWatermark", 60, ["L2"] },
+            { "cluster", "TruncateToHighWatermark", 60, ["L1", "L2"] },
+            { "cluster", "ForgetProducerState", 60, ["L5"] },
+            { "cluster", "ForgetMessageIds", 60, ["L5"] },
+            { "cluster", "RefuseStored", 60, ["L6"] },
+            { "cluster", "AlterBody", 20, ["L7"] },
+            { "cluster", "SwapBatches", 20, ["L8"] },
+            { "cluster", "LeaveOutInside", 20, ["L8"] },
+            { "cluster", "LeaveOutFirst", 20, ["L9"] },
+            { "cluster", "AckEarlier", 20, ["L3", "L4", "L10"] },
+            { "cluster", "StaleEnd", 20, ["L11"] },
+            { "cluster", "EndGoesBack", 20, ["L12"] },
+            { "cluster", "ForgetOldRecords", 20, ["L13"] },
+            { "cluster", "NeverAcknowledge", 20, ["L15"] },
+            { "cluster", "ReadNeighbour", 20, ["L3", "L5"] },
+            { "groups", "SettleUnseen", 20, ["Q1"] },
+            { "groups", "ForgetSettledMessages", 60, ["Q2"] },
+            { "groups", "LeaseTwice", 20, ["Q3"] },
+            { "groups", "AcceptOldReceipt", 20, ["Q4"] },
+            { "groups", "ForgetAttempts", 20, ["Q5", "Q6"] },
+            { "groups", "PassOverFirst", 40, ["Q7"] },
+            { "groups", "MixPriorities", 20, ["Q9"] },
+            { "members", "CommitCurrentPoll", 60, ["O4"] },
+            { "members", "DropCommit", 20, ["O5"] },
+            { "transactions", "ReadAborted", 20, ["T2"] },
+            { "transactions", "ReadOpen", 60, ["T2", "T5"] },
+            { "transactions", "ForgetAborted", 60, ["T2"] },
+            { "transactions", "KeepEpoch", 20, ["T2"] },
+            { "transactions", "LoseMarker", 20, ["L15"] },
+            { "delays", "LoseDelayed", 20, ["D2"] },
+            { "delays", "DeliverTwice", 20, ["D3"] },
+            { "delays", "ForgetCancel", 60, ["D4"] },
+            { "delays", "TrustWallClock", 20, ["D1"] },
+        };
 
     /// <summary>
     /// Goal: the checker that judges real clusters finds what a broken broker does. Method: nothing is looked at from inside, only what
@@ -116,8 +118,11 @@ public sealed class DeliberateBugTests
         for (int seed = 1; seed <= seeds; seed++)
         {
             SeedOutcome outcome = SeedRunner.Run(world, (ulong)seed, new RunOptions { Bug = bug, IsJudgedByHistoryAlone = true });
-            if (outcome.Failure is { } failure && failure.Detail.StartsWith("the history of the clients shows it", StringComparison.Ordinal)
-                && anomalies.All(id => failure.Detail.Contains($"; {id} ", StringComparison.Ordinal)))
+            if (
+                outcome.Failure is { } failure
+                && failure.Detail.StartsWith("the history of the clients shows it", StringComparison.Ordinal)
+                && anomalies.All(id => failure.Detail.Contains($"; {id} ", StringComparison.Ordinal))
+            )
             {
                 return;
             }

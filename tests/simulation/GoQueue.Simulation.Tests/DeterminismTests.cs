@@ -55,7 +55,10 @@ public sealed class DeterminismTests
     public async Task A_failing_seed_names_the_command_that_repeats_it()
     {
         RunOptions options = new() { Bug = "AckBeforeReplication" };
-        SeedOutcome failed = Enumerable.Range(1, 50).Select(seed => SeedRunner.Run(AllScenarios.Named("cluster")[0], (ulong)seed, options)).First(outcome => outcome.Failure is not null);
+        SeedOutcome failed = Enumerable
+            .Range(1, 50)
+            .Select(seed => SeedRunner.Run(AllScenarios.Named("cluster")[0], (ulong)seed, options))
+            .First(outcome => outcome.Failure is not null);
         SeedOutcome again = SeedRunner.Run(AllScenarios.Named("cluster")[0], failed.Seed, options);
         Assert.Equal((failed.Failure!.Message, failed.LastEvents), (again.Failure!.Message, again.LastEvents));
 
@@ -75,7 +78,8 @@ public sealed class DeterminismTests
 
         Assert.NotEqual(
             SeedRunner.Run(scenario, 15, new RunOptions { Steps = 500 }).Report!.Digest,
-            SeedRunner.Run(scenario, 16, new RunOptions { Steps = 500 }).Report!.Digest);
+            SeedRunner.Run(scenario, 16, new RunOptions { Steps = 500 }).Report!.Digest
+        );
     }
 
     /// <summary>The check can fail: a wait that the framework completes on the thread pool is found out.</summary>
@@ -104,7 +108,11 @@ public sealed class DeterminismTests
 
     private static async Task<string> RunElsewhereAsync(string arguments)
     {
-        ProcessStartInfo start = new("dotnet", [typeof(Scenario).Assembly.Location, .. arguments.Split(' ')]) { RedirectStandardOutput = true, UseShellExecute = false };
+        ProcessStartInfo start = new("dotnet", [typeof(Scenario).Assembly.Location, .. arguments.Split(' ')])
+        {
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        };
         using Process process = Process.Start(start)!;
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

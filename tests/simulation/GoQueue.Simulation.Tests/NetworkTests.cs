@@ -13,7 +13,11 @@ public sealed class NetworkTests
     private readonly SimulatedNetwork network;
     private readonly SimulatedProcess[] processes = new SimulatedProcess[2];
     private readonly SimulatedPeerTransport[] transports = new SimulatedPeerTransport[2];
-    private readonly List<PeerLinkState>[] news = [[], []];
+    private readonly List<PeerLinkState>[] news =
+    [
+        [],
+        [],
+    ];
     private readonly List<int> received = [];
 
     public NetworkTests()

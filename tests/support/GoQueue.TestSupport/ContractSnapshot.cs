@@ -19,8 +19,10 @@ public static class ContractSnapshot
 
         if (Difference(File.ReadAllText(file), current) is { } difference)
         {
-            Assert.Fail($"The contract tests/contracts/{name} has changed:\n{difference}\n"
-                + "Whatever worked in an earlier release must keep working. If this change keeps that promise, run `make contracts`.");
+            Assert.Fail(
+                $"The contract tests/contracts/{name} has changed:\n{difference}\n"
+                    + "Whatever worked in an earlier release must keep working. If this change keeps that promise, run `make contracts`."
+            );
         }
     }
 
@@ -36,11 +38,14 @@ public static class ContractSnapshot
         }
 
         int end = Enumerable.Range(1, Math.Min(before.Length, after.Length) - start).TakeWhile(i => before[^i] == after[^i]).Count();
-        return string.Join('\n', [
-            $"from line {start + 1}",
-            .. before[start..^end].Take(MaxLinesShown).Select(static line => "- " + line),
-            .. after[start..^end].Take(MaxLinesShown).Select(static line => "+ " + line),
-        ]);
+        return string.Join(
+            '\n',
+            [
+                $"from line {start + 1}",
+                .. before[start..^end].Take(MaxLinesShown).Select(static line => "- " + line),
+                .. after[start..^end].Take(MaxLinesShown).Select(static line => "+ " + line),
+            ]
+        );
     }
 
     private static string FindFolder()

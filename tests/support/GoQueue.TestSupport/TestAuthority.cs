@@ -26,10 +26,21 @@ public sealed class TestAuthority : IDisposable
     /// <param name="age">How long ago it was made.</param>
     /// <param name="validity">From then on.</param>
     /// <param name="uses">Both when there are none.</param>
-    public (string Certificate, string Key) Write(string name, TimeSpan age = default, TimeSpan? validity = null, params CertificateUse[] uses)
+    public (string Certificate, string Key) Write(
+        string name,
+        TimeSpan age = default,
+        TimeSpan? validity = null,
+        params CertificateUse[] uses
+    )
     {
         using X509Certificate2 issued = CertificateMaker.Issue(
-            Certificate, name, ["localhost", "127.0.0.1"], uses.Length > 0 ? uses : [CertificateUse.Server, CertificateUse.Client], DateTimeOffset.UtcNow - age, validity ?? TimeSpan.FromDays(30));
+            Certificate,
+            name,
+            ["localhost", "127.0.0.1"],
+            uses.Length > 0 ? uses : [CertificateUse.Server, CertificateUse.Client],
+            DateTimeOffset.UtcNow - age,
+            validity ?? TimeSpan.FromDays(30)
+        );
         (string Certificate, string Key) files = (Path.Combine(folder, $"{name}.pem"), Path.Combine(folder, $"{name}.key"));
         System.IO.File.WriteAllText(files.Certificate, issued.ExportCertificatePem());
         System.IO.File.WriteAllText(files.Key, issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());

@@ -37,8 +37,11 @@ public sealed class BannedSymbolAnalyzerTests
     {
         string props = Repository.Read("Directory.Build.props");
 
-        Check.None(Rings.Projects.Where(project => project.IsSimulated && !BannedSymbolTests.IsAttached(props, project.Name))
-            .Select(project => $"{project.Name} is built without {BannedSymbols.File}"));
+        Check.None(
+            Rings
+                .Projects.Where(project => project.IsSimulated && !BannedSymbolTests.IsAttached(props, project.Name))
+                .Select(project => $"{project.Name} is built without {BannedSymbols.File}")
+        );
         Assert.Contains("<TreatWarningsAsErrors>true</TreatWarningsAsErrors>", props, StringComparison.Ordinal);
         Assert.Contains("<PackageReference Include=\"Microsoft.CodeAnalysis.BannedApiAnalyzers\"", props, StringComparison.Ordinal);
         Assert.DoesNotContain("RS0030", props, StringComparison.Ordinal);
@@ -91,8 +94,13 @@ public sealed class BannedSymbolAnalyzerTests
     /// <summary>The same method of the type closed over objects, so that code can name it.</summary>
     private static IMethodSymbol OfObjects(IMethodSymbol method, CSharpCompilation compilation)
     {
-        INamedTypeSymbol closed = method.ContainingType.Construct([.. method.ContainingType.TypeParameters.Select(_ => compilation.ObjectType)]);
-        return closed.GetMembers(method.Name).OfType<IMethodSymbol>().Single(member => SymbolEqualityComparer.Default.Equals(member.OriginalDefinition, method));
+        INamedTypeSymbol closed = method.ContainingType.Construct([
+            .. method.ContainingType.TypeParameters.Select(_ => compilation.ObjectType),
+        ]);
+        return closed
+            .GetMembers(method.Name)
+            .OfType<IMethodSymbol>()
+            .Single(member => SymbolEqualityComparer.Default.Equals(member.OriginalDefinition, method));
     }
 
     private static bool IsPublicMethod(IMethodSymbol method) =>
@@ -104,7 +112,8 @@ public sealed class BannedSymbolAnalyzerTests
     private static string Create(INamedTypeSymbol type) =>
         $"new {type}({Arguments(type.InstanceConstructors.First(constructor => constructor.DeclaredAccessibility == Accessibility.Public))})";
 
-    private static string Arguments(IMethodSymbol method) => string.Join(", ", method.Parameters.Select(parameter => $"default({parameter.Type})!"));
+    private static string Arguments(IMethodSymbol method) =>
+        string.Join(", ", method.Parameters.Select(parameter => $"default({parameter.Type})!"));
 
     private static async Task<ImmutableArray<Diagnostic>> AnalyzeAsync(string code)
     {
@@ -119,9 +128,14 @@ public sealed class BannedSymbolAnalyzerTests
         string folder = Path.Combine(Repository.Metadata("BannedApiAnalyzers"), "analyzers", "dotnet", "cs");
         Assembly.LoadFrom(Path.Combine(folder, "Microsoft.CodeAnalysis.BannedApiAnalyzers.dll"));
         Assembly analyzers = Assembly.LoadFrom(Path.Combine(folder, "Microsoft.CodeAnalysis.CSharp.BannedApiAnalyzers.dll"));
-        return [.. analyzers.GetTypes().Where(type => type is { IsAbstract: false } && typeof(DiagnosticAnalyzer).IsAssignableFrom(type))
-            .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!)
-            .Where(analyzer => analyzer.SupportedDiagnostics.Any(descriptor => descriptor.Id == "RS0030"))];
+        return
+        [
+            .. analyzers
+                .GetTypes()
+                .Where(type => type is { IsAbstract: false } && typeof(DiagnosticAnalyzer).IsAssignableFrom(type))
+                .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!)
+                .Where(analyzer => analyzer.SupportedDiagnostics.Any(descriptor => descriptor.Id == "RS0030")),
+        ];
     }
 
     private sealed class ListFile(string text) : AdditionalText

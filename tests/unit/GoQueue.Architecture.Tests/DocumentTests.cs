@@ -16,29 +16,52 @@ public sealed class DocumentTests
         Check.None(Documents.UnlinkedInternals(Files, Repository.Read(Documents.Architecture)));
 
     [Fact]
-    public void Links_between_documents_lead_somewhere() => Check.None(Files.Where(file => file.EndsWith(".md", StringComparison.Ordinal))
-        .SelectMany(file => Documents.DeadLinks(file, Repository.Read(file), Files)));
+    public void Links_between_documents_lead_somewhere() =>
+        Check.None(
+            Files
+                .Where(file => file.EndsWith(".md", StringComparison.Ordinal))
+                .SelectMany(file => Documents.DeadLinks(file, Repository.Read(file), Files))
+        );
 
     [Fact]
     public void Tests_that_documents_name_are_there()
     {
         string[] tests = [.. Repository.CSharp("tests")];
-        Check.None(Files.Where(static file => file.StartsWith("docs/", StringComparison.Ordinal) && file.EndsWith(".md", StringComparison.Ordinal))
-            .SelectMany(file => Documents.MissingTests(file, Repository.Read(file), tests, Repository.Read)));
+        Check.None(
+            Files
+                .Where(static file => file.StartsWith("docs/", StringComparison.Ordinal) && file.EndsWith(".md", StringComparison.Ordinal))
+                .SelectMany(file => Documents.MissingTests(file, Repository.Read(file), tests, Repository.Read))
+        );
     }
 
     [Fact]
-    public void Every_rule_of_delivery_has_a_test() => Check.None(Documents.RulesWithoutTest(Repository.Read("docs/rules.md"), Repository.Read(Documents.DeliveryChecks)));
+    public void Every_rule_of_delivery_has_a_test() =>
+        Check.None(Documents.RulesWithoutTest(Repository.Read("docs/rules.md"), Repository.Read(Documents.DeliveryChecks)));
 
     [Fact]
-    public void Every_decision_record_says_context_choice_and_consequences() => Check.None(Files
-        .Where(file => file.StartsWith("docs/adr/0", StringComparison.Ordinal))
-        .SelectMany(file => Documents.IncompleteDecision(file, Repository.Read(file))));
+    public void Every_decision_record_says_context_choice_and_consequences() =>
+        Check.None(
+            Files
+                .Where(file => file.StartsWith("docs/adr/0", StringComparison.Ordinal))
+                .SelectMany(file => Documents.IncompleteDecision(file, Repository.Read(file)))
+        );
 
     [Fact]
-    public void What_a_newcomer_looks_for_is_there() => Check.None(
-        new[] { "README.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "Makefile", ".ci/run", Documents.Architecture, "docs/development.md", "docs/benchmarks.md" }
-            .Where(file => !Files.Contains(file)));
+    public void What_a_newcomer_looks_for_is_there() =>
+        Check.None(
+            new[]
+            {
+                "README.md",
+                "CONTRIBUTING.md",
+                "CHANGELOG.md",
+                "LICENSE",
+                "Makefile",
+                ".ci/run",
+                Documents.Architecture,
+                "docs/development.md",
+                "docs/benchmarks.md",
+            }.Where(file => !Files.Contains(file))
+        );
 
     // The rules can fail:
 
@@ -58,7 +81,9 @@ public sealed class DocumentTests
         string[] files = ["docs/a.md", "docs/adr/0001-x.md"];
 
         Assert.NotEmpty(Documents.DeadLinks("docs/a.md", "[x](b.md)", files));
-        Assert.Empty(Documents.DeadLinks("docs/a.md", "[x](adr/0001-x.md) [folder](adr/) [web](https://example.org/x) [here](#top)", files));
+        Assert.Empty(
+            Documents.DeadLinks("docs/a.md", "[x](adr/0001-x.md) [folder](adr/) [web](https://example.org/x) [here](#top)", files)
+        );
         Assert.Empty(Documents.DeadLinks("docs/adr/0001-x.md", "[up](../a.md)", files));
     }
 

@@ -27,17 +27,25 @@ public sealed class ReferenceTests
     [Fact]
     public void References_point_inwards_and_ring_1_projects_do_not_see_each_other()
     {
-        Check.None(Rings.Projects.SelectMany(project => project.Projects.Select(Rings.Find)
-            .Where(seen => seen.Ring > project.Ring || (seen.Ring == project.Ring && project.Ring < 3))
-            .Select(seen => $"the list lets {project.Name} see {seen.Name}")));
+        Check.None(
+            Rings.Projects.SelectMany(project =>
+                project
+                    .Projects.Select(Rings.Find)
+                    .Where(seen => seen.Ring > project.Ring || (seen.Ring == project.Ring && project.Ring < 3))
+                    .Select(seen => $"the list lets {project.Name} see {seen.Name}")
+            )
+        );
     }
 
     [Fact]
     public void The_rings_of_the_build_are_the_rings_of_the_list()
     {
         string props = Repository.Read("Directory.Build.props");
-        Check.None(Rings.Projects.Where(project => project.IsSimulated != BannedSymbolTests.IsAttached(props, project.Name))
-            .Select(project => $"{project.Name} is in ring {project.Ring} of the list, but Directory.Build.props treats it otherwise"));
+        Check.None(
+            Rings
+                .Projects.Where(project => project.IsSimulated != BannedSymbolTests.IsAttached(props, project.Name))
+                .Select(project => $"{project.Name} is in ring {project.Ring} of the list, but Directory.Build.props treats it otherwise")
+        );
     }
 
     // The rules can fail:
@@ -49,19 +57,23 @@ public sealed class ReferenceTests
     [InlineData("<FrameworkReference Include=\"Microsoft.AspNetCore.App\" />", "Microsoft.AspNetCore.App")]
     [InlineData("<InternalsVisibleTo Include=\"GoQueue.Broker\" />", "internals")]
     [InlineData("<RunAnalyzers>false</RunAnalyzers>", "RunAnalyzers")]
-    public void A_forbidden_line_in_a_project_file_is_seen(string line, string expected) => Assert.Contains(
-        References.OfProjectFile(Rings.Find("GoQueue.Partitions"), $"<Project><ItemGroup>{line}</ItemGroup></Project>"),
-        violation => violation.Contains(expected, StringComparison.Ordinal));
+    public void A_forbidden_line_in_a_project_file_is_seen(string line, string expected) =>
+        Assert.Contains(
+            References.OfProjectFile(Rings.Find("GoQueue.Partitions"), $"<Project><ItemGroup>{line}</ItemGroup></Project>"),
+            violation => violation.Contains(expected, StringComparison.Ordinal)
+        );
 
     [Fact]
     public void A_forbidden_reference_of_an_assembly_is_seen()
     {
         CompiledAssembly broker = CompiledAssembly.OfProject("GoQueue.Broker");
 
-        Assert.Contains(References.OfAssembly(Rings.Find("GoQueue.Client"), broker), violation => violation.EndsWith("GoQueue.Metadata", StringComparison.Ordinal));
-        Assert.Contains(
-            References.OfAssembly(Rings.Find("GoQueue.Storage"), CompiledAssembly.OfProject("GoQueue.Contracts")),
-            violation => violation.Contains("Google.Protobuf", StringComparison.Ordinal));
+        Assert.Contains(References.OfAssembly(Rings.Find("GoQueue.Client"), broker), violation =>
+            violation.EndsWith("GoQueue.Metadata", StringComparison.Ordinal)
+        );
+        Assert.Contains(References.OfAssembly(Rings.Find("GoQueue.Storage"), CompiledAssembly.OfProject("GoQueue.Contracts")), violation =>
+            violation.Contains("Google.Protobuf", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -72,6 +84,7 @@ public sealed class ReferenceTests
         Assert.Collection(
             References.OfFolder(files),
             violation => Assert.Contains("GoQueue.New", violation, StringComparison.Ordinal),
-            violation => Assert.Contains("GoQueue.Core", violation, StringComparison.Ordinal));
+            violation => Assert.Contains("GoQueue.Core", violation, StringComparison.Ordinal)
+        );
     }
 }

@@ -12,7 +12,9 @@ public sealed class ServerFolderTests
     public void The_folders_of_the_server_form_no_cycle()
     {
         (string, string)[] sources =
-            [.. Repository.CSharp(Project).Select(static file => (file[(Project.Length + 1)..], Repository.Read(file)))];
+        [
+            .. Repository.CSharp(Project).Select(static file => (file[(Project.Length + 1)..], Repository.Read(file))),
+        ];
         Assert.NotEmpty(sources);
         Check.None(ServerFolders.Violations(sources));
     }
@@ -23,9 +25,11 @@ public sealed class ServerFolderTests
     [InlineData("using Alias = GoQueue.Server.Hosting.C;", "")]
     [InlineData("", "int x = Hosting.C.Constant;")]
     [InlineData("", "global::GoQueue.Server.Hosting.C x;")]
-    public void A_dependency_on_a_higher_folder_is_reported(string usings, string member) => Assert.Equal(
-        ["Security/C.cs depends on the higher folder Hosting"],
-        ServerFolders.Violations([Source("Hosting"), Source("Security", member, usings)]));
+    public void A_dependency_on_a_higher_folder_is_reported(string usings, string member) =>
+        Assert.Equal(
+            ["Security/C.cs depends on the higher folder Hosting"],
+            ServerFolders.Violations([Source("Hosting"), Source("Security", member, usings)])
+        );
 
     [Fact]
     public void A_cycle_of_three_features_is_reported()
@@ -33,7 +37,9 @@ public sealed class ServerFolderTests
         (string, string)[] chain = [Source("Api/X", "Y.C y;"), Source("Api/Y", "Z.Rest.C z;"), Source("Api/Z/Rest")];
         Assert.Empty(ServerFolders.Violations(chain));
         Assert.Contains(
-            "Api/Z/C.cs depends on Api/X, which closes a cycle", ServerFolders.Violations([.. chain, Source("Api/Z", "X.C x;")]));
+            "Api/Z/C.cs depends on Api/X, which closes a cycle",
+            ServerFolders.Violations([.. chain, Source("Api/Z", "X.C x;")])
+        );
     }
 
     [Theory]

@@ -9,16 +9,24 @@ public sealed class SourceTextTests
     private static readonly string[] BinaryEndings = [".bin", ".binpb", ".golden", ".png", ".ico", ".gz", ".snappy", ".woff2"];
 
     [Fact]
-    public void Tracked_files_hold_no_registry_addresses_and_no_folders_of_a_machine() => Check.None(Repository.Files
-        .Where(file => !BinaryEndings.Contains(Path.GetExtension(file)))
-        .SelectMany(file => SourceText.MachineTraces(file, Repository.Read(file))));
+    public void Tracked_files_hold_no_registry_addresses_and_no_folders_of_a_machine() =>
+        Check.None(
+            Repository
+                .Files.Where(file => !BinaryEndings.Contains(Path.GetExtension(file)))
+                .SelectMany(file => SourceText.MachineTraces(file, Repository.Read(file)))
+        );
 
     [Fact]
-    public void No_test_is_skipped() => Check.None(Repository.CSharp("tests").SelectMany(file => SourceText.SkippedTests(file, Repository.Read(file))));
+    public void No_test_is_skipped() =>
+        Check.None(Repository.CSharp("tests").SelectMany(file => SourceText.SkippedTests(file, Repository.Read(file))));
 
     [Fact]
-    public void No_build_output_is_tracked() => Check.None(Repository.Files.Where(file =>
-        file.Split('/').SkipLast(1).Any(folder => folder is "bin" or "obj" or "node_modules" or "TestResults")));
+    public void No_build_output_is_tracked() =>
+        Check.None(
+            Repository.Files.Where(file =>
+                file.Split('/').SkipLast(1).Any(folder => folder is "bin" or "obj" or "node_modules" or "TestResults")
+            )
+        );
 
     [Fact]
     public void The_files_are_listed_without_git_too()
@@ -33,23 +41,42 @@ public sealed class SourceTextTests
     [Fact]
     public void Deliberate_bugs_are_switched_on_and_planted_by_tests_only()
     {
-        Check.None(Repository.Files
-            .Where(file => Path.GetExtension(file) is ".csproj" or ".props" or ".targets" or ".json" && !file.StartsWith("tests/", StringComparison.Ordinal))
-            .SelectMany(file => SourceText.BugSwitches(file, Repository.Read(file))));
-        Check.None(Repository.CSharp("src").Concat(Repository.CSharp("chaos")).SelectMany(file => SourceText.PlantedBugs(file, Repository.Read(file))));
+        Check.None(
+            Repository
+                .Files.Where(file =>
+                    Path.GetExtension(file) is ".csproj" or ".props" or ".targets" or ".json"
+                    && !file.StartsWith("tests/", StringComparison.Ordinal)
+                )
+                .SelectMany(file => SourceText.BugSwitches(file, Repository.Read(file)))
+        );
+        Check.None(
+            Repository
+                .CSharp("src")
+                .Concat(Repository.CSharp("chaos"))
+                .SelectMany(file => SourceText.PlantedBugs(file, Repository.Read(file)))
+        );
         Assert.NotEmpty(SourceText.BugSwitches("tests/Directory.Build.props", Repository.Read("tests/Directory.Build.props")));
     }
 
     [Fact]
     public void Packages_have_one_exact_version_and_no_reader_makes_types_by_name()
     {
-        Check.None(Repository.Files.Where(static file => Path.GetExtension(file) is ".csproj" or ".props" or ".targets").SelectMany(file => SourceText.LooseVersions(file, Repository.Read(file))));
+        Check.None(
+            Repository
+                .Files.Where(static file => Path.GetExtension(file) is ".csproj" or ".props" or ".targets")
+                .SelectMany(file => SourceText.LooseVersions(file, Repository.Read(file)))
+        );
         Check.None(Repository.CSharp("src").SelectMany(file => SourceText.UnsafeReaders(file, Repository.Read(file))));
     }
 
     [Fact]
     public void Dictionaries_that_others_change_are_copied_whole() =>
-        Check.None(Repository.CSharp("src").Concat(Repository.CSharp("chaos")).SelectMany(file => SourceText.CopiesOfChangingDictionaries(file, Repository.Read(file))));
+        Check.None(
+            Repository
+                .CSharp("src")
+                .Concat(Repository.CSharp("chaos"))
+                .SelectMany(file => SourceText.CopiesOfChangingDictionaries(file, Repository.Read(file)))
+        );
 
     // The rules can fail:
 

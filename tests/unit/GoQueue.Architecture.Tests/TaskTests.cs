@@ -13,12 +13,14 @@ public sealed class TaskTests
             "GoQueue.Server",
             "GoQueue.Server.Api.Publishing.Grpc.PendingBatch",
             ["M:System.Runtime.CompilerServices.ValueTaskAwaiter`1.GetResult"],
-            "called by the awaiter when the answer is there: an await without a state machine for each batch"),
+            "called by the awaiter when the answer is there: an await without a state machine for each batch"
+        ),
         new(
             "GoQueue.Server",
             "GoQueue.Server.Hosting.StopDeadline",
             ["M:System.Threading.Tasks.Task.Wait(System.TimeSpan)", "M:System.Threading.Tasks.Task.WaitAny(System.Threading.Tasks.Task[])"],
-            "waits on a dedicated thread, so that the shutdown deadline holds when the thread pool is starved"),
+            "waits on a dedicated thread, so that the shutdown deadline holds when the thread pool is starved"
+        ),
     ];
 
     public static TheoryData<string> Projects => [.. Rings.Projects.Select(project => project.Name)];
@@ -27,21 +29,33 @@ public sealed class TaskTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Nothing_blocks_on_a_task(string name) => Check.None(Tasks.BlockingIn(CompiledAssembly.OfProject(name))
-        .Where(use => !MayBlock.Any(exemption => exemption.Covers(name, use)))
-        .Select(use => use.ToString()));
+    public void Nothing_blocks_on_a_task(string name) =>
+        Check.None(
+            Tasks
+                .BlockingIn(CompiledAssembly.OfProject(name))
+                .Where(use => !MayBlock.Any(exemption => exemption.Covers(name, use)))
+                .Select(use => use.ToString())
+        );
 
     [Fact]
-    public void Every_exemption_is_needed() => Check.None(MayBlock.SelectMany(exemption => exemption.UnusedIn(CompiledAssembly.OfProject(exemption.Assembly))
-        .Select(symbol => $"{exemption.Type} no longer uses {symbol}: take the exemption away")));
+    public void Every_exemption_is_needed() =>
+        Check.None(
+            MayBlock.SelectMany(exemption =>
+                exemption
+                    .UnusedIn(CompiledAssembly.OfProject(exemption.Assembly))
+                    .Select(symbol => $"{exemption.Type} no longer uses {symbol}: take the exemption away")
+            )
+        );
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Nothing_is_async_void(string name) => Check.None(Tasks.AsyncVoidIn(CompiledAssembly.OfProject(name)).Select(use => use.ToString()));
+    public void Nothing_is_async_void(string name) =>
+        Check.None(Tasks.AsyncVoidIn(CompiledAssembly.OfProject(name)).Select(use => use.ToString()));
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Nothing_is_left_unimplemented(string name) => Check.None(Tasks.UnfinishedIn(CompiledAssembly.OfProject(name)).Select(use => use.ToString()));
+    public void Nothing_is_left_unimplemented(string name) =>
+        Check.None(Tasks.UnfinishedIn(CompiledAssembly.OfProject(name)).Select(use => use.ToString()));
 
     [Theory]
     [MemberData(nameof(SimulatedProjects))]
@@ -73,7 +87,8 @@ public sealed class TaskTests
     public void Async_void_is_seen() => Assert.NotEmpty(Tasks.AsyncVoidIn(BuildClass("async void M(Task t) => await t;")));
 
     [Fact]
-    public void An_unimplemented_member_is_seen() => Assert.NotEmpty(Tasks.UnfinishedIn(BuildClass("int M() => throw new System.NotImplementedException();")));
+    public void An_unimplemented_member_is_seen() =>
+        Assert.NotEmpty(Tasks.UnfinishedIn(BuildClass("int M() => throw new System.NotImplementedException();")));
 
     [Theory]
     [InlineData("async Task M(Task t) => await t.ConfigureAwait(false);")]

@@ -9,7 +9,9 @@ public sealed class TypeSizeTests
     public void No_type_exceeds_its_size_limit()
     {
         string[] folders = ["src", "tests", "chaos"];
-        Dictionary<string, int> sizes = TypeSizes.Measure(folders.SelectMany(Repository.CSharp).Select(static file => (file, Repository.Read(file))));
+        Dictionary<string, int> sizes = TypeSizes.Measure(
+            folders.SelectMany(Repository.CSharp).Select(static file => (file, Repository.Read(file)))
+        );
 
         Check.None(TypeSizes.Violations(sizes, TypeSizes.Exceptions));
     }
@@ -19,7 +21,10 @@ public sealed class TypeSizeTests
     {
         const string Part = "namespace N;\npartial class A\n{\n    class Nested;\n}\n";
 
-        Assert.Equal(new Dictionary<string, int> { ["N.A"] = 8, ["Program.cs"] = 2 }, TypeSizes.Measure([("A.cs", Part), ("A.More.cs", Part), ("Program.cs", "Start();\nStop();\n")]));
+        Assert.Equal(
+            new Dictionary<string, int> { ["N.A"] = 8, ["Program.cs"] = 2 },
+            TypeSizes.Measure([("A.cs", Part), ("A.More.cs", Part), ("Program.cs", "Start();\nStop();\n")])
+        );
     }
 
     [Theory]

@@ -54,8 +54,14 @@ public sealed class DamagedReplicaTests
     [Fact]
     public async Task A_follower_whose_scrub_finds_damage_is_replaced_without_a_reader()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            configure: options => options with { TailCacheBytesPerPartition = 0, MaxSegmentBytes = 1024, MaintenanceInterval = TimeSpan.FromMilliseconds(50) });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                TailCacheBytesPerPartition = 0,
+                MaxSegmentBytes = 1024,
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = -1 });
         for (int index = 0; index < 30; index++)
         {
@@ -84,7 +90,10 @@ public sealed class DamagedReplicaTests
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync(node.Id.Value);
         ActOnReports(cluster, node);
-        await Eventually.TrueAsync(async () => await ReadAsync(cluster, node) == ErrorCode.CorruptLog, "it leads and its reader finds the damage");
+        await Eventually.TrueAsync(
+            async () => await ReadAsync(cluster, node) == ErrorCode.CorruptLog,
+            "it leads and its reader finds the damage"
+        );
         await Eventually.TrueAsync(() => cluster.Leader != node, "another one leads");
         await ComesBackWholeAsync(cluster, node);
     }
@@ -105,13 +114,19 @@ public sealed class DamagedReplicaTests
         await node.StartAsync();
         await cluster.ElectAsync("n1");
         ActOnReports(cluster, node);
-        await Eventually.TrueAsync(async () => await ReadAsync(cluster, node) == ErrorCode.CorruptLog, "it leads and its reader finds the damage");
+        await Eventually.TrueAsync(
+            async () => await ReadAsync(cluster, node) == ErrorCode.CorruptLog,
+            "it leads and its reader finds the damage"
+        );
         int looks = 0;
         node.Broker.OnPartitionFailure(_ => Interlocked.Increment(ref looks));
         await Eventually.TrueAsync(() => Volatile.Read(ref looks) > 1, "it is looked after, in vain");
         Assert.True(node.Broker.Replicas.Single().IsDamaged);
         Assert.False(Partitions(node).Exists(cluster.Partition + ".damaged"), "nothing is given up");
-        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(1), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(
+            new FetchRequest(cluster.Partition, new Offset(1), 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
         Assert.Equal(["1=b", "2=c"], Batches.Read(behind.Slices));
     }
 
@@ -129,9 +144,15 @@ public sealed class DamagedReplicaTests
         await PublishAsync(cluster, "d");
         await Eventually.TrueAsync(() => Partitions(node).Exists(cluster.Partition + ".damaged"), "it begins anew");
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await node.ReadAllAsync(fromFollower: true)).SequenceEqual([.. Everything, "3=d"]), "it has everything");
+        await Eventually.TrueAsync(
+            async () => (await node.ReadAllAsync(fromFollower: true)).SequenceEqual([.. Everything, "3=d"]),
+            "it has everything"
+        );
         Assert.False(node.Broker.Replicas.Single().IsDamaged);
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("e"))).Replicas == 3, "acknowledgements count it");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("e"))).Replicas == 3,
+            "acknowledgements count it"
+        );
     }
 
     [Fact]
@@ -146,13 +167,22 @@ public sealed class DamagedReplicaTests
         await PublishAsync(cluster, "d");
         await Eventually.TrueAsync(() => Partitions(node).Exists(cluster.Partition + ".damaged"), "it begins anew");
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await node.ReadAllAsync(fromFollower: true)).SequenceEqual([.. Everything, "3=d"]), "it has everything");
+        await Eventually.TrueAsync(
+            async () => (await node.ReadAllAsync(fromFollower: true)).SequenceEqual([.. Everything, "3=d"]),
+            "it has everything"
+        );
     }
 
     [Fact]
     public async Task A_file_that_is_cut_under_a_partition_that_is_at_rest_is_found_by_maintenance()
     {
-        await using TestCluster cluster = await StartAsync(options => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(50), ScrubBytesPerSecond = 0 });
+        await using TestCluster cluster = await StartAsync(options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+                ScrubBytesPerSecond = 0,
+            }
+        );
         ClusterNode node = cluster["n2"];
         ActOnReports(cluster, node);
         Cut(node, cluster.Partition);
@@ -163,7 +193,12 @@ public sealed class DamagedReplicaTests
     [Fact]
     public async Task The_only_replica_whose_file_is_cut_refuses_the_lost_range_and_goes_on()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(count: 1, configure: options => options with { TailCacheBytesPerPartition = 0 });
+        await using TestCluster cluster = await TestCluster.StartAsync(count: 1, configure: options =>
+            options with
+            {
+                TailCacheBytesPerPartition = 0,
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = -1 }, 1, "n1");
         ClusterNode node = cluster.Leader;
         foreach (string value in new[] { "a", "b", "c" })
@@ -176,16 +211,27 @@ public sealed class DamagedReplicaTests
         Assert.NotEqual(ErrorCode.None, refused.Error.Code);
         await PublishAsync(cluster, "d");
         Assert.Equal(ErrorCode.CorruptLog, await ReadAsync(cluster, node));
-        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(3), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult behind = await node.Broker.Api.Partitions.FetchAsync(
+            new FetchRequest(cluster.Partition, new Offset(3), 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
         Assert.Equal(["3=d"], Batches.Read(behind.Slices));
     }
 
-    private static Task PublishAsync(TestCluster cluster, string value) => Eventually.TrueAsync(
-        async () => (await cluster.Leader.PublishAsync(Batches.Of(value))).Error.Code == ErrorCode.None, $"{value} is published");
+    private static Task PublishAsync(TestCluster cluster, string value) =>
+        Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of(value))).Error.Code == ErrorCode.None,
+            $"{value} is published"
+        );
 
     private static async Task<TestCluster> StartAsync(Func<BrokerOptions, BrokerOptions>? configure = null)
     {
-        TestCluster cluster = await TestCluster.StartAsync(configure: options => (configure?.Invoke(options) ?? options) with { TailCacheBytesPerPartition = 0 });
+        TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            (configure?.Invoke(options) ?? options) with
+            {
+                TailCacheBytesPerPartition = 0,
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = -1 });
         foreach (string value in new[] { "a", "b", "c" })
         {
@@ -202,23 +248,32 @@ public sealed class DamagedReplicaTests
         Assert.Equal(Everything, await node.ReadAllAsync(fromFollower: true));
         PartitionLoop loop = node.Broker.Replicas.Single();
         Assert.False(loop.IsDamaged);
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("d"))).Replicas == 3, "acknowledgements count it");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("d"))).Replicas == 3,
+            "acknowledgements count it"
+        );
     }
 
     /// <summary>What the controller does about a report.</summary>
-    private static void ActOnReports(TestCluster cluster, ClusterNode node) => node.Broker.OnPartitionFailure(failed =>
-    {
-        MetadataImage image = cluster.Metadata.Image;
-        if (image.TryGetTopic(failed.Topic, out TopicImage? topic) && PartitionPolicy.WithoutFailed(topic, topic.Partitions[0], node.Id, new ClusterView(image)) is { } change)
+    private static void ActOnReports(TestCluster cluster, ClusterNode node) =>
+        node.Broker.OnPartitionFailure(failed =>
         {
-            _ = cluster.Metadata.ProposeAsync(new AlterPartitionsCommand([change]), CancellationToken.None).AsTask();
-        }
-    });
+            MetadataImage image = cluster.Metadata.Image;
+            if (
+                image.TryGetTopic(failed.Topic, out TopicImage? topic)
+                && PartitionPolicy.WithoutFailed(topic, topic.Partitions[0], node.Id, new ClusterView(image)) is { } change
+            )
+            {
+                _ = cluster.Metadata.ProposeAsync(new AlterPartitionsCommand([change]), CancellationToken.None).AsTask();
+            }
+        });
 
     private static async Task<ErrorCode> ReadAsync(TestCluster cluster, ClusterNode node)
     {
         using FetchResult result = await node.Broker.Api.Partitions.FetchAsync(
-            new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true }, CancellationToken.None);
+            new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true },
+            CancellationToken.None
+        );
         return result.Error.Code;
     }
 

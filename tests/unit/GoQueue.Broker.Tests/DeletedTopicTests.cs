@@ -34,7 +34,14 @@ public sealed class DeletedTopicTests
         await worker.AckAsync((await worker.PollAsync(max: 2)).Take(2));
         using (SharedBuffer later = Batches.Of("later"))
         {
-            Assert.True((await before.Delayed.ScheduleAsync(partition, [new DelayedMessage(new UnixMillis(UnixMillis.From(before.Time).Value + 3_600_000), later.Span.ToArray())])).IsOk);
+            Assert.True(
+                (
+                    await before.Delayed.ScheduleAsync(
+                        partition,
+                        [new DelayedMessage(new UnixMillis(UnixMillis.From(before.Time).Value + 3_600_000), later.Span.ToArray())]
+                    )
+                ).IsOk
+            );
         }
 
         Assert.True((await before.Topics.DeleteAsync("orders", default)).IsOk);
@@ -89,7 +96,12 @@ public sealed class DeletedTopicTests
     [Fact]
     public async Task A_deleted_topic_goes_for_good_when_its_time_is_over_or_somebody_says_so()
     {
-        await using TestBroker broker = TestBroker.Open(configure: options => options with { DeletedTopicRetention = TimeSpan.FromHours(2) });
+        await using TestBroker broker = TestBroker.Open(configure: options =>
+            options with
+            {
+                DeletedTopicRetention = TimeSpan.FromHours(2),
+            }
+        );
         foreach (string name in new[] { "old", "erased", "live" })
         {
             await broker.PublishAsync(await broker.CreateAsync(name), Batches.Of("a"));
@@ -145,7 +157,15 @@ public sealed class DeletedTopicTests
         await Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is ended");
 
         await broker.DeletedTopics.RestoreAsync(new RestoreTopic("orders"), default);
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => await broker.OffsetsAsync(orders) is var offsets && offsets.LastStable == offsets.HighWatermark && offsets.HighWatermark.Value == 2, "it has heard of the end"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(
+                async () =>
+                    await broker.OffsetsAsync(orders) is var offsets
+                    && offsets.LastStable == offsets.HighWatermark
+                    && offsets.HighWatermark.Value == 2,
+                "it has heard of the end"
+            )
+        );
 
         Assert.Equal(isCommit ? ["a"] : [], (await new Worker(broker.Groups, "g", "orders").PollAsync()).Select(message => message.Value));
     }

@@ -85,7 +85,10 @@ public sealed class DeposedLeaderTests
         CutMetadata metadata = cluster.Leader.Metadata;
         int before = metadata.Reads; // of ends, while the topic was created
         metadata.Cut();
-        Task<PublishReceipt>[] gaps = [.. Enumerable.Range(0, 200).Select(_ => cluster.Leader.PublishAsync(Batches.From(Producer, 0, 9, "gap")))];
+        Task<PublishReceipt>[] gaps =
+        [
+            .. Enumerable.Range(0, 200).Select(_ => cluster.Leader.PublishAsync(Batches.From(Producer, 0, 9, "gap"))),
+        ];
         await Eventually.TrueAsync(() => metadata.Reads > before, "it asks the quorum before it refuses");
         metadata.Mend();
         Assert.All(await Task.WhenAll(gaps), receipt => Assert.Equal(ErrorCode.OutOfOrderSequence, receipt.Error.Code));
@@ -94,8 +97,15 @@ public sealed class DeposedLeaderTests
         Assert.InRange(metadata.Reads - before, 1, 100);
     }
 
-    private static BrokerOptions WithShortProof(BrokerOptions options) => options with { Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(50) } };
+    private static BrokerOptions WithShortProof(BrokerOptions options) =>
+        options with
+        {
+            Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(50) },
+        };
 
     private static async Task<FetchResult> FetchAsync(TestCluster cluster, ClusterNode node, long from) =>
-        await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        await node.Broker.Api.Partitions.FetchAsync(
+            new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
 }

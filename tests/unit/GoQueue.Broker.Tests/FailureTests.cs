@@ -52,13 +52,15 @@ public sealed class FailureTests
                 }
             },
         };
-        listener.SetMeasurementEventCallback<long>((_, _, _, _) =>
-        {
-            if (Environment.CurrentManagedThreadId == thread)
+        listener.SetMeasurementEventCallback<long>(
+            (_, _, _, _) =>
             {
-                during ??= broker.PublishAsync(partition, Batches.Of("between the write and the flush"));
+                if (Environment.CurrentManagedThreadId == thread)
+                {
+                    during ??= broker.PublishAsync(partition, Batches.Of("between the write and the flush"));
+                }
             }
-        });
+        );
         listener.Start();
         broker.Disk.FailFlush = broker.Disk.Flushes + 1;
         Task<PublishReceipt> failing = broker.PublishAsync(partition, Batches.Of("b"));
@@ -83,7 +85,8 @@ public sealed class FailureTests
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return (await broker.PublishAsync(starved, Batches.Of("a"))).IsOk;
             },
-            "it opens");
+            "it opens"
+        );
         Assert.True((await broker.PublishAsync(sound, Batches.Of("a"))).IsOk);
     }
 
@@ -98,13 +101,19 @@ public sealed class FailureTests
         TopicPartition partition = await broker.CreateAsync("orders", new() { SegmentBytes = 1 << 20 });
         string[] values = [.. Enumerable.Range(0, 4).Select(i => new string((char)('a' + i), 400_000))];
         broker.Turns.Hold();
-        Task<PublishReceipt>[] answers = [.. values.Select((value, i) => broker.PublishAsync(partition, Batches.From(Producer, 0, i, value)))];
+        Task<PublishReceipt>[] answers =
+        [
+            .. values.Select((value, i) => broker.PublishAsync(partition, Batches.From(Producer, 0, i, value))),
+        ];
         broker.Disk.Capacity = 1L << 40;
         broker.Disk.Capacity += 950_000 - broker.Disk.Root.AvailableBytes; // room for two of them
         broker.Turns.Release();
         PublishReceipt[] receipts = await Task.WhenAll(answers);
         broker.Disk.Capacity = long.MaxValue;
-        Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.DiskFull, ErrorCode.DiskFull], receipts.Select(receipt => receipt.Error.Code));
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.None, ErrorCode.DiskFull, ErrorCode.DiskFull],
+            receipts.Select(receipt => receipt.Error.Code)
+        );
         for (int i = 0; i < values.Length; i++)
         {
             Assert.Equal(new Offset(i), (await broker.PublishAsync(partition, Batches.From(Producer, 0, i, values[i]))).BaseOffset);
@@ -205,7 +214,10 @@ public sealed class FailureTests
     public async Task Interval_flushing_acknowledges_first_and_flushes_when_the_interval_is_over()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("orders", new() { FlushMode = TopicFlushMode.Interval, FlushIntervalMillis = 1000 });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { FlushMode = TopicFlushMode.Interval, FlushIntervalMillis = 1000 }
+        );
         await broker.PublishAsync(partition, Batches.Of("a"));
         long before = broker.Disk.Flushes;
         PublishReceipt receipt = await broker.PublishAsync(partition, Batches.Of("b"));

@@ -38,11 +38,20 @@ public sealed class FetchSessionTests
             for (int i = 0; i < 60; i++)
             {
                 TopicPartition partition = new(cluster.Partition.Topic, new PartitionIndex(i % Partitions));
-                Assert.True((await cluster.Leader.Broker.Api.Partitions.PublishAsync(new Operations.PublishRequest(partition, Batches.Of($"{round}-{i}"), Operations.Acks.Leader))).IsOk);
+                Assert.True(
+                    (
+                        await cluster.Leader.Broker.Api.Partitions.PublishAsync(
+                            new Operations.PublishRequest(partition, Batches.Of($"{round}-{i}"), Operations.Acks.Leader)
+                        )
+                    ).IsOk
+                );
             }
 
             cluster["n2"].Peers.LosesAnswer = null;
-            await Eventually.TrueAsync(() => Ends(cluster, "n2").SequenceEqual(Ends(cluster, "n1")), $"n2 has everything after round {round}");
+            await Eventually.TrueAsync(
+                () => Ends(cluster, "n2").SequenceEqual(Ends(cluster, "n1")),
+                $"n2 has everything after round {round}"
+            );
         }
     }
 
@@ -53,11 +62,19 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_follower_notices_a_lost_answer_before_its_request_times_out()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options => options with { Replication = options.Replication with { FetchTimeout = TimeSpan.FromMinutes(10) } });
+        await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options =>
+            options with
+            {
+                Replication = options.Replication with { FetchTimeout = TimeSpan.FromMinutes(10) },
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { MinInSyncReplicas = 2 }, partitions: 1, "n1", "n2");
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("before"))).IsOk);
         int lost = 0;
-        cluster["n2"].Peers.LosesAnswer = kind => kind == PeerMessageKind.ReplicaFetch && Interlocked.Exchange(ref lost, 1) == 0 ? new TaskCompletionSource<bool>().Task : Task.FromResult(false);
+        cluster["n2"].Peers.LosesAnswer = kind =>
+            kind == PeerMessageKind.ReplicaFetch && Interlocked.Exchange(ref lost, 1) == 0
+                ? new TaskCompletionSource<bool>().Task
+                : Task.FromResult(false);
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("a")).WaitAsync(TimeSpan.FromMinutes(1))).IsOk);
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("b")).WaitAsync(TimeSpan.FromMinutes(1))).IsOk);
         Assert.Equal(1, lost);
@@ -72,5 +89,7 @@ public sealed class FetchSessionTests
     }
 
     private static IEnumerable<long> Ends(TestCluster cluster, string node) =>
-        cluster[node].Broker.Replicas.OrderBy(static loop => loop.Partition).Select(static (PartitionLoop loop) => loop.FlushedOffset.Value);
+        cluster[node]
+            .Broker.Replicas.OrderBy(static loop => loop.Partition)
+            .Select(static (PartitionLoop loop) => loop.FlushedOffset.Value);
 }

@@ -24,7 +24,11 @@ public sealed class LogStartTests
         await Eventually.TrueAsync(() => cluster["n1"].Offsets(cluster.Partition).Value.LogStart > Offset.Zero, "the start moved");
         Offset told = cluster["n1"].Offsets(cluster.Partition).Value.LogStart;
         await Eventually.TrueAsync(() => Names.All(name => Loop(cluster, name).FirstKept == told), "all remove what is before it");
-        using FetchResult atFollower = await cluster["n3"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, told, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true }, CancellationToken.None);
+        using FetchResult atFollower = await cluster["n3"]
+            .Broker.Api.Partitions.FetchAsync(
+                new FetchRequest(cluster.Partition, told, 1 << 20, TimeSpan.Zero) { MayReadFromFollower = true },
+                CancellationToken.None
+            );
         Assert.Equal((ErrorCode.None, told), (atFollower.Error.Code, atFollower.LogStartOffset));
         await cluster.ElectAsync("n3");
         await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition).IsOk, "n3 leads");
@@ -41,8 +45,14 @@ public sealed class LogStartTests
         Assert.Equal(Offset.Zero, cluster["n1"].Offsets(cluster.Partition).Value.LogStart);
         Assert.Equal((Offset.Zero, Offset.Zero), (Loop(cluster, "n1").FirstKept, Loop(cluster, "n2").FirstKept));
         await cluster.FenceAsync("n3");
-        await Eventually.TrueAsync(() => cluster["n1"].Offsets(cluster.Partition).Value.LogStart == promised, "those who are left have promised it");
-        await Eventually.TrueAsync(() => Loop(cluster, "n1").FirstKept == promised && Loop(cluster, "n2").FirstKept == promised, "both remove what is before it");
+        await Eventually.TrueAsync(
+            () => cluster["n1"].Offsets(cluster.Partition).Value.LogStart == promised,
+            "those who are left have promised it"
+        );
+        await Eventually.TrueAsync(
+            () => Loop(cluster, "n1").FirstKept == promised && Loop(cluster, "n2").FirstKept == promised,
+            "both remove what is before it"
+        );
     }
 
     /// <summary>
@@ -64,10 +74,17 @@ public sealed class LogStartTests
         await cluster.ElectAsync("n2");
         await Eventually.TrueAsync(() => Loop(cluster, "n2").Status.LeadingEpoch == cluster.Image.LeaderEpoch, "n2 leads");
         Assert.Equal(ErrorCode.OffsetNotAvailable, cluster["n2"].Offsets(cluster.Partition).Error.Code);
-        using FetchResult read = await cluster["n2"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await cluster["n2"]
+            .Broker.Api.Partitions.FetchAsync(
+                new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            );
         Assert.Equal((ErrorCode.None, Offset.None), (read.Error.Code, read.LogStartOffset));
         cluster.Network.Mend(new NodeId("n3"));
-        await Eventually.TrueAsync(() => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised, "all have promised it");
+        await Eventually.TrueAsync(
+            () => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised,
+            "all have promised it"
+        );
     }
 
     [Fact]
@@ -81,11 +98,18 @@ public sealed class LogStartTests
         Assert.Equal(new Offset(5), Loop(cluster, "n1").FirstKept);
         Assert.Equal(new Offset(9), (await DeleteAsync(cluster["n1"], new Offset(9))).Value); // inside of the batch
         await cluster.ElectAsync("n3");
-        await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == new Offset(9), "n3 leads and begins no earlier");
+        await Eventually.TrueAsync(
+            () => cluster["n3"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == new Offset(9),
+            "n3 leads and begins no earlier"
+        );
         Assert.Equal(new Offset(11), (await DeleteAsync(cluster["n3"], Offset.None)).Value);
-        await Eventually.TrueAsync(() => Names.All(name => Loop(cluster, name).FirstKept == new Offset(11)), "everybody gives the room back");
+        await Eventually.TrueAsync(
+            () => Names.All(name => Loop(cluster, name).FirstKept == new Offset(11)),
+            "everybody gives the room back"
+        );
 
-        async Task<Result<Offset>> DeleteAsync(ClusterNode at, Offset before) => await at.Broker.Api.Partitions.DeleteMessagesAsync(cluster.Partition, before, CancellationToken.None);
+        async Task<Result<Offset>> DeleteAsync(ClusterNode at, Offset before) =>
+            await at.Broker.Api.Partitions.DeleteMessagesAsync(cluster.Partition, before, CancellationToken.None);
     }
 
     /// <summary>
@@ -127,11 +151,17 @@ public sealed class LogStartTests
     /// </summary>
     private static async Task<TestCluster> FilledAsync()
     {
-        TestCluster cluster = await TestCluster.StartAsync(configure: options => options with
-        {
-            MaintenanceInterval = TimeSpan.FromMilliseconds(50),
-            Replication = options.Replication with { FetchMaxWait = TimeSpan.FromMinutes(10), Replica = options.Replication.Replica with { MaxLag = TimeSpan.FromHours(1) } },
-        });
+        TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+                Replication = options.Replication with
+                {
+                    FetchMaxWait = TimeSpan.FromMinutes(10),
+                    Replica = options.Replication.Replica with { MaxLag = TimeSpan.FromHours(1) },
+                },
+            }
+        );
         await cluster.CreateAsync(Settings);
         for (int index = 0; index < 8; index++)
         {
@@ -141,7 +171,13 @@ public sealed class LogStartTests
         return cluster;
     }
 
-    private static TopicSettings Settings => TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionMillis = -1, RetentionBytes = -1 };
+    private static TopicSettings Settings =>
+        TopicSettings.Default with
+        {
+            SegmentBytes = 1 << 20,
+            RetentionMillis = -1,
+            RetentionBytes = -1,
+        };
 
     private static Task RetireAsync(TestCluster cluster)
     {
@@ -152,7 +188,12 @@ public sealed class LogStartTests
     /// <summary>What the leader and n2 have promised.</summary>
     private static async Task<Offset> PromisedAsync(TestCluster cluster)
     {
-        await Eventually.TrueAsync(() => Loop(cluster, "n1").Status.PromisedStart > Offset.Zero && Loop(cluster, "n2").Status.PromisedStart == Loop(cluster, "n1").Status.PromisedStart, "n1 and n2 promise");
+        await Eventually.TrueAsync(
+            () =>
+                Loop(cluster, "n1").Status.PromisedStart > Offset.Zero
+                && Loop(cluster, "n2").Status.PromisedStart == Loop(cluster, "n1").Status.PromisedStart,
+            "n1 and n2 promise"
+        );
         return Loop(cluster, "n1").Status.PromisedStart;
     }
 

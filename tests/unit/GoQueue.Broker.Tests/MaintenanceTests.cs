@@ -15,7 +15,15 @@ public sealed class MaintenanceTests
     public async Task Retention_by_size_moves_the_start_in_the_background()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("orders", new() { SegmentBytes = 1 << 20, RetentionBytes = 1 << 20, RetentionMillis = -1 });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new()
+            {
+                SegmentBytes = 1 << 20,
+                RetentionBytes = 1 << 20,
+                RetentionMillis = -1,
+            }
+        );
         for (int i = 0; i < 40; i++)
         {
             await broker.PublishAsync(partition, Batches.Of(new string('x', 100_000)));
@@ -47,10 +55,23 @@ public sealed class MaintenanceTests
     [Theory]
     [InlineData(1 << 20, -1L, 100_000, 20)]
     [InlineData(-1, 4000L, 10, 70)]
-    public async Task Retention_closes_segments_so_that_little_more_is_kept(int retentionBytes, long retentionMillis, int messageBytes, int most)
+    public async Task Retention_closes_segments_so_that_little_more_is_kept(
+        int retentionBytes,
+        long retentionMillis,
+        int messageBytes,
+        int most
+    )
     {
-        await using TestBroker broker = TestBroker.Open(configure: options => options with { MaintenanceInterval = TimeSpan.FromSeconds(1) });
-        TopicPartition partition = await broker.CreateAsync("orders", new() { RetentionBytes = retentionBytes, RetentionMillis = retentionMillis });
+        await using TestBroker broker = TestBroker.Open(configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromSeconds(1),
+            }
+        );
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { RetentionBytes = retentionBytes, RetentionMillis = retentionMillis }
+        );
         int published = 0;
         await Eventually.TrueAsync(
             async () =>
@@ -65,7 +86,8 @@ public sealed class MaintenanceTests
                 PartitionOffsets offsets = await broker.OffsetsAsync(partition);
                 return published > 100 && offsets.HighWatermark - offsets.LogStart <= most;
             },
-            "no more than retention and a segment are kept");
+            "no more than retention and a segment are kept"
+        );
     }
 
     [Fact]
@@ -77,10 +99,16 @@ public sealed class MaintenanceTests
         Assert.Equal(ErrorCode.InvalidArgument, refused.Error.Code);
         Assert.Contains("the topic allows a difference of 3600000 ms", refused.Error.Detail, StringComparison.Ordinal);
 
-        TopicPartition dated = await broker.CreateAsync("dated", new() { TimestampType = TimestampType.Append, TimestampDifferenceMillis = 1000 });
+        TopicPartition dated = await broker.CreateAsync(
+            "dated",
+            new() { TimestampType = TimestampType.Append, TimestampDifferenceMillis = 1000 }
+        );
         UnixMillis now = UnixMillis.From(broker.Time);
         Assert.Equal(now, (await broker.PublishAsync(dated, Batches.Of("a", "b"))).Timestamp);
-        using FetchResult read = await broker.Partitions.FetchAsync(new FetchRequest(dated, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await broker.Partitions.FetchAsync(
+            new FetchRequest(dated, Offset.Zero, 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
         ReadOnlyMemory<byte> batch = read.Slices[0].Memory;
         Assert.Null(RecordBatchValidator.ValidateStored(batch.Span));
         Assert.Equal([now, now], TimesOf(batch));
@@ -130,7 +158,11 @@ public sealed class MaintenanceTests
         const int producers = 12_000;
         for (int round = 1; round <= 2; round++)
         {
-            PublishReceipt[] receipts = await Task.WhenAll(Enumerable.Range(0, producers).Select(id => before.PublishAsync(partition, Batches.From(new ProducerId(id), 0, round - 1, "a"))));
+            PublishReceipt[] receipts = await Task.WhenAll(
+                Enumerable
+                    .Range(0, producers)
+                    .Select(id => before.PublishAsync(partition, Batches.From(new ProducerId(id), 0, round - 1, "a")))
+            );
             Assert.All(receipts, receipt => Assert.True(receipt.IsOk, receipt.Error.ToString()));
             await Eventually.TrueAsync(
                 async () =>
@@ -138,7 +170,8 @@ public sealed class MaintenanceTests
                     before.Time.Advance(TimeSpan.FromMinutes(1));
                     return (await before.OffsetsAsync(partition)).LogStart == new Offset(round * producers);
                 },
-                "everything expired");
+                "everything expired"
+            );
         }
 
         disk.Crash(CrashMode.DropUnflushed);
@@ -153,21 +186,28 @@ public sealed class MaintenanceTests
         await using TestBroker broker = TestBroker.Open(configure: options => options with { ProducerIdle = TimeSpan.FromMinutes(1) });
         TopicPartition partition = await broker.CreateAsync("orders", new() { RetentionMillis = -1 });
         await broker.PublishAsync(partition, Batches.From(new ProducerId(7), 0, 0, "a"));
-        Assert.Equal(ErrorCode.OutOfOrderSequence, (await broker.PublishAsync(partition, Batches.From(new ProducerId(7), 0, 5, "b"))).Error.Code);
+        Assert.Equal(
+            ErrorCode.OutOfOrderSequence,
+            (await broker.PublishAsync(partition, Batches.From(new ProducerId(7), 0, 5, "b"))).Error.Code
+        );
         await Eventually.TrueAsync(
             async () =>
             {
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return (await broker.PublishAsync(partition, Batches.From(new ProducerId(7), 0, 5, "b"))).IsOk;
             },
-            "the rounds of maintenance forgot the producer");
+            "the rounds of maintenance forgot the producer"
+        );
     }
 
     [Fact]
     public async Task A_compacted_topic_that_gets_nothing_more_loses_what_was_deleted_too()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("users", new() { SegmentMillis = 60_000, CleanupPolicy = CleanupPolicy.Compact });
+        TopicPartition partition = await broker.CreateAsync(
+            "users",
+            new() { SegmentMillis = 60_000, CleanupPolicy = CleanupPolicy.Compact }
+        );
         await broker.PublishAsync(partition, Batches.Of("first"));
         await broker.PublishAsync(partition, Batches.Of("newest")); // of the same key
         await Eventually.TrueAsync(
@@ -176,14 +216,18 @@ public sealed class MaintenanceTests
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return (await broker.ReadAllAsync(partition)).SequenceEqual(["1=newest"]);
             },
-            "the segment is closed by its age and compacted");
+            "the segment is closed by its age and compacted"
+        );
     }
 
     [Fact]
     public async Task X2_a_compacted_topic_keeps_the_last_value_of_every_key_at_its_offset()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("orders", new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact }
+        );
         for (int i = 0; i < 30; i++)
         {
             await broker.PublishAsync(partition, Batches.Of($"{i}{new string('x', 100_000)}")); // all under one key
@@ -195,7 +239,8 @@ public sealed class MaintenanceTests
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return (await broker.ReadAllAsync(partition)).Count < 30;
             },
-            "superseded records are gone");
+            "superseded records are gone"
+        );
         List<string> records = await broker.ReadAllAsync(partition);
         Assert.InRange(records.Count, 1, 15); // the active segment stays as it is
         Assert.StartsWith("29=29x", records[^1], StringComparison.Ordinal);
@@ -212,7 +257,10 @@ public sealed class MaintenanceTests
     {
         // rests for a quarter of an hour before the swap
         await using TestBroker broker = TestBroker.Open(configure: options => options with { CompactionBytesPerSecond = 1024 });
-        TopicPartition compacted = await broker.CreateAsync("orders", new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact });
+        TopicPartition compacted = await broker.CreateAsync(
+            "orders",
+            new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact }
+        );
         TopicPartition other = await broker.CreateAsync("payments", new() { RetentionMillis = 1000 });
         for (int i = 0; i < 30; i++)
         {
@@ -225,7 +273,8 @@ public sealed class MaintenanceTests
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return Task.FromResult(IsBeingCompacted(broker.Disk.Root.Subdirectory("partitions")));
             },
-            "a compacted file is being written");
+            "a compacted file is being written"
+        );
         broker.Disk.FailFlush = broker.Disk.Flushes + 1;
         Assert.Equal(ErrorCode.OutcomeUnknown, (await broker.PublishAsync(compacted, Batches.Of("a"))).Error.Code);
         await broker.PublishAsync(other, Batches.Of("a"));
@@ -235,9 +284,14 @@ public sealed class MaintenanceTests
                 broker.Time.Advance(TimeSpan.FromMinutes(20));
                 return (await broker.OffsetsAsync(other)).LogStart == new Offset(1);
             },
-            "the record of the other topic expired");
+            "the record of the other topic expired"
+        );
     }
 
     private static bool IsBeingCompacted(ILogDirectory partitions) =>
-        partitions.List().Any(partition => partitions.Subdirectory(partition.Name).List().Any(file => file.Name.EndsWith(".cleaned", StringComparison.Ordinal)));
+        partitions
+            .List()
+            .Any(partition =>
+                partitions.Subdirectory(partition.Name).List().Any(file => file.Name.EndsWith(".cleaned", StringComparison.Ordinal))
+            );
 }

@@ -12,12 +12,22 @@ public sealed class MemoryTests
     public async Task Without_memory_publishes_and_reads_from_the_disk_are_refused_until_there_is_some()
     {
         long held = 0;
-        await using TestBroker broker = TestBroker.Open(memory: new MemoryBudget(1 << 20, () => held), configure: options => options with { TailCacheBytesPerPartition = 0 });
+        await using TestBroker broker = TestBroker.Open(memory: new MemoryBudget(1 << 20, () => held), configure: options =>
+            options with
+            {
+                TailCacheBytesPerPartition = 0,
+            }
+        );
         TopicPartition partition = await broker.CreateAsync("orders");
         Assert.True((await broker.PublishAsync(partition, Batches.Of("a"))).IsOk);
         held = 2 << 20;
         Assert.Equal(ErrorCode.Overloaded, (await broker.PublishAsync(partition, Batches.Of("b"))).Error.Code);
-        using (FetchResult read = await broker.Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None))
+        using (
+            FetchResult read = await broker.Partitions.FetchAsync(
+                new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            )
+        )
         {
             Assert.Equal(ErrorCode.Overloaded, read.Error.Code);
         }

@@ -12,11 +12,13 @@ public sealed class PrunedMapTests
         const int Live = 100;
         const int Total = 5000;
         int checks = 0;
-        PrunedMap<int, int> map = new((key, _) =>
-        {
-            checks++;
-            return key >= Live;
-        });
+        PrunedMap<int, int> map = new(
+            (key, _) =>
+            {
+                checks++;
+                return key >= Live;
+            }
+        );
 
         for (int key = 0; key < Total; key++)
         {

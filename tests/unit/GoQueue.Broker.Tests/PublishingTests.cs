@@ -140,7 +140,10 @@ public sealed class PublishingTests
         TopicPartition partition = await broker.CreateAsync("orders");
         SharedBuffer batch = Batches.Of("a");
         batch.Span[RecordBatchLayout.HeaderSize] = 0x7E; // the length of the first record
-        BinaryPrimitives.WriteUInt32BigEndian(batch.Span[RecordBatchLayout.Crc..], Crc32C.Compute(RecordBatchHeader.CrcCovered(batch.Span)));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            batch.Span[RecordBatchLayout.Crc..],
+            Crc32C.Compute(RecordBatchHeader.CrcCovered(batch.Span))
+        );
         Assert.Equal(ErrorCode.CorruptBatch, (await broker.PublishAsync(partition, batch)).Error.Code);
         Assert.Empty(await broker.ReadAllAsync(partition));
     }
@@ -151,7 +154,13 @@ public sealed class PublishingTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
         PublishReceipt noPartition = await broker.PublishAsync(partition with { Partition = new PartitionIndex(9) }, Batches.Of("a"));
-        PublishReceipt noTopic = await broker.PublishAsync(partition with { Topic = new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)) }, Batches.Of("a"));
+        PublishReceipt noTopic = await broker.PublishAsync(
+            partition with
+            {
+                Topic = new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)),
+            },
+            Batches.Of("a")
+        );
         Assert.Equal(ErrorCode.UnknownPartition, noPartition.Error.Code);
         Assert.Equal(ErrorCode.UnknownTopic, noTopic.Error.Code);
     }

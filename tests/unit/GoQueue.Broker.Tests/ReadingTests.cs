@@ -11,8 +11,9 @@ public sealed class ReadingTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        Task<FetchResult> reading = broker.Partitions
-            .FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromHours(1)), CancellationToken.None).AsTask();
+        Task<FetchResult> reading = broker
+            .Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromHours(1)), CancellationToken.None)
+            .AsTask();
         Assert.False(reading.IsCompleted);
         await broker.PublishAsync(partition, Batches.Of("a"));
         using FetchResult result = await reading;
@@ -24,8 +25,9 @@ public sealed class ReadingTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        Task<FetchResult> reading = broker.Partitions
-            .FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(5)), CancellationToken.None).AsTask();
+        Task<FetchResult> reading = broker
+            .Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(5)), CancellationToken.None)
+            .AsTask();
         broker.Time.Advance(TimeSpan.FromSeconds(6));
         using FetchResult result = await reading;
         Assert.True(result.IsOk);
@@ -55,7 +57,9 @@ public sealed class ReadingTests
         TopicPartition partition = await broker.CreateAsync("orders");
         await broker.PublishAsync(partition, Batches.Of("a"));
         using FetchResult result = await broker.Partitions.FetchAsync(
-            new FetchRequest(partition, new Offset(offset), 1 << 20, TimeSpan.FromHours(1)), CancellationToken.None);
+            new FetchRequest(partition, new Offset(offset), 1 << 20, TimeSpan.FromHours(1)),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.OffsetOutOfRange, result.Error.Code);
         Assert.Contains("[0, 1]", result.Error.Detail, StringComparison.Ordinal);
     }
@@ -67,7 +71,11 @@ public sealed class ReadingTests
         TopicPartition partition = await broker.CreateAsync("orders");
         await broker.PublishAsync(partition, Batches.Of("a"));
         Result<Offset> at = await broker.Partitions.OffsetForTimeAsync(partition, Batches.Time, CancellationToken.None);
-        Result<Offset> after = await broker.Partitions.OffsetForTimeAsync(partition, new UnixMillis(Batches.Time.Value + 1), CancellationToken.None);
+        Result<Offset> after = await broker.Partitions.OffsetForTimeAsync(
+            partition,
+            new UnixMillis(Batches.Time.Value + 1),
+            CancellationToken.None
+        );
         Assert.Equal(Offset.Zero, at.Value);
         Assert.True(after.Value.IsNone);
     }
@@ -78,8 +86,9 @@ public sealed class ReadingTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
         using CancellationTokenSource cancel = new();
-        Task<FetchResult> reading = broker.Partitions
-            .FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromHours(1)), cancel.Token).AsTask();
+        Task<FetchResult> reading = broker
+            .Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromHours(1)), cancel.Token)
+            .AsTask();
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
         Assert.True((await broker.PublishAsync(partition, Batches.Of("a"))).IsOk);

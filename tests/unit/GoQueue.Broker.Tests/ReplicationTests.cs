@@ -26,7 +26,10 @@ public sealed class ReplicationTests
         Assert.Equal(["0=a", "1=b"], await cluster.Leader.ReadAllAsync());
         foreach (string name in new[] { "n2", "n3" })
         {
-            await Eventually.TrueAsync(() => cluster[name].ReadAllAsync(fromFollower: true).Result.Count == 2, $"{name} serves what is committed");
+            await Eventually.TrueAsync(
+                () => cluster[name].ReadAllAsync(fromFollower: true).Result.Count == 2,
+                $"{name} serves what is committed"
+            );
         }
     }
 
@@ -49,11 +52,20 @@ public sealed class ReplicationTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync();
-        await Eventually.TrueAsync(() => cluster["n2"].Offsets(cluster.Partition).Error is { Code: ErrorCode.NotLeader } why && why.Detail.Contains("n1", StringComparison.Ordinal), "n2 follows n1");
+        await Eventually.TrueAsync(
+            () =>
+                cluster["n2"].Offsets(cluster.Partition).Error is { Code: ErrorCode.NotLeader } why
+                && why.Detail.Contains("n1", StringComparison.Ordinal),
+            "n2 follows n1"
+        );
         PublishReceipt receipt = await cluster["n2"].PublishAsync(Batches.Of("a"));
         Assert.Equal(ErrorCode.NotLeader, receipt.Error.Code);
         Assert.Contains("n1", receipt.Error.Detail, StringComparison.Ordinal);
-        using FetchResult read = await cluster["n2"].Broker.Api.Partitions.FetchAsync(new FetchRequest(cluster.Partition, Offset.Zero, 1000, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await cluster["n2"]
+            .Broker.Api.Partitions.FetchAsync(
+                new FetchRequest(cluster.Partition, Offset.Zero, 1000, TimeSpan.Zero),
+                CancellationToken.None
+            );
         Assert.Equal(ErrorCode.NotLeader, read.Error.Code);
     }
 
@@ -140,19 +152,27 @@ public sealed class ReplicationTests
         await cluster["n1"].CrashAsync();
         await cluster["n1"].StartOnEmptyDiskAsync();
 
-        await Eventually.TrueAsync(() => cluster["n1"].Offsets(cluster.Partition).Error.Code == ErrorCode.NotLeader, "n1 does not lead under the registration of another process");
+        await Eventually.TrueAsync(
+            () => cluster["n1"].Offsets(cluster.Partition).Error.Code == ErrorCode.NotLeader,
+            "n1 does not lead under the registration of another process"
+        );
         await cluster.ElectAsync("n2");
-        await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk || cluster["n2"].ReadAllAsync(fromFollower: true).Result.Count == 0, "n2 leads, or has cut its log");
+        await Eventually.TrueAsync(
+            () => cluster.Leader.Offsets(cluster.Partition).IsOk || cluster["n2"].ReadAllAsync(fromFollower: true).Result.Count == 0,
+            "n2 leads, or has cut its log"
+        );
         Assert.Equal(["0=a"], await cluster["n2"].ReadAllAsync(fromFollower: true));
     }
 
     [Fact]
     public async Task R9_a_follower_that_hangs_leaves_the_set_and_joins_again()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: options => options with
-        {
-            Replication = options.Replication with { Replica = options.Replication.Replica with { MaxLag = TimeSpan.FromSeconds(5) } },
-        });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                Replication = options.Replication with { Replica = options.Replication.Replica with { MaxLag = TimeSpan.FromSeconds(5) } },
+            }
+        );
         await cluster.CreateAsync();
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("a"))).IsOk);
         cluster.Network.Cut(new NodeId("n3"));
@@ -251,8 +271,14 @@ public sealed class ReplicationTests
         await cluster.CreateAsync(partitions: 50);
         await Eventually.TrueAsync(() => Enumerable.Range(0, 50).All(index => cluster["n1"].Offsets(Part(index)).IsOk), "all are led");
         int before = cluster["n2"].Peers.CallCount;
-        PublishReceipt[] receipts = await Task.WhenAll(Enumerable.Range(0, 500).Select(async index =>
-            await cluster["n1"].Broker.Api.Partitions.PublishAsync(new PublishRequest(Part(index % 50), Batches.Of($"m{index}"), Acks.All))));
+        PublishReceipt[] receipts = await Task.WhenAll(
+            Enumerable
+                .Range(0, 500)
+                .Select(async index =>
+                    await cluster["n1"]
+                        .Broker.Api.Partitions.PublishAsync(new PublishRequest(Part(index % 50), Batches.Of($"m{index}"), Acks.All))
+                )
+        );
         Assert.All(receipts, receipt => Assert.True(receipt.IsOk && receipt.Replicas == 3, receipt.Error.ToString()));
         Assert.True(cluster["n2"].Peers.CallCount - before < 250, $"{cluster["n2"].Peers.CallCount - before} fetches for 500 batches");
 
@@ -262,7 +288,12 @@ public sealed class ReplicationTests
     [Fact]
     public async Task A_follower_behind_the_leaders_log_start_begins_anew_there_and_knows_the_producers_of_retired_records()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: options => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(50) });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionBytes = 1 << 20 });
         await cluster["n3"].StopAsync();
         await cluster.FenceAsync("n3");
@@ -293,13 +324,33 @@ public sealed class ReplicationTests
         NodeList all = NodeList.From([new NodeId("n1"), new NodeId("n2"), new NodeId("n4"), new NodeId("n3")]);
         await AssignAsync(new ReplicaAssignment(all, NodeList.Of(new NodeId("n4")), NodeList.Of(new NodeId("n3"))), cluster.Image.InSync);
         await cluster.InSyncAsync("n1", "n2", "n3", "n4");
-        await AssignAsync(new ReplicaAssignment(all.Without(new NodeId("n3")), NodeList.Empty, NodeList.Empty), cluster.Image.InSync.Without(new NodeId("n3")));
-        await Eventually.TrueAsync(() => !cluster["n3"].Disk.Root.Subdirectory("partitions").Exists(cluster.Partition.ToString()), "n3 removed its files");
+        await AssignAsync(
+            new ReplicaAssignment(all.Without(new NodeId("n3")), NodeList.Empty, NodeList.Empty),
+            cluster.Image.InSync.Without(new NodeId("n3"))
+        );
+        await Eventually.TrueAsync(
+            () => !cluster["n3"].Disk.Root.Subdirectory("partitions").Exists(cluster.Partition.ToString()),
+            "n3 removed its files"
+        );
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("b"))).Replicas);
-        await Eventually.TrueAsync(() => cluster["n4"].ReadAllAsync(fromFollower: true).Result.SequenceEqual(["0=a", "1=b"]), "n4 has both");
+        await Eventually.TrueAsync(
+            () => cluster["n4"].ReadAllAsync(fromFollower: true).Result.SequenceEqual(["0=a", "1=b"]),
+            "n4 has both"
+        );
 
-        Task AssignAsync(ReplicaAssignment assignment, NodeList inSync) => cluster.DecideAsync(new AlterPartitionsCommand(
-            [new PartitionChange { Partition = cluster.Partition, Expected = cluster.Image.PartitionEpoch, Leader = cluster.Image.Leader, InSync = assignment.Replicas.Where(inSync.Contains), Assignment = assignment }]));
+        Task AssignAsync(ReplicaAssignment assignment, NodeList inSync) =>
+            cluster.DecideAsync(
+                new AlterPartitionsCommand([
+                    new PartitionChange
+                    {
+                        Partition = cluster.Partition,
+                        Expected = cluster.Image.PartitionEpoch,
+                        Leader = cluster.Image.Leader,
+                        InSync = assignment.Replicas.Where(inSync.Contains),
+                        Assignment = assignment,
+                    },
+                ])
+            );
     }
 
     [Fact]
@@ -325,7 +376,10 @@ public sealed class ReplicationTests
         await Eventually.TrueAsync(() => cluster["n3"].PublishAsync(Batches.Of("x", "y", "z"), Acks.Leader).Result.IsOk, "n3 leads");
         await cluster["n1"].StartAsync();
         await cluster.InSyncAsync("n1", "n3");
-        await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition) is { IsOk: true, Value.HighWatermark.Value: 4 }, "it is committed");
+        await Eventually.TrueAsync(
+            () => cluster["n3"].Offsets(cluster.Partition) is { IsOk: true, Value.HighWatermark.Value: 4 },
+            "it is committed"
+        );
 
         foreach (int from in (int[])[3, 2])
         {
@@ -342,8 +396,12 @@ public sealed class ReplicationTests
         using FetchResult newer = await ReadAsync("n3", 1, new LeaderEpoch(cluster.Image.LeaderEpoch.Value + 1), null);
         Assert.Equal(ErrorCode.UnknownLeaderEpoch, newer.Error.Code);
 
-        async Task<FetchResult> ReadAsync(string node, long from, LeaderEpoch? known, LeaderEpoch? last) => await cluster[node].Broker.Api.Partitions.FetchAsync(
-            new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero) { KnownEpoch = known, LastEpoch = last }, CancellationToken.None);
+        async Task<FetchResult> ReadAsync(string node, long from, LeaderEpoch? known, LeaderEpoch? last) =>
+            await cluster[node]
+                .Broker.Api.Partitions.FetchAsync(
+                    new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, TimeSpan.Zero) { KnownEpoch = known, LastEpoch = last },
+                    CancellationToken.None
+                );
     }
 
     [Fact]
@@ -368,8 +426,12 @@ public sealed class ReplicationTests
         using FetchResult refused = await waiting;
         Assert.Equal(ErrorCode.NotLeader, refused.Error.Code);
 
-        async Task<FetchResult> ReadAsync(long from, TimeSpan wait) => await cluster["n2"].Broker.Api.Partitions.FetchAsync(
-            new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, wait) { MayReadFromFollower = true }, CancellationToken.None);
+        async Task<FetchResult> ReadAsync(long from, TimeSpan wait) =>
+            await cluster["n2"]
+                .Broker.Api.Partitions.FetchAsync(
+                    new FetchRequest(cluster.Partition, new Offset(from), 1 << 20, wait) { MayReadFromFollower = true },
+                    CancellationToken.None
+                );
     }
 
     [Fact]

@@ -33,7 +33,10 @@ public sealed class ShippingTests
         await cluster.FenceAsync("n3");
         await cluster["n3"].StartAsync();
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("last"))).Replicas == 3, "the leader acts on the set of three");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("last"))).Replicas == 3,
+            "the leader acts on the set of three"
+        );
     }
 
     [Fact]
@@ -106,18 +109,30 @@ public sealed class ShippingTests
         };
         await cluster["n3"].StartAsync();
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("after"))).Replicas == 3, "the leader acts on the set of three");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("after"))).Replicas == 3,
+            "the leader acts on the set of three"
+        );
     }
 
     private static async Task<TestCluster> StartAsync(int maxUnderWay = 4, long retentionBytes = -1)
     {
-        TestCluster cluster = await TestCluster.StartAsync(configure: options => options with
-        {
-            TailCacheBytesPerPartition = 0,
-            MaintenanceInterval = TimeSpan.FromMilliseconds(50),
-            Replication = options.Replication with { ShipPartBytes = PartBytes, ShipPartsInFlight = maxUnderWay },
-        });
-        await cluster.CreateAsync(TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionMillis = -1, RetentionBytes = retentionBytes });
+        TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                TailCacheBytesPerPartition = 0,
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+                Replication = options.Replication with { ShipPartBytes = PartBytes, ShipPartsInFlight = maxUnderWay },
+            }
+        );
+        await cluster.CreateAsync(
+            TopicSettings.Default with
+            {
+                SegmentBytes = 1 << 20,
+                RetentionMillis = -1,
+                RetentionBytes = retentionBytes,
+            }
+        );
         return cluster;
     }
 

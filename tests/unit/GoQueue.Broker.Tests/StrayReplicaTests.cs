@@ -34,7 +34,11 @@ public sealed class StrayReplicaTests
         await using TestCluster cluster = await StartAsync(partitions: 1);
         await StopWithTheLastAwayAsync(cluster);
         ILogDirectory partitions = PartitionsOf(cluster);
-        string[] unknown = [new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(0)).ToString(), "by-hand"];
+        string[] unknown =
+        [
+            new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(0)).ToString(),
+            "by-hand",
+        ];
         foreach (string name in unknown)
         {
             using ILogFile file = partitions.Subdirectory(name).Create("00000000000000000000.log");
@@ -71,12 +75,24 @@ public sealed class StrayReplicaTests
         await using TestCluster cluster = await StartAsync(partitions: 2);
         await StopWithTheLastAwayAsync(cluster);
         await MoveAwayAsync(cluster, 0);
-        await DecideAsync(cluster, 0, image => new PartitionChange { Partition = Partition(cluster, 0), Expected = image.PartitionEpoch, Leader = null, InSync = image.InSync });
+        await DecideAsync(cluster, 0, image => new PartitionChange
+        {
+            Partition = Partition(cluster, 0),
+            Expected = image.PartitionEpoch,
+            Leader = null,
+            InSync = image.InSync,
+        });
         ILogDirectory partitions = PartitionsOf(cluster);
         await cluster["n3"].StartAsync();
         await Eventually.TrueAsync(() => !partitions.Exists(Last(cluster)), "n3 removed what belongs elsewhere");
         Assert.True(partitions.Exists(Partition(cluster, 0).ToString()), "nobody leads it: this may be the last copy");
-        await DecideAsync(cluster, 0, image => new PartitionChange { Partition = Partition(cluster, 0), Expected = image.PartitionEpoch, Leader = image.InSync[0], InSync = image.InSync });
+        await DecideAsync(cluster, 0, image => new PartitionChange
+        {
+            Partition = Partition(cluster, 0),
+            Expected = image.PartitionEpoch,
+            Leader = image.InSync[0],
+            InSync = image.InSync,
+        });
         await Eventually.TrueAsync(() => !partitions.Exists(Partition(cluster, 0).ToString()), "others have it now");
     }
 
@@ -113,11 +129,13 @@ public sealed class StrayReplicaTests
 
     private static async Task<TestCluster> StartAsync(int partitions, TimeSpan? delay = null)
     {
-        TestCluster cluster = await TestCluster.StartAsync(4, configure: options => options with
-        {
-            MaintenanceInterval = TimeSpan.FromMilliseconds(50),
-            StrayReplicaDelay = delay ?? TimeSpan.FromMilliseconds(100),
-        });
+        TestCluster cluster = await TestCluster.StartAsync(4, configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+                StrayReplicaDelay = delay ?? TimeSpan.FromMilliseconds(100),
+            }
+        );
         await cluster.CreateAsync(partitions: partitions);
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("a"))).Replicas);
         return cluster;
@@ -138,35 +156,57 @@ public sealed class StrayReplicaTests
         await AssignAsync(cluster, partition, ["n1", "n2", "n4"]);
     }
 
-    private static Task AssignAsync(TestCluster cluster, int partition, string[] replicas, string? adding = null, string? removing = null) => DecideAsync(cluster, partition, image => new PartitionChange
-    {
-        Partition = Partition(cluster, partition),
-        Expected = image.PartitionEpoch,
-        Leader = image.Leader,
-        InSync = image.InSync.Without(Away),
-        Assignment = new ReplicaAssignment(NodeList.From(replicas.Select(name => new NodeId(name))), ListOf(adding), ListOf(removing)),
-    });
+    private static Task AssignAsync(
+        TestCluster cluster,
+        int partition,
+        string[] replicas,
+        string? adding = null,
+        string? removing = null
+    ) => DecideAsync(cluster, partition, image => new PartitionChange
+        {
+            Partition = Partition(cluster, partition),
+            Expected = image.PartitionEpoch,
+            Leader = image.Leader,
+            InSync = image.InSync.Without(Away),
+            Assignment = new ReplicaAssignment(NodeList.From(replicas.Select(name => new NodeId(name))), ListOf(adding), ListOf(removing)),
+        });
 
     /// <summary>Leaders may change the in-sync set at any time: then the decision is made again.</summary>
-    private static Task DecideAsync(TestCluster cluster, int partition, Func<PartitionImage, PartitionChange> change) => Eventually.TrueAsync(
-        async () =>
-        {
-            PartitionChange wanted = change(ImageOf(cluster, partition));
-            Result<MetadataOutcome> result = await cluster.Metadata.ProposeAsync(new AlterPartitionsCommand([wanted]), CancellationToken.None);
-            return result.IsOk && ImageOf(cluster, partition).PartitionEpoch > wanted.Expected && (wanted.Assignment is not { } made || ImageOf(cluster, partition).Replicas.Equals(made.Replicas));
-        },
-        "the change was made");
+    private static Task DecideAsync(TestCluster cluster, int partition, Func<PartitionImage, PartitionChange> change) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                PartitionChange wanted = change(ImageOf(cluster, partition));
+                Result<MetadataOutcome> result = await cluster.Metadata.ProposeAsync(
+                    new AlterPartitionsCommand([wanted]),
+                    CancellationToken.None
+                );
+                return result.IsOk
+                    && ImageOf(cluster, partition).PartitionEpoch > wanted.Expected
+                    && (wanted.Assignment is not { } made || ImageOf(cluster, partition).Replicas.Equals(made.Replicas));
+            },
+            "the change was made"
+        );
 
     private static NodeList ListOf(string? name) => name is null ? NodeList.Empty : NodeList.Of(new NodeId(name));
 
-    private static TopicPartition Partition(TestCluster cluster, int index) => cluster.Partition with { Partition = new PartitionIndex(index) };
+    private static TopicPartition Partition(TestCluster cluster, int index) =>
+        cluster.Partition with
+        {
+            Partition = new PartitionIndex(index),
+        };
 
     private static string Last(TestCluster cluster) => Partition(cluster, Topic(cluster).Partitions.Count - 1).ToString();
 
-    private static TopicImage Topic(TestCluster cluster) => cluster.Metadata.Image.TryGetTopic(cluster.Partition.Topic, out TopicImage? topic) ? topic : throw new InvalidOperationException("no topic");
+    private static TopicImage Topic(TestCluster cluster) =>
+        cluster.Metadata.Image.TryGetTopic(cluster.Partition.Topic, out TopicImage? topic)
+            ? topic
+            : throw new InvalidOperationException("no topic");
 
     private static PartitionImage ImageOf(TestCluster cluster, int index) =>
-        cluster.Metadata.Image.TryGetPartition(Partition(cluster, index), out PartitionImage? image) ? image : throw new InvalidOperationException("no partition");
+        cluster.Metadata.Image.TryGetPartition(Partition(cluster, index), out PartitionImage? image)
+            ? image
+            : throw new InvalidOperationException("no partition");
 
     private static ILogDirectory PartitionsOf(TestCluster cluster) => cluster["n3"].Disk.Root.Subdirectory("partitions");
 }

@@ -25,13 +25,18 @@ public sealed class StuckReplicaTests
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("a"))).Replicas);
         cluster["n3"].Disk.Capacity = 1;
         // the window is an hour
-        PublishReceipt receipt = await cluster.Leader.PublishAsync(Batches.Of(new string('b', 500_000))).WaitAsync(TimeSpan.FromSeconds(30));
+        PublishReceipt receipt = await cluster
+            .Leader.PublishAsync(Batches.Of(new string('b', 500_000)))
+            .WaitAsync(TimeSpan.FromSeconds(30));
         Assert.True(receipt.IsOk, receipt.Error.ToString());
         Assert.Equal(2, receipt.Replicas);
         Assert.Equal(2, cluster.Image.InSync.Count);
         cluster["n3"].Disk.Capacity = long.MaxValue;
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).Replicas == 3, "the leader acts on the set of three");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).Replicas == 3,
+            "the leader acts on the set of three"
+        );
     }
 
     /// <summary>
@@ -56,7 +61,10 @@ public sealed class StuckReplicaTests
         Assert.False(replica.HasProposal);
         Assert.Equal(3, cluster.Image.InSync.Count);
         await cluster.FenceAsync(leader.Id.Value);
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).IsOk, "another one leads, with the third");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).IsOk,
+            "another one leads, with the third"
+        );
     }
 
     /// <summary>Seed large-1795281098029: the partition stopped for good, "restart the node".</summary>
@@ -109,7 +117,10 @@ public sealed class StuckReplicaTests
             await cluster.DecideAsync(new AlterBrokerCommand(back, cluster.BrokerOf(back).Epoch, BrokerChange.Unfence));
         }
 
-        Result<TopicImage> other = await next.Broker.Api.Topics.CreateAsync(new CreateTopic("other", 1, new TopicSettingsPatch { ReplicationFactor = 1 }), CancellationToken.None);
+        Result<TopicImage> other = await next.Broker.Api.Topics.CreateAsync(
+            new CreateTopic("other", 1, new TopicSettingsPatch { ReplicationFactor = 1 }),
+            CancellationToken.None
+        );
         Assert.True(other.IsOk, $"n2 has acted on everything that was decided: {other.Error}");
         Assert.Equal(ReplicaRole.None, replica.Role);
         next.Disk.Capacity = long.MaxValue;
@@ -123,10 +134,18 @@ public sealed class StuckReplicaTests
     [Fact]
     public async Task A_replica_that_had_no_room_to_be_opened_is_opened_within_seconds_of_there_being_some()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: options => options with { MaintenanceInterval = TimeSpan.FromHours(1) });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromHours(1),
+            }
+        );
         cluster["n3"].Disk.Capacity = 1;
         await cluster.CreateAsync();
-        await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition).Error.Code == ErrorCode.DiskFull, "n3 has no room for it");
+        await Eventually.TrueAsync(
+            () => cluster["n3"].Offsets(cluster.Partition).Error.Code == ErrorCode.DiskFull,
+            "n3 has no room for it"
+        );
         await cluster.FenceAsync("n3"); // what its report brings about
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("a"))).IsOk);
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n3"), cluster.BrokerOf(new NodeId("n3")).Epoch, BrokerChange.Unfence));
@@ -146,7 +165,10 @@ public sealed class StuckReplicaTests
         await cluster.InSyncAsync("n1", "n2", "n3");
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("a"))).Replicas);
         node.Disk.Crash(CrashMode.DropUnflushed);
-        Assert.True(node.Disk.Root.Subdirectory("partitions").Exists(cluster.Partition.ToString()), "what was acknowledged outlives the power");
+        Assert.True(
+            node.Disk.Root.Subdirectory("partitions").Exists(cluster.Partition.ToString()),
+            "what was acknowledged outlives the power"
+        );
         await node.CrashAsync();
     }
 
@@ -171,7 +193,10 @@ public sealed class StuckReplicaTests
         await cluster.DecideAsync(new AlterBrokerCommand(node.Id, cluster.BrokerOf(node.Id).Epoch, BrokerChange.Unfence));
         NewerCheckpoint.TakeOut(own); // an operator repaired it
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).Replicas == 3, "the leader acts on the set of three");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.PublishAsync(Batches.Of("c"))).Replicas == 3,
+            "the leader acts on the set of three"
+        );
     }
 
     [Fact]
@@ -227,7 +252,11 @@ public sealed class StuckReplicaTests
         await cluster.DecideAsync(new SetReassignmentRateCommand(2_000_000));
         Stopwatch watch = Stopwatch.StartNew();
         NodeList all = NodeList.From([new NodeId("n1"), new NodeId("n2"), new NodeId("n4"), new NodeId("n3")]);
-        await AssignAsync(cluster, new ReplicaAssignment(all, NodeList.Of(new NodeId("n4")), NodeList.Of(new NodeId("n3"))), cluster.Image.InSync);
+        await AssignAsync(
+            cluster,
+            new ReplicaAssignment(all, NodeList.Of(new NodeId("n4")), NodeList.Of(new NodeId("n3"))),
+            cluster.Image.InSync
+        );
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("not held up"))).IsOk);
         Assert.DoesNotContain(new NodeId("n4"), cluster.Image.InSync);
         await FiguresAsync(cluster);
@@ -243,8 +272,10 @@ public sealed class StuckReplicaTests
         {
             ReassignmentProgress? progress = null;
             await Eventually.TrueAsync(
-                async () => (progress = await ProgressAsync(cluster, name)).TimeLeft is not null || progress.Moving[0].Arriving is { Count: 0 },
-                "the leader has heard of the move and of the first data");
+                async () =>
+                    (progress = await ProgressAsync(cluster, name)).TimeLeft is not null || progress.Moving[0].Arriving is { Count: 0 },
+                "the leader has heard of the move and of the first data"
+            );
             if (progress!.Moving[0].Arriving is not [ArrivingReplica arriving])
             {
                 return; // the machine was slow, and everything has arrived
@@ -262,13 +293,31 @@ public sealed class StuckReplicaTests
         return await cluster[node].Broker.Api.CatchUps.QueryLeadersAsync(requests.Reassignment(), CancellationToken.None);
     }
 
-    private static Task AssignAsync(TestCluster cluster, ReplicaAssignment assignment, NodeList inSync) => cluster.DecideAsync(new AlterPartitionsCommand(
-        [new PartitionChange { Partition = cluster.Partition, Expected = cluster.Image.PartitionEpoch, Leader = cluster.Image.Leader, InSync = assignment.Replicas.Where(inSync.Contains), Assignment = assignment }]));
+    private static Task AssignAsync(TestCluster cluster, ReplicaAssignment assignment, NodeList inSync) =>
+        cluster.DecideAsync(
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = cluster.Partition,
+                    Expected = cluster.Image.PartitionEpoch,
+                    Leader = cluster.Image.Leader,
+                    InSync = assignment.Replicas.Where(inSync.Contains),
+                    Assignment = assignment,
+                },
+            ])
+        );
 
-    private static Task<TestCluster> StartAsync(int count = 3, int? ship = 2) => TestCluster.StartAsync(count, configure: options => options with
-    {
-        TailCacheBytesPerPartition = 0,
-        MaintenanceInterval = TimeSpan.FromMilliseconds(50),
-        Replication = options.Replication with { ShipPartBytes = 100_000, Replica = new ReplicaOptions { MaxLag = TimeSpan.FromHours(1), ShipBehindSegments = ship } },
-    });
+    private static Task<TestCluster> StartAsync(int count = 3, int? ship = 2) =>
+        TestCluster.StartAsync(count, configure: options =>
+            options with
+            {
+                TailCacheBytesPerPartition = 0,
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+                Replication = options.Replication with
+                {
+                    ShipPartBytes = 100_000,
+                    Replica = new ReplicaOptions { MaxLag = TimeSpan.FromHours(1), ShipBehindSegments = ship },
+                },
+            }
+        );
 }

@@ -24,7 +24,10 @@ public sealed class TopicChangeTests
         });
         for (int round = 0; round < Rounds; round++)
         {
-            Result<TopicImage> created = await broker.Topics.CreateAsync(new CreateTopic("orders", 1, TopicSettingsPatch.Nothing), CancellationToken.None);
+            Result<TopicImage> created = await broker.Topics.CreateAsync(
+                new CreateTopic("orders", 1, TopicSettingsPatch.Nothing),
+                CancellationToken.None
+            );
             Assert.True(created.IsOk || created.Error.Code == ErrorCode.TopicAlreadyExists, created.Error.ToString());
         }
 
@@ -41,7 +44,9 @@ public sealed class TopicChangeTests
         await cluster.CreateAsync();
 
         Task<Result<TopicImage>> deleting = behind.Broker.Api.Topics.DeleteAsync("orders", CancellationToken.None).AsTask();
-        Task<Result<TopicImage>> changing = behind.Broker.Api.Topics.AlterAsync("payments", new() { RetentionBytes = 1 << 20 }, null, CancellationToken.None).AsTask();
+        Task<Result<TopicImage>> changing = behind
+            .Broker.Api.Topics.AlterAsync("payments", new() { RetentionBytes = 1 << 20 }, null, CancellationToken.None)
+            .AsTask();
         Assert.False(deleting.IsCompleted);
         Assert.False(changing.IsCompleted);
         behind.Metadata.Mend();
@@ -57,9 +62,13 @@ public sealed class TopicChangeTests
         await cluster.CreateAsync();
         ClusterNode behind = cluster["n3"];
         behind.Metadata.Cut();
-        TopicImage now = (await cluster["n1"].Broker.Api.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 20 }, null, CancellationToken.None)).Value;
+        TopicImage now = (
+            await cluster["n1"].Broker.Api.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 20 }, null, CancellationToken.None)
+        ).Value;
 
-        Task<Result<TopicImage>> changing = behind.Broker.Api.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 21 }, now.Version, CancellationToken.None).AsTask();
+        Task<Result<TopicImage>> changing = behind
+            .Broker.Api.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 21 }, now.Version, CancellationToken.None)
+            .AsTask();
         Assert.False(changing.IsCompleted);
         behind.Metadata.Mend();
 

@@ -30,8 +30,13 @@ public sealed class TopicTests
     public async Task A_topic_has_three_partitions_with_equal_ranges_unless_told_otherwise()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicImage topic = (await broker.Topics.CreateAsync(new CreateTopic("orders", null, TopicSettingsPatch.Nothing), CancellationToken.None)).Value;
-        Assert.Equal([HashRange.Equal(0, 3), HashRange.Equal(1, 3), HashRange.Equal(2, 3)], topic.Partitions.Select(partition => partition.Keys));
+        TopicImage topic = (
+            await broker.Topics.CreateAsync(new CreateTopic("orders", null, TopicSettingsPatch.Nothing), CancellationToken.None)
+        ).Value;
+        Assert.Equal(
+            [HashRange.Equal(0, 3), HashRange.Equal(1, 3), HashRange.Equal(2, 3)],
+            topic.Partitions.Select(partition => partition.Keys)
+        );
     }
 
     [Theory]
@@ -45,7 +50,10 @@ public sealed class TopicTests
     {
         await using TestBroker broker = TestBroker.Open();
         await broker.CreateAsync("orders");
-        Result<TopicImage> result = await broker.Topics.CreateAsync(new CreateTopic(name, 1, TopicSettingsPatch.Nothing), CancellationToken.None);
+        Result<TopicImage> result = await broker.Topics.CreateAsync(
+            new CreateTopic(name, 1, TopicSettingsPatch.Nothing),
+            CancellationToken.None
+        );
         Assert.Equal(expected, result.Error.Code);
     }
 
@@ -56,7 +64,10 @@ public sealed class TopicTests
     public async Task Bad_partition_counts_are_refused(int count)
     {
         await using TestBroker broker = TestBroker.Open();
-        Result<TopicImage> result = await broker.Topics.CreateAsync(new CreateTopic("orders", count, TopicSettingsPatch.Nothing), CancellationToken.None);
+        Result<TopicImage> result = await broker.Topics.CreateAsync(
+            new CreateTopic("orders", count, TopicSettingsPatch.Nothing),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.InvalidPartitionCount, result.Error.Code);
         Assert.Empty(broker.Topics.List());
     }
@@ -77,8 +88,18 @@ public sealed class TopicTests
         await broker.CreateAsync("orders");
         Task<Result<TopicImage>>[] alterations =
         [
-            .. Enumerable.Range(0, 64).Select(i => broker.Topics.AlterAsync(
-                "orders", i % 2 == 0 ? new() { RetentionBytes = (1 << 20) + i } : new() { SegmentMillis = 100_000 + i }, null, CancellationToken.None).AsTask()),
+            .. Enumerable
+                .Range(0, 64)
+                .Select(i =>
+                    broker
+                        .Topics.AlterAsync(
+                            "orders",
+                            i % 2 == 0 ? new() { RetentionBytes = (1 << 20) + i } : new() { SegmentMillis = 100_000 + i },
+                            null,
+                            CancellationToken.None
+                        )
+                        .AsTask()
+                ),
             broker.Topics.AddPartitionsAsync("orders", 5, null, CancellationToken.None).AsTask(),
         ];
         Assert.All(await Task.WhenAll(alterations), altered => Assert.True(altered.IsOk, altered.Error.ToString()));
@@ -95,14 +116,24 @@ public sealed class TopicTests
         await broker.CreateAsync("orders");
         long version = broker.Topics.Describe("orders").Value.Version;
         Assert.True((await broker.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 21 }, version, CancellationToken.None)).IsOk);
-        Result<TopicImage> late = await broker.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 22 }, version, CancellationToken.None);
+        Result<TopicImage> late = await broker.Topics.AlterAsync(
+            "orders",
+            new() { RetentionBytes = 1 << 22 },
+            version,
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.PreconditionFailed, late.Error.Code);
     }
 
     [Fact]
     public async Task A_deleted_topic_refuses_and_its_files_are_gone()
     {
-        await using TestBroker broker = TestBroker.Open(configure: static options => options with { DeletedTopicRetention = TimeSpan.Zero });
+        await using TestBroker broker = TestBroker.Open(configure: static options =>
+            options with
+            {
+                DeletedTopicRetention = TimeSpan.Zero,
+            }
+        );
         TopicPartition partition = await broker.CreateAsync("orders");
         await broker.PublishAsync(partition, Batches.Of("a"));
         Assert.True((await broker.Topics.DeleteAsync("orders", CancellationToken.None)).IsOk);
@@ -138,7 +169,8 @@ public sealed class TopicTests
     public async Task Data_that_no_metadata_mentions_is_never_deleted()
     {
         VirtualDisk disk = new();
-        disk.Root.Subdirectory("partitions").Subdirectory(new TopicPartition(new TopicId(new Guid(9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)), new PartitionIndex(0)).ToString());
+        disk.Root.Subdirectory("partitions")
+            .Subdirectory(new TopicPartition(new TopicId(new Guid(9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)), new PartitionIndex(0)).ToString());
         await using TestBroker broker = TestBroker.Open(disk);
         Assert.Single(broker.Disk.Root.Subdirectory("partitions").List());
     }

@@ -30,9 +30,15 @@ public sealed class UncleanElectionTests
         await cluster["n1"].StartAsync();
         await cluster["n2"].StartAsync();
         await cluster.InSyncAsync("n1", "n2", "n3");
-        await Eventually.TrueAsync(() => cluster.Metadata.Image.Events[0].AtRisk == new OffsetRange(new Offset(1), new Offset(2)), "what n1 and n2 had to cut is reported");
+        await Eventually.TrueAsync(
+            () => cluster.Metadata.Image.Events[0].AtRisk == new OffsetRange(new Offset(1), new Offset(2)),
+            "what n1 and n2 had to cut is reported"
+        );
         Assert.Equal(["0=a", "1=c"], await cluster["n3"].ReadAllAsync());
-        await Eventually.TrueAsync(() => cluster["n1"].ReadAllAsync(fromFollower: true).Result.SequenceEqual(["0=a", "1=c"]), "n1 took the new history");
+        await Eventually.TrueAsync(
+            () => cluster["n1"].ReadAllAsync(fromFollower: true).Result.SequenceEqual(["0=a", "1=c"]),
+            "n1 took the new history"
+        );
     }
 
     [Fact]
@@ -57,6 +63,7 @@ public sealed class UncleanElectionTests
         await Eventually.TrueAsync(() => AtRisk() == (1, 4), "n1, which led before, had more");
         await cluster.InSyncAsync("n1", "n2", "n3");
 
-        (long First, long End)? AtRisk() => Assert.Single(cluster.Metadata.Image.Events).AtRisk is { } range ? (range.First.Value, range.End.Value) : null;
+        (long First, long End)? AtRisk() =>
+            Assert.Single(cluster.Metadata.Image.Events).AtRisk is { } range ? (range.First.Value, range.End.Value) : null;
     }
 }

@@ -27,7 +27,10 @@ public sealed class CommandCodecTests
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "metadata-commands-v1.hex"));
 
         Assert.Equal(5, lines.Length);
-        Assert.Equal(EveryCommand.Take(5).Select(command => command.ToText()), lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText()));
+        Assert.Equal(
+            EveryCommand.Take(5).Select(command => command.ToText()),
+            lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText())
+        );
     }
 
     /// <summary>What the program before consumer groups wrote of topics: without the settings of leases.</summary>
@@ -36,7 +39,10 @@ public sealed class CommandCodecTests
     {
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "metadata-commands-v2.hex"));
 
-        Assert.Equal(EveryCommand.Skip(2).Take(2).Select(command => command.ToText()), lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText()));
+        Assert.Equal(
+            EveryCommand.Skip(2).Take(2).Select(command => command.ToText()),
+            lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText())
+        );
     }
 
     /// <summary>What the program before timestamps had settings wrote of topics.</summary>
@@ -45,14 +51,19 @@ public sealed class CommandCodecTests
     {
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "metadata-commands-v3.hex"));
 
-        Assert.Equal(EveryCommand.Skip(2).Take(2).Select(command => command.ToText()), lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText()));
+        Assert.Equal(
+            EveryCommand.Skip(2).Take(2).Select(command => command.ToText()),
+            lines.Select(line => MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value.ToText())
+        );
     }
 
     /// <summary>What the program before parents of partitions wrote.</summary>
     [Fact]
     public void The_golden_addition_of_partitions_of_version_1_still_reads()
     {
-        AddPartitionsCommand read = Assert.IsType<AddPartitionsCommand>(MetadataCommandCodec.Decode(Golden("metadata-add-partitions-v1.hex")).Value);
+        AddPartitionsCommand read = Assert.IsType<AddPartitionsCommand>(
+            MetadataCommandCodec.Decode(Golden("metadata-add-partitions-v1.hex")).Value
+        );
 
         Assert.Equal((EveryCommand.OfType<AddPartitionsCommand>().Single() with { AddedAt = UnixMillis.None }).ToText(), read.ToText());
     }
@@ -61,7 +72,11 @@ public sealed class CommandCodecTests
     [Fact]
     public void The_golden_end_of_a_split_of_version_1_still_reads()
     {
-        EndSplitCommand read = Assert.IsType<EndSplitCommand>(MetadataCommandCodec.Decode(Convert.FromHexString("001200010000000111112222010203040506070800000002000000070000000000000fa0")).Value);
+        EndSplitCommand read = Assert.IsType<EndSplitCommand>(
+            MetadataCommandCodec
+                .Decode(Convert.FromHexString("001200010000000111112222010203040506070800000002000000070000000000000fa0"))
+                .Value
+        );
 
         Assert.Equal(EveryCommand.OfType<EndSplitCommand>().Single() with { Partitions = PartitionLayout.MaxPartitions }, read);
     }
@@ -73,7 +88,10 @@ public sealed class CommandCodecTests
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "metadata-commands-v4.hex"));
 
         Assert.Equal(lines, EveryCommand.Select(command => Convert.ToHexStringLower(Encoded(command))));
-        Assert.Equal(lines, lines.Select(line => Convert.ToHexStringLower(Encoded(MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value))));
+        Assert.Equal(
+            lines,
+            lines.Select(line => Convert.ToHexStringLower(Encoded(MetadataCommandCodec.Decode(Convert.FromHexString(line)).Value)))
+        );
     }
 
     [Theory]

@@ -31,8 +31,14 @@ public sealed class CommandLevelTests
 
         ArrayBufferWriter<byte> bytes = new();
         MetadataCommandCodec.Encode(fitting, bytes, old.Level);
-        (short type, short version) = (BinaryPrimitives.ReadInt16BigEndian(bytes.WrittenSpan), BinaryPrimitives.ReadInt16BigEndian(bytes.WrittenSpan[2..]));
-        Assert.True(fitting is RaiseLevelCommand || (type is >= 1 and <= 13 && version == (type is 3 or 4 ? 2 : 1)), $"type {type} of version {version}");
+        (short type, short version) = (
+            BinaryPrimitives.ReadInt16BigEndian(bytes.WrittenSpan),
+            BinaryPrimitives.ReadInt16BigEndian(bytes.WrittenSpan[2..])
+        );
+        Assert.True(
+            fitting is RaiseLevelCommand || (type is >= 1 and <= 13 && version == (type is 3 or 4 ? 2 : 1)),
+            $"type {type} of version {version}"
+        );
         Assert.Equal(fitting.ToText(), MetadataCommandCodec.Decode(bytes.WrittenSpan).Value.ToText());
     }
 
@@ -98,5 +104,6 @@ public sealed class CommandLevelTests
 
     private static MetadataState OldCluster() => StateAfter(new FormClusterCommand("old"), Register("n1", 1), Register("n2", 2));
 
-    private static RegisterBrokerCommand Register(string node, int disk) => new(new NodeId(node), new Guid(disk, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Endpoints(node, 7000), null, BrokerEpoch.None);
+    private static RegisterBrokerCommand Register(string node, int disk) =>
+        new(new NodeId(node), new Guid(disk, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Endpoints(node, 7000), null, BrokerEpoch.None);
 }

@@ -124,7 +124,13 @@ public sealed class DeletedTopicTests
     [Fact]
     public void With_a_tenant_go_its_deleted_topics_and_nobody_elses()
     {
-        MetadataState state = StateAfter(new AlterTenantCommand(new TenantChange.Create("acme", Created)), Create(1, "acme/orders"), Create(2, "orders"), Delete(1), Delete(2));
+        MetadataState state = StateAfter(
+            new AlterTenantCommand(new TenantChange.Create("acme", Created)),
+            Create(1, "acme/orders"),
+            Create(2, "orders"),
+            Delete(1),
+            Delete(2)
+        );
 
         Assert.Null(state.Apply(new AlterTenantCommand(new TenantChange.Delete("acme")), 5).Error);
 
@@ -138,7 +144,11 @@ public sealed class DeletedTopicTests
     [InlineData(TransactionEnd.Aborted, true)]
     public void A_restored_partition_is_told_how_transactions_ended_meanwhile(TransactionEnd how, bool goesOn)
     {
-        MetadataState state = StateAfter(Create(1, "orders"), Create(2, "bills"), Change(new TransactionChange.Begin("t", 60_000, true, string.Empty)));
+        MetadataState state = StateAfter(
+            Create(1, "orders"),
+            Create(2, "bills"),
+            Change(new TransactionChange.Begin("t", 60_000, true, string.Empty))
+        );
         TopicPartition orders = new(Id(1), new(0));
         TopicPartition bills = new(Id(2), new(0));
         Apply(new TransactionChange.Register(Txn(0, 0), [orders, bills]));
@@ -146,18 +156,29 @@ public sealed class DeletedTopicTests
         Apply(new TransactionChange.End(Txn(0, 0), how) { KeepsPartitions = goesOn });
         Apply(new TransactionChange.Complete(Txn(0, 1)));
 
-        Assert.Equal([new MissedMarker(orders, Txn(0, 1), how == TransactionEnd.Committed, false)], state.Image.DeletedTopics.MissedMarkers);
+        Assert.Equal(
+            [new MissedMarker(orders, Txn(0, 1), how == TransactionEnd.Committed, false)],
+            state.Image.DeletedTopics.MissedMarkers
+        );
         Assert.True(state.Image.Transactions.TryGet("t", out TransactionImage? next));
         Assert.Equal(goesOn ? [bills] : [], next.Partitions);
 
         TopicImage back = Assert.IsType<MetadataOutcome.TopicRestored>(state.Apply(Restore(1, "orders"), state.Image.Version + 20)).Topic;
         Assert.Single(state.Image.DeletedTopics.MissedMarkers);
-        Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new ForgetMissedMarkersCommand(Id(1), back.Version - 1), back.Version + 1).Error?.Code);
+        Assert.Equal(
+            ErrorCode.PreconditionFailed,
+            state.Apply(new ForgetMissedMarkersCommand(Id(1), back.Version - 1), back.Version + 1).Error?.Code
+        );
         Assert.Null(state.Apply(new ForgetMissedMarkersCommand(Id(1), back.Version), back.Version + 2).Error);
         Assert.Empty(state.Image.DeletedTopics.MissedMarkers);
 
         void Apply(TransactionChange change) =>
-            Assert.True(Assert.IsType<MetadataOutcome.TransactionsAltered>(state.Apply(Change(change), state.Image.Version + 1)).Results.Single().IsOk);
+            Assert.True(
+                Assert
+                    .IsType<MetadataOutcome.TransactionsAltered>(state.Apply(Change(change), state.Image.Version + 1))
+                    .Results.Single()
+                    .IsOk
+            );
     }
 
     [Theory]
@@ -180,7 +201,8 @@ public sealed class DeletedTopicTests
             new DeleteTopicCommand(Id(1)) { At = new(Created.Value + 10), KeptUntil = new(Created.Value + 20) },
             Change(new TransactionChange.Complete(Txn(0, 1))),
             new DeleteTopicCommand(Id(2)) { At = new(Created.Value + 11), KeptUntil = new(Created.Value + 20) },
-            new RestoreTopicCommand(Id(2), "c", new(Created.Value + 15)));
+            new RestoreTopicCommand(Id(2), "c", new(Created.Value + 15))
+        );
         byte[] golden = Golden("metadata-deleted-topics.hex");
 
         Assert.Equal(Convert.ToHexStringLower(golden), Convert.ToHexStringLower(state.Snapshot()));

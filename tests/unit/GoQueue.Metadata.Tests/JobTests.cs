@@ -26,9 +26,14 @@ public sealed class JobTests
     [Fact]
     public void The_oldest_job_that_is_not_active_makes_room_and_active_ones_never_do()
     {
-        MetadataState state = StateAfter([.. Enumerable.Range(0, JobImage.MaxCount).Select(static i => new AlterJobCommand(0, 0, IsActive: i != 1, "job"))]);
+        MetadataState state = StateAfter([
+            .. Enumerable.Range(0, JobImage.MaxCount).Select(static i => new AlterJobCommand(0, 0, IsActive: i != 1, "job")),
+        ]);
         Assert.Null(state.Apply(new AlterJobCommand(0, 0, IsActive: true, "one more"), 1000).Error);
-        Assert.Equal((JobImage.MaxCount, false, true), (state.Image.Jobs.Count, state.Image.Jobs.ContainsKey(2), state.Image.Jobs.ContainsKey(1001)));
+        Assert.Equal(
+            (JobImage.MaxCount, false, true),
+            (state.Image.Jobs.Count, state.Image.Jobs.ContainsKey(2), state.Image.Jobs.ContainsKey(1001))
+        );
 
         Assert.Equal(ErrorCode.PreconditionFailed, state.Apply(new AlterJobCommand(0, 0, IsActive: true, "too many"), 1001).Error?.Code);
         Assert.NotNull(state.Apply(new AlterJobCommand(1, 1, IsActive: true, "but it goes on"), 1002) as MetadataOutcome.JobAltered);

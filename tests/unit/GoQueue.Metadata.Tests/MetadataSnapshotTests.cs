@@ -20,7 +20,10 @@ public sealed class MetadataSnapshotTests
         MetadataState restored = MetadataState.ReadSnapshot(state.Snapshot()).Value;
 
         Assert.Equal(state.Image.ToText(), restored.Image.ToText());
-        Assert.Equal((state.Image.Version, "cluster-A", new ProducerId(1000)), (restored.Image.Version, restored.Image.ClusterId, restored.Image.NextProducerId));
+        Assert.Equal(
+            (state.Image.Version, "cluster-A", new ProducerId(1000)),
+            (restored.Image.Version, restored.Image.ClusterId, restored.Image.NextProducerId)
+        );
         Assert.Equal(state.Digest, restored.Digest);
         Assert.True(restored.Apply(Create(77, "ORDERS.V1"), 1000).IsRefused);
     }
@@ -32,7 +35,10 @@ public sealed class MetadataSnapshotTests
         MetadataState made = SampleState();
 
         Assert.Equal(made.Image.Topics.Select(topic => topic.ToText()), read.Image.Topics.Select(topic => topic.ToText()));
-        Assert.Equal((made.Image.Version, made.Image.ClusterId, made.Image.NextProducerId), (read.Image.Version, read.Image.ClusterId, read.Image.NextProducerId));
+        Assert.Equal(
+            (made.Image.Version, made.Image.ClusterId, made.Image.NextProducerId),
+            (read.Image.Version, read.Image.ClusterId, read.Image.NextProducerId)
+        );
         Assert.True(read.Image.IsDeleted(Id(3)));
         Assert.Equal(read.Snapshot(), MetadataState.ReadSnapshot(read.Snapshot()).Value.Snapshot());
     }
@@ -206,17 +212,57 @@ public sealed class MetadataSnapshotTests
             new AlterBrokerCommand(n2, new BrokerEpoch(3), BrokerChange.Unfence),
             new AlterBrokerCommand(n2, BrokerEpoch.None, BrokerChange.Drain),
             new CreateTopicCommand(
-                Id(1), "a", TopicSettings.Default with { ReplicationFactor = 2, UncleanLeaderElection = true }, PartitionLayout.Equal([NodeList.Of(n1, n2), NodeList.Of(n2)]), Created),
-            new AlterPartitionsCommand([new PartitionChange { Partition = new(Id(1), new(0)), Expected = new(0), Leader = n1, InSync = NodeList.Of(n1) }]),
-            new AlterPartitionsCommand(
-            [
-                new PartitionChange { Partition = new(Id(1), new(0)), Expected = new(1), Leader = n2, InSync = NodeList.Of(n2), Election = ElectionKind.Unclean, AtRisk = new(new Offset(5), new Offset(9)) },
-                new PartitionChange { Partition = new(Id(1), new(1)), Expected = new(0), Leader = n2, InSync = NodeList.Of(n2), Assignment = new(NodeList.Of(n1, n2), NodeList.Of(n1), NodeList.Of(n2)) },
+                Id(1),
+                "a",
+                TopicSettings.Default with
+                {
+                    ReplicationFactor = 2,
+                    UncleanLeaderElection = true,
+                },
+                PartitionLayout.Equal([NodeList.Of(n1, n2), NodeList.Of(n2)]),
+                Created
+            ),
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = new(Id(1), new(0)),
+                    Expected = new(0),
+                    Leader = n1,
+                    InSync = NodeList.Of(n1),
+                },
+            ]),
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = new(Id(1), new(0)),
+                    Expected = new(1),
+                    Leader = n2,
+                    InSync = NodeList.Of(n2),
+                    Election = ElectionKind.Unclean,
+                    AtRisk = new(new Offset(5), new Offset(9)),
+                },
+                new PartitionChange
+                {
+                    Partition = new(Id(1), new(1)),
+                    Expected = new(0),
+                    Leader = n2,
+                    InSync = NodeList.Of(n2),
+                    Assignment = new(NodeList.Of(n1, n2), NodeList.Of(n1), NodeList.Of(n2)),
+                },
             ]),
             new SetReassignmentRateCommand(1 << 20),
             new CreateTopicCommand(Id(2), "b", TopicSettings.Default, PartitionLayout.Equal(1, n1), Created),
             new DeleteTopicCommand(Id(2)),
-            new AlterPartitionsCommand([new PartitionChange { Partition = new(Id(1), new(0)), Expected = new(2), Leader = null, InSync = NodeList.Of(n2) }]));
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = new(Id(1), new(0)),
+                    Expected = new(2),
+                    Leader = null,
+                    InSync = NodeList.Of(n2),
+                },
+            ])
+        );
         return state;
     }
 
@@ -230,8 +276,23 @@ public sealed class MetadataSnapshotTests
         [
             new CreateGroupCommand(Group(1), "billing", GroupType.Exclusive, Assignor.Sticky, GroupStart.Earliest, Created),
             new RebalanceGroupCommand(
-                Group(1), 14, Created, "member m-1 joined", [], [Member(Group(1), 1, "a"), Member(Group(1), 2, "a") with { InstanceId = "worker-2" }], [new(Id(1), "a", 2, [new(0, 1), new(1, 1)])]),
-            new RebalanceGroupCommand(Group(1), 15, new UnixMillis(Created.Value + 7), string.Empty, [], [], [new(Id(1), "a", 2, [new(1, OwnerChange.Revoke)])]),
+                Group(1),
+                14,
+                Created,
+                "member m-1 joined",
+                [],
+                [Member(Group(1), 1, "a"), Member(Group(1), 2, "a") with { InstanceId = "worker-2" }],
+                [new(Id(1), "a", 2, [new(0, 1), new(1, 1)])]
+            ),
+            new RebalanceGroupCommand(
+                Group(1),
+                15,
+                new UnixMillis(Created.Value + 7),
+                string.Empty,
+                [],
+                [],
+                [new(Id(1), "a", 2, [new(1, OwnerChange.Revoke)])]
+            ),
             new CreateGroupCommand(Group(2), "jobs", GroupType.Shared, Assignor.RoundRobin, GroupStart.Latest, Created),
             new AlterGroupCommand(Group(2), GroupChange.Pause, Created),
         ];
@@ -260,7 +321,8 @@ public sealed class MetadataSnapshotTests
                     new TransactionChange.Begin("open", 900_000, false, string.Empty),
                     new TransactionChange.Begin("used up", 2000, true, string.Empty),
                 ],
-                Created),
+                Created
+            ),
             new(
                 [
                     new TransactionChange.Register(Txn(0, 0), [new(Id(1), new(0)), new(Id(1), new(1))]),
@@ -269,18 +331,42 @@ public sealed class MetadataSnapshotTests
                     new TransactionChange.End(Txn(0, 0), TransactionEnd.Committed),
                     new TransactionChange.End(Txn(1, 0), TransactionEnd.Aborted),
                 ],
-                later),
-            .. Enumerable.Range(0, 33).Select(i => new AlterTransactionsCommand(
-                [.. Enumerable.Range(i * 1000, Math.Min(1000, short.MaxValue - 1 - (i * 1000))).Select(epoch => new TransactionChange.End(Txn(3, (short)epoch), TransactionEnd.Aborted))], Created)),
-            new([new TransactionChange.Register(Txn(3, short.MaxValue - 1), [new(Id(2), new(7))]), new TransactionChange.End(Txn(3, short.MaxValue - 1), TransactionEnd.Cancelled)], later),
+                later
+            ),
+            .. Enumerable
+                .Range(0, 33)
+                .Select(i => new AlterTransactionsCommand(
+                    [
+                        .. Enumerable
+                            .Range(i * 1000, Math.Min(1000, short.MaxValue - 1 - (i * 1000)))
+                            .Select(epoch => new TransactionChange.End(Txn(3, (short)epoch), TransactionEnd.Aborted)),
+                    ],
+                    Created
+                )),
+            new(
+                [
+                    new TransactionChange.Register(Txn(3, short.MaxValue - 1), [new(Id(2), new(7))]),
+                    new TransactionChange.End(Txn(3, short.MaxValue - 1), TransactionEnd.Cancelled),
+                ],
+                later
+            ),
         ];
         for (int i = 0; i < commands.Length; i++)
         {
-            Assert.All(Assert.IsType<MetadataOutcome.TransactionsAltered>(state.Apply(commands[i], 18 + i)).Results, result => Assert.Equal(default, result.Error));
+            Assert.All(Assert.IsType<MetadataOutcome.TransactionsAltered>(state.Apply(commands[i], 18 + i)).Results, result =>
+                Assert.Equal(default, result.Error)
+            );
         }
 
         Assert.Null(state.Apply(new AlterSettingsCommand(null, [new("log-level", "debug")]), 18 + commands.Length).Error);
-        Assert.Null(state.Apply(new AlterSettingsCommand(new NodeId("n2"), [new("http.idle-timeout", "1m"), new("log-level", "trace")]), 19 + commands.Length).Error);
+        Assert.Null(
+            state
+                .Apply(
+                    new AlterSettingsCommand(new NodeId("n2"), [new("http.idle-timeout", "1m"), new("log-level", "trace")]),
+                    19 + commands.Length
+                )
+                .Error
+        );
         return state;
     }
 
@@ -296,7 +382,10 @@ public sealed class MetadataSnapshotTests
             Register("money", 0, 1, "\"long\""),
             Register("orders-value", 0, 2, "\"int\""),
             new SetSchemaSettingCommand("orders-value", SchemaSetting.Compatibility, (int)CompatibilityLevel.Full, IsForced: false),
-            Register("orders-value", position + 3, 3, "\"ü\"") with { References = [new SchemaReference("shop.Money", "money", 1)] },
+            Register("orders-value", position + 3, 3, "\"ü\"") with
+            {
+                References = [new SchemaReference("shop.Money", "money", 1)],
+            },
             new DeleteSchemasCommand("orders-value", 1, IsPermanent: false),
             Register("prices", 0, 1, "\"long\""),
             new SetSchemaSettingCommand(string.Empty, SchemaSetting.Mode, (int)SchemaMode.ReadOnly, IsForced: false),
@@ -317,20 +406,35 @@ public sealed class MetadataSnapshotTests
     {
         MetadataState state = StateWithSchemas();
         Assert.Null(state.Apply(new AlterTenantCommand(new TenantChange.Create("acme", Created)), state.Image.Version + 50).Error);
-        Assert.Null(state.Apply(
-            new AlterAccessCommand(
-                [
-                    new AccessChange.AddKey(Key("Ab3dEf9hIj2L", "José", "admin")),
-                    new AccessChange.AddRule(new AccessRule { Subject = AccessSubject.User("bob"), GrantedRole = "dev" }),
-                    new AccessChange.AddRule(new AccessRule { Subject = AccessSubject.Everyone, Actions = AccessActions.Describe, Resource = ResourceKind.Cluster, IsPrefix = true }),
-                    new AccessChange.RemoveRule(1),
-                ],
-                MayLeaveNoAdmin: false),
-            state.Image.Version + 49).Error);
+        Assert.Null(
+            state
+                .Apply(
+                    new AlterAccessCommand(
+                        [
+                            new AccessChange.AddKey(Key("Ab3dEf9hIj2L", "José", "admin")),
+                            new AccessChange.AddRule(new AccessRule { Subject = AccessSubject.User("bob"), GrantedRole = "dev" }),
+                            new AccessChange.AddRule(
+                                new AccessRule
+                                {
+                                    Subject = AccessSubject.Everyone,
+                                    Actions = AccessActions.Describe,
+                                    Resource = ResourceKind.Cluster,
+                                    IsPrefix = true,
+                                }
+                            ),
+                            new AccessChange.RemoveRule(1),
+                        ],
+                        MayLeaveNoAdmin: false
+                    ),
+                    state.Image.Version + 49
+                )
+                .Error
+        );
         return state;
     }
 
-    private static MetadataState SampleState() => StateAfter([.. EveryCommand.Take(3), Create(2, "Zeta", partitions: 1), Create(3), new DeleteTopicCommand(Id(3))]);
+    private static MetadataState SampleState() =>
+        StateAfter([.. EveryCommand.Take(3), Create(2, "Zeta", partitions: 1), Create(3), new DeleteTopicCommand(Id(3))]);
 
     private static List<MetadataCommand> RandomCommands(int seed, int count)
     {
@@ -340,13 +444,22 @@ public sealed class MetadataSnapshotTests
         {
             int topic = random.Next(1, 40);
             string name = random.Next(2) == 0 ? $"topic-{topic}" : $"TOPIC-{topic}";
-            commands.Add(random.Next(10) switch
-            {
-                < 5 => Create(random.Next(1, 60), name, random.Next(1, 5)),
-                5 or 6 => new DeleteTopicCommand(Id(random.Next(1, 60))),
-                7 or 8 => new AlterTopicCommand(Id(random.Next(1, 60)), TopicSettings.Default with { RetentionMillis = 1000 + i }, random.Next(1, i + 2)),
-                _ => new AllocateProducerIdsCommand(random.Next(1, 100)),
-            });
+            commands.Add(
+                random.Next(10) switch
+                {
+                    < 5 => Create(random.Next(1, 60), name, random.Next(1, 5)),
+                    5 or 6 => new DeleteTopicCommand(Id(random.Next(1, 60))),
+                    7 or 8 => new AlterTopicCommand(
+                        Id(random.Next(1, 60)),
+                        TopicSettings.Default with
+                        {
+                            RetentionMillis = 1000 + i,
+                        },
+                        random.Next(1, i + 2)
+                    ),
+                    _ => new AllocateProducerIdsCommand(random.Next(1, 100)),
+                }
+            );
         }
 
         return commands;

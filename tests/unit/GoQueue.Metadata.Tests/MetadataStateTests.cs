@@ -107,16 +107,17 @@ public sealed class MetadataStateTests
         }
     }
 
-    public static TheoryData<string, (uint First, uint Last)[]> BrokenCovers => new()
-    {
-        { "gap at the start", [(1, uint.MaxValue)] },
-        { "gap at the end", [(0, uint.MaxValue - 1)] },
-        { "gap in the middle", [(0, 9), (11, uint.MaxValue)] },
-        { "overlap", [(0, 10), (10, uint.MaxValue)] },
-        { "turned round", [(0, 9), (10, 9), (10, uint.MaxValue)] },
-        { "the same twice", [(0, uint.MaxValue), (0, uint.MaxValue)] },
-        { "beyond the whole", [(0, uint.MaxValue), (5, 6)] },
-    };
+    public static TheoryData<string, (uint First, uint Last)[]> BrokenCovers =>
+        new()
+        {
+            { "gap at the start", [(1, uint.MaxValue)] },
+            { "gap at the end", [(0, uint.MaxValue - 1)] },
+            { "gap in the middle", [(0, 9), (11, uint.MaxValue)] },
+            { "overlap", [(0, 10), (10, uint.MaxValue)] },
+            { "turned round", [(0, 9), (10, 9), (10, uint.MaxValue)] },
+            { "the same twice", [(0, uint.MaxValue), (0, uint.MaxValue)] },
+            { "beyond the whole", [(0, uint.MaxValue), (5, 6)] },
+        };
 
     [Theory]
     [MemberData(nameof(BrokenCovers))]
@@ -131,7 +132,10 @@ public sealed class MetadataStateTests
     [Fact]
     public void Z2_ranges_may_stand_in_any_order_as_after_a_split()
     {
-        CreateTopicCommand command = Create(1) with { Partitions = [Partition(0, 100, 199), Partition(1, 200, uint.MaxValue), Partition(2, 0, 99)] };
+        CreateTopicCommand command = Create(1) with
+        {
+            Partitions = [Partition(0, 100, 199), Partition(1, 200, uint.MaxValue), Partition(2, 0, 99)],
+        };
 
         MetadataState state = StateAfter(command);
 
@@ -147,8 +151,22 @@ public sealed class MetadataStateTests
     public void Partitions_numbered_with_holes_or_led_by_nobody_are_refused()
     {
         AssertRefused(ErrorCode.InvalidArgument, new MetadataState(), Create(1) with { Partitions = [Partition(1, 0, uint.MaxValue)] });
-        AssertRefused(ErrorCode.InvalidArgument, new MetadataState(), Create(1) with { Partitions = [Partition(0, 0, uint.MaxValue, leader: "")] });
-        AssertRefused(ErrorCode.InvalidArgument, new MetadataState(), Create(1) with { Partitions = [Partition(0, 0, uint.MaxValue, epoch: -1)] });
+        AssertRefused(
+            ErrorCode.InvalidArgument,
+            new MetadataState(),
+            Create(1) with
+            {
+                Partitions = [Partition(0, 0, uint.MaxValue, leader: "")],
+            }
+        );
+        AssertRefused(
+            ErrorCode.InvalidArgument,
+            new MetadataState(),
+            Create(1) with
+            {
+                Partitions = [Partition(0, 0, uint.MaxValue, epoch: -1)],
+            }
+        );
         AssertRefused(ErrorCode.InvalidArgument, new MetadataState(), Create(1) with { Id = default });
     }
 
@@ -168,13 +186,19 @@ public sealed class MetadataStateTests
         MetadataState state = StateAfter(Create(1, "orders"));
         TopicSettings longer = TopicSettings.Default with { RetentionMillis = -1 };
 
-        MetadataOutcome.TopicAltered altered = Assert.IsType<MetadataOutcome.TopicAltered>(state.Apply(new AlterTopicCommand(Id(1), longer, 1), 5));
+        MetadataOutcome.TopicAltered altered = Assert.IsType<MetadataOutcome.TopicAltered>(
+            state.Apply(new AlterTopicCommand(Id(1), longer, 1), 5)
+        );
 
         Assert.Equal((6, -1), (altered.Topic.Version, altered.Topic.Settings.RetentionMillis));
         Assert.Equal(6, state.Image.Version);
         AssertRefused(ErrorCode.PreconditionFailed, state, new AlterTopicCommand(Id(1), TopicSettings.Default, 1));
         AssertRefused(ErrorCode.UnknownTopic, state, new AlterTopicCommand(Id(2), TopicSettings.Default, 1));
-        AssertRefused(ErrorCode.InvalidConfiguration, state, new AlterTopicCommand(Id(1), longer with { SegmentBytes = 1, CleanupPolicy = (CleanupPolicy)9 }, 6));
+        AssertRefused(
+            ErrorCode.InvalidConfiguration,
+            state,
+            new AlterTopicCommand(Id(1), longer with { SegmentBytes = 1, CleanupPolicy = (CleanupPolicy)9 }, 6)
+        );
     }
 
     [Fact]

@@ -27,7 +27,10 @@ public sealed class PlanningTests
         state.Apply(new AlterSettingsCommand(null, [new SettingChange("a", "1"), new SettingChange("b", "2")]), 0);
         MetadataImage before = state.Image;
         MetadataState copy = MetadataState.CopyOf(before);
-        copy.Apply(new AlterSettingsCommand(null, [new SettingChange("a", "3"), new SettingChange("b", null), new SettingChange("c", "4")]), 1);
+        copy.Apply(
+            new AlterSettingsCommand(null, [new SettingChange("a", "3"), new SettingChange("b", null), new SettingChange("c", "4")]),
+            1
+        );
 
         Assert.Equal([new("a", "1", "3"), new("b", "2", null), new("c", null, "4")], ImageDifference.Between(before, copy.Image));
         Assert.Empty(ImageDifference.Between(before, state.Image));

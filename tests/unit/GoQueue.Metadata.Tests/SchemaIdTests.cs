@@ -14,7 +14,12 @@ public sealed class SchemaIdTests
         MetadataState old = StateAfter(
             new FormClusterCommand("cluster") { Level = FormatLevel.One },
             new SetSchemaSettingCommand("moved", SchemaSetting.Mode, (int)SchemaMode.Import, IsForced: false),
-            Register("moved", 1) with { ExpectedRevision = 2, Id = int.MaxValue });
+            Register("moved", 1) with
+            {
+                ExpectedRevision = 2,
+                Id = int.MaxValue,
+            }
+        );
         MetadataState state = MetadataState.ReadSnapshot(old.Snapshot()).Value;
         RegisterSchemaCommand recovering = Register("orders", 2) with { BypassesIdCounter = true };
         Assert.Equal(ErrorCode.InvalidArgument, CommandLevel.Fit(recovering, state.Image, static _ => FormatLevel.One).Error.Code);

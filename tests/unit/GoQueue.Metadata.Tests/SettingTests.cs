@@ -9,12 +9,23 @@ namespace GoQueue.Metadata.Tests;
 public sealed class SettingTests
 {
     private static readonly NodeId One = new("n1");
-    private static readonly MetadataCommand Registered = new RegisterBrokerCommand(One, new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Endpoints("one", 7000), null, BrokerEpoch.None);
+    private static readonly MetadataCommand Registered = new RegisterBrokerCommand(
+        One,
+        new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+        Endpoints("one", 7000),
+        null,
+        BrokerEpoch.None
+    );
 
     [Fact]
     public void Settings_of_all_nodes_come_before_those_of_one()
     {
-        MetadataState state = StateAfter(Registered, Alter(One, ("b", "1"), ("c", "2")), Alter(null, ("a", "3"), ("b", "4")), Alter(One, ("b", "5"), ("c", null)));
+        MetadataState state = StateAfter(
+            Registered,
+            Alter(One, ("b", "1"), ("c", "2")),
+            Alter(null, ("a", "3"), ("b", "4")),
+            Alter(One, ("b", "5"), ("c", null))
+        );
 
         Assert.Equal([new(null, "a", "3"), new(null, "b", "4"), new(One, "b", "5")], state.Image.Settings);
     }
@@ -46,13 +57,22 @@ public sealed class SettingTests
     {
         AlterSettingsCommand[] wrong =
         [
-            Alter(null), Alter(null, ("b", "1"), ("a", "1")), Alter(null, ("a", "1"), ("a", "2")), Alter(null, ("A", "1")), Alter(null, (string.Empty, "1")),
-            Alter(null, ("a", string.Empty)), Alter(null, ("a", "line\nline")), Alter(null, ("a", "é")), Alter(null, ("a", new string('x', AlterSettingsCommand.MaxValueLength + 1))),
+            Alter(null),
+            Alter(null, ("b", "1"), ("a", "1")),
+            Alter(null, ("a", "1"), ("a", "2")),
+            Alter(null, ("A", "1")),
+            Alter(null, (string.Empty, "1")),
+            Alter(null, ("a", string.Empty)),
+            Alter(null, ("a", "line\nline")),
+            Alter(null, ("a", "é")),
+            Alter(null, ("a", new string('x', AlterSettingsCommand.MaxValueLength + 1))),
             Alter(new NodeId("no node"), ("a", "1")),
         ];
         MetadataState state = new();
 
-        Assert.All(wrong.Select((command, i) => state.Apply(command, i)), outcome => Assert.Equal(ErrorCode.InvalidArgument, outcome.Error?.Code));
+        Assert.All(wrong.Select((command, i) => state.Apply(command, i)), outcome =>
+            Assert.Equal(ErrorCode.InvalidArgument, outcome.Error?.Code)
+        );
         Assert.Equal(0, state.Image.Version);
     }
 

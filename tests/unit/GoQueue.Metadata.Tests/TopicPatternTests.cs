@@ -31,5 +31,6 @@ public sealed class TopicPatternTests
     [InlineData("orders-?", false)]
     [InlineData("", false)]
     [InlineData(null, false)]
-    public void Besides_stars_it_has_what_names_have(string? text, bool isFine) => Assert.Equal(isFine, TopicPattern.Validate(text) is null);
+    public void Besides_stars_it_has_what_names_have(string? text, bool isFine) =>
+        Assert.Equal(isFine, TopicPattern.Validate(text) is null);
 }

@@ -77,7 +77,10 @@ public sealed class TransactionStateTests
         TransactionImage ending = Ok(new TransactionChange.End(first, TransactionEnd.Committed) { KeepsPartitions = true });
         Assert.True(ending.MayWrite(Txn(0, 1), P0));
         TransactionImage ready = Ok(new TransactionChange.Complete(Txn(0, 1)));
-        Assert.Equal((TransactionState.Ready, false, true, false), (ready.State, ready.IsOpen, ready.MayWrite(Txn(0, 1), P0), ready.MayWrite(Txn(0, 1), P1)));
+        Assert.Equal(
+            (TransactionState.Ready, false, true, false),
+            (ready.State, ready.IsOpen, ready.MayWrite(Txn(0, 1), P0), ready.MayWrite(Txn(0, 1), P1))
+        );
         Assert.Equal([ready], state.Image.Transactions.Ready);
         Assert.Equal(0, state.Image.Transactions.OpenCount);
         Refused(ErrorCode.ConcurrentTransactions, new TransactionChange.Begin("a", 1000, true, string.Empty));
@@ -217,7 +220,10 @@ public sealed class TransactionStateTests
         MetadataState restored = new();
         for (int i = 0; i < 3000; i++)
         {
-            AlterTransactionsCommand command = new([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Draw(random, names))], new UnixMillis(Created.Value + i));
+            AlterTransactionsCommand command = new(
+                [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Draw(random, names))],
+                new UnixMillis(Created.Value + i)
+            );
             state.Apply(command, i);
             restored.Apply(command, i);
             if (i % 100 == 0)
@@ -225,8 +231,15 @@ public sealed class TransactionStateTests
                 restored = MetadataState.ReadSnapshot(restored.Snapshot()).Value;
                 Assert.Equal(state.Digest, restored.Digest);
                 Assert.Equal(state.Image.Transactions.All.Where(each => each.IsOpen), state.Image.Transactions.Open);
-                Assert.Equal(state.Image.Transactions.All.Where(each => each.State == TransactionState.Empty).OrderBy(each => (each.Version, each.ProducerId)), state.Image.Transactions.Idle);
-                Assert.All(state.Image.Transactions.All, each => Assert.True(state.Image.Transactions.TryGet(each.ProducerId, out TransactionImage? same) && same == each));
+                Assert.Equal(
+                    state
+                        .Image.Transactions.All.Where(each => each.State == TransactionState.Empty)
+                        .OrderBy(each => (each.Version, each.ProducerId)),
+                    state.Image.Transactions.Idle
+                );
+                Assert.All(state.Image.Transactions.All, each =>
+                    Assert.True(state.Image.Transactions.TryGet(each.ProducerId, out TransactionImage? same) && same == each)
+                );
             }
         }
 
@@ -238,14 +251,28 @@ public sealed class TransactionStateTests
         string name = names[random.Next(names.Length)];
         if (!state.Image.Transactions.TryGet(name, out TransactionImage? known) || random.Next(10) == 0)
         {
-            return new TransactionChange.Begin(name, random.Next(1000, 2000), random.Next(2) == 0, string.Empty) { Exchanges = known is not null && random.Next(2) == 0 ? known.Current : TransactionId.None };
+            return new TransactionChange.Begin(name, random.Next(1000, 2000), random.Next(2) == 0, string.Empty)
+            {
+                Exchanges = known is not null && random.Next(2) == 0 ? known.Current : TransactionId.None,
+            };
         }
 
-        TransactionId id = random.Next(10) == 0 ? known.Ended.IsNone ? known.Current : known.Ended : known.Current;
+        TransactionId id =
+            random.Next(10) == 0
+                ? known.Ended.IsNone
+                    ? known.Current
+                    : known.Ended
+                : known.Current;
         return random.Next(9) switch
         {
             < 3 => new TransactionChange.Register(id, random.Next(2) == 0 ? [P0] : [P0, P1]),
-            < 5 => random.Next(1, 7) is var how && how <= 2 ? new TransactionChange.End(id, (TransactionEnd)how) { KeepsPartitions = random.Next(2) == 0, KeepsIdentity = random.Next(2) == 0 } : new TransactionChange.End(id, (TransactionEnd)how),
+            < 5 => random.Next(1, 7) is var how && how <= 2
+                ? new TransactionChange.End(id, (TransactionEnd)how)
+                {
+                    KeepsPartitions = random.Next(2) == 0,
+                    KeepsIdentity = random.Next(2) == 0,
+                }
+                : new TransactionChange.End(id, (TransactionEnd)how),
             < 8 when known.Epoch > 0 => new TransactionChange.Complete(new(known.ProducerId, known.Epoch)),
             _ => new TransactionChange.Expire(id),
         };
@@ -253,7 +280,8 @@ public sealed class TransactionStateTests
 
     private TransactionImage Begin(string name) => Ok(new TransactionChange.Begin(name, 60_000, true, string.Empty));
 
-    private TransactionId Open(string name, TopicPartition partition) => Ok(new TransactionChange.Register(Begin(name).Current, [partition])).Current;
+    private TransactionId Open(string name, TopicPartition partition) =>
+        Ok(new TransactionChange.Register(Begin(name).Current, [partition])).Current;
 
     private TransactionImage Ok(TransactionChange change)
     {

@@ -18,7 +18,10 @@ internal sealed record Batch(long Producer, short Epoch, int Sequence, int Count
     {
         byte[] bytes = new byte[RecordBatchLayout.HeaderSize];
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(RecordBatchLayout.BaseOffset), Offset);
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(RecordBatchLayout.BatchLength), RecordBatchLayout.HeaderSize - RecordBatchLayout.LengthOverhead);
+        BinaryPrimitives.WriteInt32BigEndian(
+            bytes.AsSpan(RecordBatchLayout.BatchLength),
+            RecordBatchLayout.HeaderSize - RecordBatchLayout.LengthOverhead
+        );
         bytes[RecordBatchLayout.Magic] = RecordBatchLayout.CurrentMagic;
         BinaryPrimitives.WriteInt16BigEndian(bytes.AsSpan(RecordBatchLayout.Attributes), Attributes);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(RecordBatchLayout.LastOffsetDelta), Count - 1);

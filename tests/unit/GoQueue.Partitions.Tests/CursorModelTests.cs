@@ -35,7 +35,9 @@ public sealed class CursorModelTests
             switch (random.Next(6))
             {
                 case 0:
-                    log.Append(CursorRecords.Failed(Group, [new FailedMessages(new Offset(first), new Offset(end), step + 1, Now)], Now, Now));
+                    log.Append(
+                        CursorRecords.Failed(Group, [new FailedMessages(new Offset(first), new Offset(end), step + 1, Now)], Now, Now)
+                    );
                     for (long offset = first; offset < end; offset++)
                     {
                         failures[offset] = step + 1;
@@ -62,13 +64,21 @@ public sealed class CursorModelTests
             Assert.Equal(open.Length, log.State.Cursors.CountUnsettled(cursor, Offset.Zero, new Offset(log.End)));
             foreach (long offset in open)
             {
-                Assert.Equal(failures.GetValueOrDefault(offset), cursor.Failures.FirstOrDefault(run => run.First.Value <= offset && offset < run.End.Value).Failures);
+                Assert.Equal(
+                    failures.GetValueOrDefault(offset),
+                    cursor.Failures.FirstOrDefault(run => run.First.Value <= offset && offset < run.End.Value).Failures
+                );
             }
         }
 
-        Result<PartitionState> restored = PartitionState.ReadSnapshot(log.State.Snapshot(new Offset(log.End)).Write().Span, new Offset(log.End));
+        Result<PartitionState> restored = PartitionState.ReadSnapshot(
+            log.State.Snapshot(new Offset(log.End)).Write().Span,
+            new Offset(log.End)
+        );
         Assert.True(restored.IsOk, restored.Error.ToString());
-        Assert.True(log.State.Snapshot(new Offset(log.End)).Write().Span.SequenceEqual(restored.Value.Snapshot(new Offset(log.End)).Write().Span));
+        Assert.True(
+            log.State.Snapshot(new Offset(log.End)).Write().Span.SequenceEqual(restored.Value.Snapshot(new Offset(log.End)).Write().Span)
+        );
     }
 
     [Fact]
@@ -115,14 +125,23 @@ public sealed class CursorModelTests
         Log log = new();
         log.AppendMessages(100);
         log.Append(CursorRecords.Opened(Group, Offset.Zero, 0, Now));
-        log.Append(CursorRecords.Settled(Group, [new(new Offset(10), new Offset(20)), new(new Offset(30), new Offset(40)), new(new Offset(80), new Offset(90))], Now));
+        log.Append(
+            CursorRecords.Settled(
+                Group,
+                [new(new Offset(10), new Offset(20)), new(new Offset(30), new Offset(40)), new(new Offset(80), new Offset(90))],
+                Now
+            )
+        );
 
         foreach (int start in (int[])[0, 5, 10, 15, 35, 60, 85, 100])
         {
             foreach (int end in (int[])[0, 5, 15, 25, 40, 85, 100])
             {
                 int open = log.Messages.Count(offset => offset >= start && offset < end && !IsSettled(log.Cursor(Group), offset));
-                Assert.Equal((start, end, open), (start, end, log.State.Cursors.CountUnsettled(log.Cursor(Group), new Offset(start), new Offset(end))));
+                Assert.Equal(
+                    (start, end, open),
+                    (start, end, log.State.Cursors.CountUnsettled(log.Cursor(Group), new Offset(start), new Offset(end)))
+                );
             }
         }
     }
@@ -155,7 +174,13 @@ public sealed class CursorModelTests
         Assert.Null(log.State.SnapshotRecordDue(Now, new Offset(log.End), 1 << 20));
         for (int i = 0; i < 1000; i++)
         {
-            log.Append(CursorRecords.Settled(Group, [new(new Offset(i % 400), new Offset((i % 400) + 1)), new(new Offset(450), new Offset(460))], Now));
+            log.Append(
+                CursorRecords.Settled(
+                    Group,
+                    [new(new Offset(i % 400), new Offset((i % 400) + 1)), new(new Offset(450), new Offset(460))],
+                    Now
+                )
+            );
         }
 
         SharedBuffer? snapshot = log.State.SnapshotRecordDue(Now, new Offset(log.End), 1 << 20);
@@ -183,7 +208,8 @@ public sealed class CursorModelTests
 
         public List<long> Messages { get; } = [];
 
-        public GroupCursor Cursor(GroupId group) => State.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : throw new InvalidOperationException("no cursor");
+        public GroupCursor Cursor(GroupId group) =>
+            State.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : throw new InvalidOperationException("no cursor");
 
         public long AppendMessages(int count)
         {

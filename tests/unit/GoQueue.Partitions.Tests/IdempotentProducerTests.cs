@@ -34,10 +34,19 @@ public sealed class IdempotentProducerTests
     [Fact]
     public void I1_exact_repeat_answers_the_original_offsets_and_timestamp()
     {
-        PartitionState state = StateAfter(new Batch(7, 0, 0, Count: 3, Offset: 100, Timestamp: 77), new Batch(7, 0, 3, Count: 2, Offset: 200, Timestamp: 88));
+        PartitionState state = StateAfter(
+            new Batch(7, 0, 0, Count: 3, Offset: 100, Timestamp: 77),
+            new Batch(7, 0, 3, Count: 2, Offset: 200, Timestamp: 88)
+        );
 
-        Assert.Equal(ProducerDecision.Duplicate(new Offset(100), new Offset(102), new UnixMillis(77)), state.Decide(new Batch(7, 0, 0, Count: 3)));
-        Assert.Equal(ProducerDecision.Duplicate(new Offset(200), new Offset(201), new UnixMillis(88)), state.Decide(new Batch(7, 0, 3, Count: 2)));
+        Assert.Equal(
+            ProducerDecision.Duplicate(new Offset(100), new Offset(102), new UnixMillis(77)),
+            state.Decide(new Batch(7, 0, 0, Count: 3))
+        );
+        Assert.Equal(
+            ProducerDecision.Duplicate(new Offset(200), new Offset(201), new UnixMillis(88)),
+            state.Decide(new Batch(7, 0, 3, Count: 2))
+        );
     }
 
     [Fact]
@@ -83,7 +92,7 @@ public sealed class IdempotentProducerTests
     }
 
     [Theory]
-    [InlineData(LastSequence, 1)]      // the batch ends exactly at the last number
+    [InlineData(LastSequence, 1)] // the batch ends exactly at the last number
     [InlineData(LastSequence - 4, 5)]
     public void I1_sequence_wraps_to_0_between_batches(int sequence, int count)
     {

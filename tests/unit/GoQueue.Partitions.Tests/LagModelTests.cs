@@ -13,7 +13,13 @@ public sealed class LagModelTests
     private static readonly UnixMillis Now = new(1_700_000_000_000);
 
     private readonly SortedSet<long> messages = [];
-    private readonly List<long>[] open = [[], [], [], []]; // by producer
+    private readonly List<long>[] open =
+    [
+        [],
+        [],
+        [],
+        [],
+    ]; // by producer
     private readonly Dictionary<long, (short Epoch, int Sequence)> producers = [];
     private PartitionState state = new();
     private long end;
@@ -44,7 +50,10 @@ public sealed class LagModelTests
 
             Offset stable = state.Transactions.Stable.At(new Offset(end));
             long start = random.NextInt64(end + 1);
-            Assert.Equal((start, messages.Count(offset => offset >= start && offset < stable.Value)), (start, state.Cursors.CountMessages(new Offset(start), stable)));
+            Assert.Equal(
+                (start, messages.Count(offset => offset >= start && offset < stable.Value)),
+                (start, state.Cursors.CountMessages(new Offset(start), stable))
+            );
         }
 
         Assert.Equal(0, state.AnomalyCount + state.MalformedRecordCount);

@@ -17,7 +17,10 @@ public sealed class LaneTests
 
         Assert.False(state.Lanes.IsUsed);
         Assert.Equal(new Offset(10), state.Lanes.EndOfPlain(Offset.Zero, new Offset(10)));
-        Assert.Equal(new PartitionState().Snapshot(Offset.Zero).Write().Length, Restored(state, 10).Snapshot(new Offset(10)).Write().Length);
+        Assert.Equal(
+            new PartitionState().Snapshot(Offset.Zero).Write().Length,
+            Restored(state, 10).Snapshot(new Offset(10)).Write().Length
+        );
     }
 
     /// <summary>
@@ -35,7 +38,12 @@ public sealed class LaneTests
         long end = 0;
         for (int i = 0; i < batches; i++)
         {
-            (PriorityLane Lane, long First, int Count, bool HasKeys) batch = ((PriorityLane)random.Next(5), end, random.Next(1, 20), random.Next(10) == 0);
+            (PriorityLane Lane, long First, int Count, bool HasKeys) batch = (
+                (PriorityLane)random.Next(5),
+                end,
+                random.Next(1, 20),
+                random.Next(10) == 0
+            );
             state.Apply(Of(batch.Lane, end, batch.Count, batch.HasKeys ? FairnessKeys : 0));
             stored.Add(batch);
             end += batch.Count;
@@ -88,7 +96,9 @@ public sealed class LaneTests
         state.Apply(Of(PriorityLane.High, 7, 1));
         state.Apply(Of(PriorityLane.Background, 8, 300, FairnessKeys));
         state.Apply(Of(PriorityLane.Normal, 308, 1));
-        byte[] golden = Convert.FromHexString(string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "lanes-v1.hex")).Where(char.IsAsciiHexDigit)));
+        byte[] golden = Convert.FromHexString(
+            string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "lanes-v1.hex")).Where(char.IsAsciiHexDigit))
+        );
 
         Assert.Equal(golden, state.Snapshot(new Offset(309)).Write().ToArray());
         Assert.Equal(golden, Restored(state, 309).Snapshot(new Offset(309)).Write().ToArray());

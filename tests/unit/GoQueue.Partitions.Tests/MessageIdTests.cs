@@ -19,7 +19,10 @@ public sealed class MessageIdTests
         Assert.Equal(["c"], log.Publish("a", "c"));
 
         Assert.Equal(log.Leader.Snapshot(log.End), log.Replica.Snapshot(log.End));
-        Assert.Equal(log.Leader.Snapshot(log.End), PartitionStateExtensions.Restore(log.Replica.Snapshot(log.End), log.End).Snapshot(log.End));
+        Assert.Equal(
+            log.Leader.Snapshot(log.End),
+            PartitionStateExtensions.Restore(log.Replica.Snapshot(log.End), log.End).Snapshot(log.End)
+        );
         Assert.NotNull(log.Replica.MessageIds.Find(Log.Hash("c"), 0));
         Assert.Null(log.Replica.MessageIds.Find(Log.Hash("d"), 0));
     }
@@ -29,7 +32,9 @@ public sealed class MessageIdTests
     {
         Log log = new();
         log.Publish("a");
-        using SharedBuffer passedOver = Log.Batch(["x"], log.End - 1), applied = Log.Batch(["b", "c"], log.End), notWritten = Log.Batch(["y"], log.End + 2);
+        using SharedBuffer passedOver = Log.Batch(["x"], log.End - 1),
+            applied = Log.Batch(["b", "c"], log.End),
+            notWritten = Log.Batch(["y"], log.End + 2);
         using HashedIds hashed = new();
         Array.ForEach([passedOver, applied, notWritten], batch => hashed.Add(batch.Span));
 
@@ -92,7 +97,15 @@ public sealed class MessageIdTests
         Log log = new();
         log.Publish("a");
         using RecordBatchBuilder copy = new();
-        copy.TryAppend(new UnixMillis(1), default, true, "x"u8, false, [new RecordHeader(RecordId.HeaderName, "b"u8.ToArray())], int.MaxValue);
+        copy.TryAppend(
+            new UnixMillis(1),
+            default,
+            true,
+            "x"u8,
+            false,
+            [new RecordHeader(RecordId.HeaderName, "b"u8.ToArray())],
+            int.MaxValue
+        );
         log.Append(copy.Build());
         Assert.Null(log.Leader.MessageIds.Find(Log.Hash("b"), 0));
     }
@@ -120,7 +133,9 @@ public sealed class MessageIdTests
 
         Assert.Equal(log.Leader.MessageIds.SealCount, log.Replica.MessageIds.SealCount);
         IReadOnlyList<SealedEntries> sealedByLeader = log.Leader.MessageIds.Unwritten;
-        Assert.All(sealedByLeader, static seal => Assert.True(seal.Entries.Zip(seal.Entries.Skip(1)).All(static pair => pair.First.Key < pair.Second.Key)));
+        Assert.All(sealedByLeader, static seal =>
+            Assert.True(seal.Entries.Zip(seal.Entries.Skip(1)).All(static pair => pair.First.Key < pair.Second.Key))
+        );
         foreach (SealedEntries seal in log.Replica.MessageIds.Unwritten)
         {
             SealedEntries same = sealedByLeader.Single(other => other.Number == seal.Number);
@@ -141,7 +156,9 @@ public sealed class MessageIdTests
         Assert.InRange(log.Replica.Snapshot(log.End).Length, 12_000, 16_000);
 
         log.RestoreReplica();
-        Assert.All(Enumerable.Range(0, 1000), id => Assert.Equal(log.Leader.MessageIds.Find(Log.Hash($"id-{id}"), 0)!.Value, log.Replica.MessageIds.Find(Log.Hash($"id-{id}"), 0)));
+        Assert.All(Enumerable.Range(0, 1000), id =>
+            Assert.Equal(log.Leader.MessageIds.Find(Log.Hash($"id-{id}"), 0)!.Value, log.Replica.MessageIds.Find(Log.Hash($"id-{id}"), 0))
+        );
     }
 
     [Fact]
@@ -150,7 +167,9 @@ public sealed class MessageIdTests
         IdHash id = Log.Hash("a");
         string bucket = $"{1:x8}{0:x16}{2000:x16}";
         string noSeals = $"{0:x16}" + string.Concat(Enumerable.Repeat($"{long.MinValue:x16}", 4));
-        byte[] section = Convert.FromHexString($"{1:x8}{Window:x16}{1:x8}{bucket}{noSeals}{1:x8}{1:x8}{id.High:x8}{id.Low:x16}{7:x16}{1500:x16}");
+        byte[] section = Convert.FromHexString(
+            $"{1:x8}{Window:x16}{1:x8}{bucket}{noSeals}{1:x8}{1:x8}{id.High:x8}{id.Low:x16}{7:x16}{1500:x16}"
+        );
         PartitionState state = new();
 
         Assert.True(state.TryTakeSection(MessageIdPart.SectionNumber, 1, new Offset(8), section));

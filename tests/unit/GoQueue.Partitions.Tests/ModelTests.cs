@@ -66,7 +66,13 @@ public sealed class ModelTests
     {
         int producer = random.Next(next.Length);
         int count = random.Next(1, 6);
-        int shift = random.Next(10) switch { < 6 => 0, 6 => -random.Next(1, 40), 7 => random.Next(1, 40), _ => -count };
+        int shift = random.Next(10) switch
+        {
+            < 6 => 0,
+            6 => -random.Next(1, 40),
+            7 => random.Next(1, 40),
+            _ => -count,
+        };
         int sequence = (next[producer] + shift) & int.MaxValue;
         short epoch = 1;
         int turn = random.Next(40);
@@ -89,10 +95,11 @@ public sealed class ModelTests
         Assert.Equal(before, state.Snapshot());
     }
 
-    private static (ErrorCode Code, long Offset) Seen(ProducerDecision decision) => decision.Verdict switch
-    {
-        ProducerVerdict.Accept => (ErrorCode.None, -1),
-        ProducerVerdict.Duplicate => (ErrorCode.DuplicateSequence, decision.BaseOffset.Value),
-        _ => (decision.Error.Code, -1),
-    };
+    private static (ErrorCode Code, long Offset) Seen(ProducerDecision decision) =>
+        decision.Verdict switch
+        {
+            ProducerVerdict.Accept => (ErrorCode.None, -1),
+            ProducerVerdict.Duplicate => (ErrorCode.DuplicateSequence, decision.BaseOffset.Value),
+            _ => (decision.Error.Code, -1),
+        };
 }

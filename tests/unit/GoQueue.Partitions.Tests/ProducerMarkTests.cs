@@ -21,7 +21,15 @@ public sealed class ProducerMarkTests
 
             state.Apply(new Batch(2, 0, (int)now / 500, Offset: end++));
             end += state.ApplyMark(now, Idle, end) is null ? 0 : 1;
-            Assert.Equal(now switch { < 9_500 + Idle => 2, > 9_500 + (Idle * 5 / 4) => 1, _ => state.ProducerCount }, state.ProducerCount);
+            Assert.Equal(
+                now switch
+                {
+                    < 9_500 + Idle => 2,
+                    > 9_500 + (Idle * 5 / 4) => 1,
+                    _ => state.ProducerCount,
+                },
+                state.ProducerCount
+            );
         }
 
         Assert.Equal(ErrorCode.OutOfOrderSequence, state.Decide(new Batch(2, 0, 5000)).Error.Code);

@@ -55,7 +55,11 @@ public sealed partial class ScheduleTests
             if (choice < 6 || left.Count == 0)
             {
                 long due = now + random.Next(-1000, 20_000_000);
-                left[log.Append(ScheduleRecords.Scheduled([(new UnixMillis(due), log.Message(new string('m', random.Next(100_000)), null))], clock))] = due;
+                left[
+                    log.Append(
+                        ScheduleRecords.Scheduled([(new UnixMillis(due), log.Message(new string('m', random.Next(100_000)), null))], clock)
+                    )
+                ] = due;
             }
             else if (choice < 8)
             {
@@ -83,7 +87,11 @@ public sealed partial class ScheduleTests
             if (choice < 6)
             {
                 // What came by the clock that is right now waits for its own time, give or take what two leaders may differ by.
-                Assert.InRange(log.Find(left.Keys.Max()).DueAt.Value, left[left.Keys.Max()], Math.Max(left[left.Keys.Max()], now + SchedulePart.MaxAheadMillis + 1));
+                Assert.InRange(
+                    log.Find(left.Keys.Max()).DueAt.Value,
+                    left[left.Keys.Max()],
+                    Math.Max(left[left.Keys.Max()], now + SchedulePart.MaxAheadMillis + 1)
+                );
             }
 
             if (random.Next(50) == 0)

@@ -191,7 +191,10 @@ public sealed partial class ScheduleTests
         other.Follow(log);
         Assert.True(log.State.Schedule.Entries.SealCount > 1, "the messages did not fit into the memory");
         Assert.Equal(log.Snapshot(), other.Snapshot());
-        Assert.Equal(log.Seals.Select(static seal => (seal.Number, seal.Entries.Count)), other.Seals.Select(static seal => (seal.Number, seal.Entries.Count)));
+        Assert.Equal(
+            log.Seals.Select(static seal => (seal.Number, seal.Entries.Count)),
+            other.Seals.Select(static seal => (seal.Number, seal.Entries.Count))
+        );
     }
 
     [Fact]
@@ -218,7 +221,9 @@ public sealed partial class ScheduleTests
         DeliveredMessages.Mark(delivered.Span, Now, new PendingKey(100, 10));
         state.ApplyRecord(delivered, 14);
         state.ApplyRecord(ScheduleRecords.Created("s", "r"u8, new UnixMillis(400), "w"u8, Now), 15);
-        byte[] golden = Convert.FromHexString(string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "schedule-v1.hex")).Where(char.IsAsciiHexDigit)));
+        byte[] golden = Convert.FromHexString(
+            string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "schedule-v1.hex")).Where(char.IsAsciiHexDigit))
+        );
 
         Assert.Equal(Convert.ToHexString(golden), Convert.ToHexString(state.Snapshot(16)));
         Assert.Equal(golden, PartitionStateExtensions.Restore(golden, 16).Snapshot(16));
@@ -239,7 +244,8 @@ public sealed partial class ScheduleTests
 
         public int EntryCount => State.Schedule.Entries.Between(PendingKey.Lowest, PendingKey.Highest).Length;
 
-        public long Schedule(long dueAt, string value, string? scheduleKey = null) => Append(ScheduleRecords.Scheduled([(new UnixMillis(dueAt), Message(value, scheduleKey))], Now));
+        public long Schedule(long dueAt, string value, string? scheduleKey = null) =>
+            Append(ScheduleRecords.Scheduled([(new UnixMillis(dueAt), Message(value, scheduleKey))], Now));
 
         public byte[] Message(string value, string? scheduleKey)
         {
@@ -254,8 +260,13 @@ public sealed partial class ScheduleTests
         public IEnumerable<long> Under(string scheduleKey)
         {
             long hash = ScheduleKeys.HashOf(Encoding.UTF8.GetBytes(scheduleKey));
-            return State.Schedule.Entries.Between(ScheduleKeys.ByHash(hash, new UnixMillis(-1)), ScheduleKeys.ByHash(hash, new UnixMillis(long.MaxValue)))
-                .Where(static entry => !entry.IsRemoved).Select(static entry => BinaryPrimitives.ReadInt64BigEndian(entry.Value!.Value.Span));
+            return State
+                .Schedule.Entries.Between(
+                    ScheduleKeys.ByHash(hash, new UnixMillis(-1)),
+                    ScheduleKeys.ByHash(hash, new UnixMillis(long.MaxValue))
+                )
+                .Where(static entry => !entry.IsRemoved)
+                .Select(static entry => BinaryPrimitives.ReadInt64BigEndian(entry.Value!.Value.Span));
         }
 
         public long Append(SharedBuffer batch)
@@ -299,7 +310,10 @@ public sealed partial class ScheduleTests
         public ScheduledMessage Find(long id)
         {
             PendingEntry entry = Entries().First(entry => entry.Key.Second == id);
-            return new ScheduledMessage(new Offset(id), new UnixMillis(entry.Key.First), entry.Value!.Value) { KnownRewinds = State.Schedule.Entries.RewindCount };
+            return new ScheduledMessage(new Offset(id), new UnixMillis(entry.Key.First), entry.Value!.Value)
+            {
+                KnownRewinds = State.Schedule.Entries.RewindCount,
+            };
         }
 
         public IEnumerable<long> Waiting() => Entries().Select(static entry => entry.Key.Second);
@@ -323,7 +337,14 @@ public sealed partial class ScheduleTests
             PendingEntries entries = State.Schedule.Entries;
             PendingKey after = State.Schedule.Delivered;
             PendingLimits limits = entries.FreezeLimits();
-            return PendingMerge.Of([entries.Between(after, PendingKey.Highest), .. Seals.AsEnumerable().Reverse().Select(seal => seal.Entries.Where(entry => entry.Key > after && !limits.IsGone(seal.Number, entry.Key)))])
+            return PendingMerge
+                .Of([
+                    entries.Between(after, PendingKey.Highest),
+                    .. Seals
+                        .AsEnumerable()
+                        .Reverse()
+                        .Select(seal => seal.Entries.Where(entry => entry.Key > after && !limits.IsGone(seal.Number, entry.Key))),
+                ])
                 .Where(static entry => !entry.IsRemoved);
         }
     }

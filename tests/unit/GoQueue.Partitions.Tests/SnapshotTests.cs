@@ -120,8 +120,7 @@ public sealed class SnapshotTests
     /// <summary>Three producers: one with more than five batches, one at a higher epoch, one that is about to wrap.</summary>
     private static PartitionState Sample()
     {
-        PartitionState state = StateAfter(
-        [
+        PartitionState state = StateAfter([
             .. Enumerable.Range(0, 6).Select(i => new Batch(7, 0, i * 4, Count: 4, Offset: i * 10, Timestamp: 1_700_000_000_000 + i)),
             new Batch(9, 5, 0, Offset: 200, Timestamp: 1_700_000_000_100),
             new Batch(long.MaxValue, 0, int.MaxValue - 1, Count: 4, Offset: 300, Timestamp: -1),
@@ -133,5 +132,7 @@ public sealed class SnapshotTests
     private static SharedBuffer SampleMark() => ProducerPart.WriteMark(new UnixMillis(1_700_000_000_200), Offset.None);
 
     private static byte[] Golden(string name) =>
-        Convert.FromHexString(string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", name)).Where(char.IsAsciiHexDigit)));
+        Convert.FromHexString(
+            string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", name)).Where(char.IsAsciiHexDigit))
+        );
 }

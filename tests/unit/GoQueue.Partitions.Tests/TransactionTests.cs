@@ -55,7 +55,13 @@ public sealed class TransactionTests
         Write(state, 4, Producer, epoch: 1);
         End(state, 5, Producer, isCommit: false, epoch: 1);
 
-        Assert.Equal([new AbortedTransaction(Producer, new Offset(1), new Offset(2), new Offset(0)), new AbortedTransaction(Producer, new Offset(4), new Offset(5), new Offset(6))], state.Transactions.Aborted);
+        Assert.Equal(
+            [
+                new AbortedTransaction(Producer, new Offset(1), new Offset(2), new Offset(0)),
+                new AbortedTransaction(Producer, new Offset(4), new Offset(5), new Offset(6)),
+            ],
+            state.Transactions.Aborted
+        );
     }
 
     [Fact]
@@ -150,9 +156,13 @@ public sealed class TransactionTests
 
         Assert.Equal(isCommit ? (1, 1) : (0, 0), Seen(state));
         Assert.Empty(state.Transactions.Open);
-        Assert.Equal(isCommit ? [new PendingKey(5_000, 2)] : [], state.Schedule.Entries.Between(ScheduleKeys.BeforeFirst, PendingKey.Highest).Select(static entry => entry.Key));
+        Assert.Equal(
+            isCommit ? [new PendingKey(5_000, 2)] : [],
+            state.Schedule.Entries.Between(ScheduleKeys.BeforeFirst, PendingKey.Highest).Select(static entry => entry.Key)
+        );
 
-        static (long, long) Seen(PartitionState state) => (state.Cursors.TryGet(Group, out GroupCursor? cursor) ? cursor.Start.Value : -1, state.Schedule.Count);
+        static (long, long) Seen(PartitionState state) =>
+            (state.Cursors.TryGet(Group, out GroupCursor? cursor) ? cursor.Start.Value : -1, state.Schedule.Count);
     }
 
     /// <summary>Made from docs/internals/formats/partition-state.md by a separate encoder.</summary>
@@ -164,7 +174,11 @@ public sealed class TransactionTests
         End(state, 2, Producer, isCommit: false);
         Write(state, 3, Other);
         Enlist(state, 4, ScheduleRecords.Scheduled([(new UnixMillis(5_000), "x"u8.ToArray())], Now));
-        byte[] golden = Convert.FromHexString(string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "transactions-v2.hex")).Where(char.IsAsciiHexDigit)));
+        byte[] golden = Convert.FromHexString(
+            string.Concat(
+                File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "transactions-v2.hex")).Where(char.IsAsciiHexDigit)
+            )
+        );
 
         string written = Convert.ToHexString(state.Snapshot(5));
         Assert.Contains(Convert.ToHexString(golden), written, StringComparison.Ordinal);
@@ -175,7 +189,11 @@ public sealed class TransactionTests
     [Fact]
     public void A_snapshot_of_version_1_is_still_read_and_is_written_while_it_says_all()
     {
-        byte[] golden = Convert.FromHexString(string.Concat(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "transactions-v1.hex")).Where(char.IsAsciiHexDigit)));
+        byte[] golden = Convert.FromHexString(
+            string.Concat(
+                File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Golden", "transactions-v1.hex")).Where(char.IsAsciiHexDigit)
+            )
+        );
         byte[] snapshot = [(byte)'G', (byte)'Q', (byte)'P', 2, 0, 0, 0, 0, .. Enumerable.Repeat((byte)0xff, 8), 0, 0, 0, 1, .. golden];
         BinaryPrimitives.WriteUInt32BigEndian(snapshot.AsSpan(4), Crc32C.Compute(snapshot.AsSpan(8)));
         PartitionState state = PartitionStateExtensions.Restore(snapshot, 5);
@@ -186,7 +204,8 @@ public sealed class TransactionTests
         Assert.Contains("00040001", Convert.ToHexString(state.Snapshot(7)), StringComparison.Ordinal);
     }
 
-    private static Batch Transactional(ProducerId producer, short epoch, int sequence) => new(producer.Value, epoch, sequence) { Attributes = RecordBatchLayout.TransactionalBit };
+    private static Batch Transactional(ProducerId producer, short epoch, int sequence) =>
+        new(producer.Value, epoch, sequence) { Attributes = RecordBatchLayout.TransactionalBit };
 
     private static void Write(PartitionState state, long offset, ProducerId producer, short epoch = 0)
     {
@@ -199,7 +218,8 @@ public sealed class TransactionTests
     private static void End(PartitionState state, long offset, ProducerId producer, bool isCommit, short epoch = 0) =>
         Accept(state, TransactionRecords.Marker(producer, (short)(epoch + 1), isCommit, Now), offset);
 
-    private static void Enlist(PartitionState state, long offset, SharedBuffer records) => Accept(state, TransactionRecords.Enlisted(Producer, 1, records), offset);
+    private static void Enlist(PartitionState state, long offset, SharedBuffer records) =>
+        Accept(state, TransactionRecords.Enlisted(Producer, 1, records), offset);
 
     private static void Accept(PartitionState state, SharedBuffer batch, long offset)
     {

@@ -17,7 +17,10 @@ public sealed class CatchUpTests
         Assert.Equal([P7], CatchUpCodec.DecodeRequest(request.Span).Value);
         CatchUpReport report = new(P7, new NodeId("n4"), 1000, 50);
         using SharedBuffer answer = CatchUpCodec.Encode([report]);
-        Assert.Equal("01" + "00000001" + Id + "00000007" + "00026e34" + "00000000000003e8" + "0000000000000032", Convert.ToHexStringLower(answer.Span));
+        Assert.Equal(
+            "01" + "00000001" + Id + "00000007" + "00026e34" + "00000000000003e8" + "0000000000000032",
+            Convert.ToHexStringLower(answer.Span)
+        );
         Assert.Equal([report], CatchUpCodec.DecodeReports(answer.Span).Value);
     }
 
@@ -29,7 +32,10 @@ public sealed class CatchUpTests
         scene.Fetch(Fixtures.N2, 1);
         scene.Now += TimeSpan.FromSeconds(2);
         scene.Fetch(Fixtures.N2, 7);
-        Assert.Equal(new CatchUpPosition(new Offset(7), new Offset(1), TimeSpan.FromSeconds(2)), scene.Replica.CatchUpOf(Fixtures.N2, scene.Now));
+        Assert.Equal(
+            new CatchUpPosition(new Offset(7), new Offset(1), TimeSpan.FromSeconds(2)),
+            scene.Replica.CatchUpOf(Fixtures.N2, scene.Now)
+        );
         Assert.Null(scene.Replica.CatchUpOf(new NodeId("n9"), scene.Now));
     }
 }

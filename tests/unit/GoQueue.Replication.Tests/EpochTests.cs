@@ -71,7 +71,18 @@ public sealed class EpochTests
         {
             FetchPosition position = follower.NextFetch(Offset.Zero, own);
             FetchVerdict verdict = leading.Fetched(N2, new BrokerEpoch(2), position, Offset.Zero, leader, Start);
-            FollowerStep step = follower.HandleFetchResponse(new PartitionFetchResponse(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leading.HighWatermark, Offset.Zero), Offset.Zero, own);
+            FollowerStep step = follower.HandleFetchResponse(
+                new PartitionFetchResponse(
+                    position.LeaderEpoch,
+                    position.Round,
+                    verdict.Error,
+                    verdict.Diverging,
+                    leading.HighWatermark,
+                    Offset.Zero
+                ),
+                Offset.Zero,
+                own
+            );
             if (step.Move != FollowerMove.Truncate)
             {
                 break;
@@ -119,7 +130,14 @@ public sealed class EpochTests
         ModelLog own = LogOf((0, 5));
         PartitionReplica follower = Follower(own, 2);
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
-        PartitionFetchResponse diverging = new(asked.LeaderEpoch, asked.Round, ErrorCode.None, new EpochEnd(LeaderEpoch.Zero, new Offset(2)), Offset.Zero, Offset.Zero);
+        PartitionFetchResponse diverging = new(
+            asked.LeaderEpoch,
+            asked.Round,
+            ErrorCode.None,
+            new EpochEnd(LeaderEpoch.Zero, new Offset(2)),
+            Offset.Zero,
+            Offset.Zero
+        );
         Assert.Equal(FollowerMove.Truncate, follower.HandleFetchResponse(diverging, Offset.Zero, own).Move);
         own.TruncateTo(2);
         follower.LogWasTruncated(new Offset(2));
@@ -135,7 +153,23 @@ public sealed class EpochTests
         PartitionReplica follower = Follower(own, 2);
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
         follower.BecomeFollower(View(3, 3, N3, [N1, N3]));
-        Assert.Equal(FollowerMove.Ignore, follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(5), Offset.Zero), Offset.Zero, own).Move);
+        Assert.Equal(
+            FollowerMove.Ignore,
+            follower
+                .HandleFetchResponse(
+                    new PartitionFetchResponse(
+                        asked.LeaderEpoch,
+                        asked.Round,
+                        ErrorCode.None,
+                        EpochEnd.Undefined,
+                        new Offset(5),
+                        Offset.Zero
+                    ),
+                    Offset.Zero,
+                    own
+                )
+                .Move
+        );
         Assert.Equal(Offset.Zero, follower.HighWatermark);
     }
 
@@ -165,7 +199,10 @@ public sealed class EpochTests
         PartitionReplica replica = new(N1, new ReplicaOptions());
         replica.Open(Offset.Zero, new Offset(8), Offset.Zero);
         replica.BecomeLeader(View(7, 1, N1, [N1]), new Offset(8), new Offset(8), Start); // its epoch is noted with its first append
-        Assert.Equal(ErrorCode.LogTruncated, replica.ValidateReader(LeaderEpoch.None, new Offset(11), new LeaderEpoch(5), log, out EpochEnd parting));
+        Assert.Equal(
+            ErrorCode.LogTruncated,
+            replica.ValidateReader(LeaderEpoch.None, new Offset(11), new LeaderEpoch(5), log, out EpochEnd parting)
+        );
         Assert.Equal(new EpochEnd(new LeaderEpoch(2), new Offset(8)), parting);
         Assert.Equal(ErrorCode.LogTruncated, replica.ValidateReader(LeaderEpoch.None, new Offset(6), new LeaderEpoch(5), log, out parting));
         // the reader cuts to the end of its own epoch 2 and asks again
@@ -180,7 +217,10 @@ public sealed class EpochTests
     {
         ModelLog own = LogOf((0, 5));
         PartitionReplica follower = Follower(own, 2);
-        Assert.Equal(ErrorCode.OffsetNotAvailable, follower.ValidateReader(new LeaderEpoch(2), new Offset(from), new LeaderEpoch(last), own, out _));
+        Assert.Equal(
+            ErrorCode.OffsetNotAvailable,
+            follower.ValidateReader(new LeaderEpoch(2), new Offset(from), new LeaderEpoch(last), own, out _)
+        );
         Assert.Equal(ErrorCode.None, follower.ValidateReader(new LeaderEpoch(2), new Offset(5), LeaderEpoch.Zero, own, out _));
     }
 
@@ -233,7 +273,20 @@ public sealed class EpochTests
         Assert.Equal(new Offset(9), follower.HighWatermark);
 
         FollowerMove Refused(ErrorCode error, long logStart) =>
-            follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, error, EpochEnd.Undefined, Offset.Zero, new Offset(logStart)), Offset.Zero, own).Move;
+            follower
+                .HandleFetchResponse(
+                    new PartitionFetchResponse(
+                        asked.LeaderEpoch,
+                        asked.Round,
+                        error,
+                        EpochEnd.Undefined,
+                        Offset.Zero,
+                        new Offset(logStart)
+                    ),
+                    Offset.Zero,
+                    own
+                )
+                .Move;
     }
 
     private static PartitionReplica Follower(ModelLog log, int epoch)
@@ -247,6 +300,10 @@ public sealed class EpochTests
     private static FollowerStep Answer(PartitionReplica follower, ModelLog own, EpochEnd diverging, long highWatermark = 0)
     {
         FetchPosition asked = follower.NextFetch(Offset.Zero, own);
-        return follower.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, diverging, new Offset(highWatermark), Offset.Zero), Offset.Zero, own);
+        return follower.HandleFetchResponse(
+            new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, diverging, new Offset(highWatermark), Offset.Zero),
+            Offset.Zero,
+            own
+        );
     }
 }

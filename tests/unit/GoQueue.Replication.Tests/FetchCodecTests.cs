@@ -15,34 +15,83 @@ public sealed class FetchCodecTests
         500,
         1 << 20,
         [new PartitionPosition(P0, new FetchPosition(new LeaderEpoch(3), new Offset(1000), new LeaderEpoch(2), new Offset(10), 5))],
-        [P7]);
+        [P7]
+    );
 
     private static readonly ReplicaFetchResponse Response = new(
         ErrorCode.None,
         4,
         9,
         [
-            new PartitionFetched(P0, new PartitionFetchResponse(new LeaderEpoch(3), 5, ErrorCode.None, EpochEnd.Undefined, new Offset(900), new Offset(10)) { PromisedStart = new Offset(30), LogStart = new Offset(20) }, 3),
-            new PartitionFetched(P7, new PartitionFetchResponse(new LeaderEpoch(4), 6, ErrorCode.OffsetOutOfRange, new EpochEnd(new LeaderEpoch(2), new Offset(5)), new Offset(0), new Offset(0)), 0),
-        ]);
+            new PartitionFetched(
+                P0,
+                new PartitionFetchResponse(new LeaderEpoch(3), 5, ErrorCode.None, EpochEnd.Undefined, new Offset(900), new Offset(10))
+                {
+                    PromisedStart = new Offset(30),
+                    LogStart = new Offset(20),
+                },
+                3
+            ),
+            new PartitionFetched(
+                P7,
+                new PartitionFetchResponse(
+                    new LeaderEpoch(4),
+                    6,
+                    ErrorCode.OffsetOutOfRange,
+                    new EpochEnd(new LeaderEpoch(2), new Offset(5)),
+                    new Offset(0),
+                    new Offset(0)
+                ),
+                0
+            ),
+        ]
+    );
 
     [Fact]
     public void Golden_request()
     {
         using SharedBuffer bytes = ReplicaFetchCodec.Encode(Request);
         Assert.Equal(
-            "03000102030405060708" + "00000009" + "000000000000004d" + "000001f4" + "00100000" + "00000001" + "00000001"
-            + Id + "00000000" + "00000003" + "00000000000003e8" + "00000002" + "000000000000000a" + "00000005" + "00"
-            + Id + "00000007",
-            Convert.ToHexStringLower(bytes.Span));
+            "03000102030405060708"
+                + "00000009"
+                + "000000000000004d"
+                + "000001f4"
+                + "00100000"
+                + "00000001"
+                + "00000001"
+                + Id
+                + "00000000"
+                + "00000003"
+                + "00000000000003e8"
+                + "00000002"
+                + "000000000000000a"
+                + "00000005"
+                + "00"
+                + Id
+                + "00000007",
+            Convert.ToHexStringLower(bytes.Span)
+        );
     }
 
     [Fact]
     public void A_request_of_version_1_whose_positions_had_no_state_byte_is_refused_by_its_version()
     {
         byte[] old = Convert.FromHexString(
-            "01000102030405060708" + "00000009" + "000000000000004d" + "000001f4" + "00100000" + "00000001" + "00000000"
-            + Id + "00000000" + "00000003" + "00000000000003e8" + "00000002" + "000000000000000a" + "00000005");
+            "01000102030405060708"
+                + "00000009"
+                + "000000000000004d"
+                + "000001f4"
+                + "00100000"
+                + "00000001"
+                + "00000000"
+                + Id
+                + "00000000"
+                + "00000003"
+                + "00000000000003e8"
+                + "00000002"
+                + "000000000000000a"
+                + "00000005"
+        );
         Error error = ReplicaFetchCodec.DecodeRequest(old).Error;
         Assert.Equal(ErrorCode.MalformedRequest, error.Code);
         Assert.Contains("has version 1; this node supports only 3", error.Detail, StringComparison.Ordinal);
@@ -55,10 +104,39 @@ public sealed class FetchCodecTests
     {
         using SharedBuffer bytes = ReplicaFetchCodec.Encode(Response);
         Assert.Equal(
-            "0200" + "00000000" + "0000000000000004" + "00000009" + "00000002"
-            + Id + "00000000" + "00000003" + "00000005" + "00000000" + "0000000000000384" + "000000000000000a" + "000000000000001e" + "0000000000000014" + "ffffffff" + "ffffffffffffffff" + "00000003" + "00000000"
-            + Id + "00000007" + "00000004" + "00000006" + "0000000d" + "0000000000000000" + "0000000000000000" + "0000000000000000" + "0000000000000000" + "00000002" + "0000000000000005" + "00000000" + "00000000",
-            Convert.ToHexStringLower(bytes.Span));
+            "0200"
+                + "00000000"
+                + "0000000000000004"
+                + "00000009"
+                + "00000002"
+                + Id
+                + "00000000"
+                + "00000003"
+                + "00000005"
+                + "00000000"
+                + "0000000000000384"
+                + "000000000000000a"
+                + "000000000000001e"
+                + "0000000000000014"
+                + "ffffffff"
+                + "ffffffffffffffff"
+                + "00000003"
+                + "00000000"
+                + Id
+                + "00000007"
+                + "00000004"
+                + "00000006"
+                + "0000000d"
+                + "0000000000000000"
+                + "0000000000000000"
+                + "0000000000000000"
+                + "0000000000000000"
+                + "00000002"
+                + "0000000000000005"
+                + "00000000"
+                + "00000000",
+            Convert.ToHexStringLower(bytes.Span)
+        );
     }
 
     [Fact]
@@ -133,7 +211,13 @@ public sealed class FetchCodecTests
             byte[] bytes = round % 2 == 0 ? seed.Span.ToArray() : [.. response];
             for (int change = random.Next(1, 4); change > 0; change--)
             {
-                bytes[random.Next(bytes.Length)] = random.Next(4) switch { 0 => 0xFF, 1 => 0x7F, 2 => 0, _ => (byte)random.Next(256) };
+                bytes[random.Next(bytes.Length)] = random.Next(4) switch
+                {
+                    0 => 0xFF,
+                    1 => 0x7F,
+                    2 => 0,
+                    _ => (byte)random.Next(256),
+                };
             }
 
             if (round % 2 == 0 && ReplicaFetchCodec.DecodeRequest(bytes).TryGet(out ReplicaFetchRequest? request, out _))
@@ -141,7 +225,10 @@ public sealed class FetchCodecTests
                 using SharedBuffer again = ReplicaFetchCodec.Encode(request);
                 Assert.Equal(bytes, again.Span.ToArray());
             }
-            else if (round % 2 == 1 && ReplicaFetchCodec.DecodeResponse(bytes, out int dataStart).TryGet(out ReplicaFetchResponse? answer, out _))
+            else if (
+                round % 2 == 1
+                && ReplicaFetchCodec.DecodeResponse(bytes, out int dataStart).TryGet(out ReplicaFetchResponse? answer, out _)
+            )
             {
                 using SharedBuffer again = ReplicaFetchCodec.Encode(answer);
                 Assert.Equal(bytes[..dataStart], again.Span.ToArray());
@@ -159,15 +246,44 @@ public sealed class FetchCodecTests
 public sealed class StateFetchCodecTests
 {
     private static readonly StateFetchRequest Request = new(
-        new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(2)), new LeaderEpoch(3), new BrokerEpoch(4), Offset.None, 5, 6);
+        new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(2)),
+        new LeaderEpoch(3),
+        new BrokerEpoch(4),
+        Offset.None,
+        5,
+        6
+    );
 
     [Fact]
     public void Golden_request_and_response()
     {
         using SharedBuffer request = StateFetchCodec.Encode(Request);
-        Assert.Equal("0101" + "00000001000200030405060708090a0b" + "00000002" + "00000003" + "0000000000000004" + "ffffffffffffffff" + "0000000000000005" + "00000006", Convert.ToHexStringLower(request.Span));
-        using SharedBuffer response = StateFetchCodec.Encode(new StateFetchResponse(new Offset(1), new Offset(2), 9, 0) { EpochBefore = new LeaderEpoch(4), EpochBeganAt = Offset.Zero }, [1, 2, 3]);
-        Assert.Equal("0200" + "0000000000000001" + "00000004" + "0000000000000000" + "0000000000000002" + "0000000000000009" + Crc32C.Compute([1, 2, 3]).ToString("x8") + "010203", Convert.ToHexStringLower(response.Span));
+        Assert.Equal(
+            "0101"
+                + "00000001000200030405060708090a0b"
+                + "00000002"
+                + "00000003"
+                + "0000000000000004"
+                + "ffffffffffffffff"
+                + "0000000000000005"
+                + "00000006",
+            Convert.ToHexStringLower(request.Span)
+        );
+        using SharedBuffer response = StateFetchCodec.Encode(
+            new StateFetchResponse(new Offset(1), new Offset(2), 9, 0) { EpochBefore = new LeaderEpoch(4), EpochBeganAt = Offset.Zero },
+            [1, 2, 3]
+        );
+        Assert.Equal(
+            "0200"
+                + "0000000000000001"
+                + "00000004"
+                + "0000000000000000"
+                + "0000000000000002"
+                + "0000000000000009"
+                + Crc32C.Compute([1, 2, 3]).ToString("x8")
+                + "010203",
+            Convert.ToHexStringLower(response.Span)
+        );
     }
 
     [Fact]
@@ -175,10 +291,21 @@ public sealed class StateFetchCodecTests
     {
         using SharedBuffer request = StateFetchCodec.Encode(Request);
         Assert.Equal(Request, StateFetchCodec.DecodeRequest(request.Span).Value);
-        StateFetchResponse answer = new(new Offset(1), new Offset(2), 3, Crc32C.Compute([1, 2, 3])) { EpochBefore = LeaderEpoch.None, EpochBeganAt = Offset.None };
+        StateFetchResponse answer = new(new Offset(1), new Offset(2), 3, Crc32C.Compute([1, 2, 3]))
+        {
+            EpochBefore = LeaderEpoch.None,
+            EpochBeganAt = Offset.None,
+        };
         using SharedBuffer response = StateFetchCodec.Encode(answer, [1, 2, 3]);
         Assert.Equal(answer, StateFetchCodec.DecodeResponse(response.Span).Value);
-        using SharedBuffer behind = StateFetchCodec.Encode(answer with { EpochBefore = LeaderEpoch.Zero, EpochBeganAt = new Offset(1) }, [1, 2, 3]);
+        using SharedBuffer behind = StateFetchCodec.Encode(
+            answer with
+            {
+                EpochBefore = LeaderEpoch.Zero,
+                EpochBeganAt = new Offset(1),
+            },
+            [1, 2, 3]
+        );
         Assert.False(StateFetchCodec.DecodeResponse(behind.Span).IsOk); // an epoch of the record before the start began before it
         for (int length = 0; length < request.Length; length++)
         {

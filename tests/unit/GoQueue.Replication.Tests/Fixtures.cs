@@ -13,12 +13,31 @@ internal static class Fixtures
 
     /// <summary>A view; broker epochs are 1, 2, 3 unless given, everybody is eligible unless named.</summary>
     public static PartitionView View(
-        int epoch, int partitionEpoch, NodeId? leader, NodeId[] inSync, int min = 2, NodeId[]? fenced = null, long[]? brokers = null) => new(
-        new LeaderEpoch(epoch),
-        new PartitionEpoch(partitionEpoch),
-        leader,
-        [.. new[] { N1, N2, N3 }.Select((node, index) => new ReplicaView(node, new BrokerEpoch(brokers?[index] ?? index + 1), inSync.Contains(node), !(fenced ?? []).Contains(node)))],
-        min);
+        int epoch,
+        int partitionEpoch,
+        NodeId? leader,
+        NodeId[] inSync,
+        int min = 2,
+        NodeId[]? fenced = null,
+        long[]? brokers = null
+    ) =>
+        new(
+            new LeaderEpoch(epoch),
+            new PartitionEpoch(partitionEpoch),
+            leader,
+            [
+                .. new[] { N1, N2, N3 }.Select(
+                    (node, index) =>
+                        new ReplicaView(
+                            node,
+                            new BrokerEpoch(brokers?[index] ?? index + 1),
+                            inSync.Contains(node),
+                            !(fenced ?? []).Contains(node)
+                        )
+                ),
+            ],
+            min
+        );
 
     public static ModelLog LogOf(params (int Epoch, int Count)[] runs)
     {
@@ -75,10 +94,24 @@ internal sealed class LeaderScene
         }
     }
 
-    public FetchVerdict Fetch(NodeId node, long offset, int? epoch = null, int? lastEpoch = null, long? broker = null, bool isStuck = false, long promised = 0)
+    public FetchVerdict Fetch(
+        NodeId node,
+        long offset,
+        int? epoch = null,
+        int? lastEpoch = null,
+        long? broker = null,
+        bool isStuck = false,
+        long promised = 0
+    )
     {
-        LeaderEpoch last = lastEpoch is { } given ? new LeaderEpoch(given) : offset == 0 || offset > Log.End ? LeaderEpoch.None : Log.EpochAt(new Offset(offset - 1));
-        FetchPosition position = new(new LeaderEpoch(epoch ?? View.LeaderEpoch.Value), new Offset(offset), last, new Offset(promised), 1) { IsStuck = isStuck };
+        LeaderEpoch last =
+            lastEpoch is { } given ? new LeaderEpoch(given)
+            : offset == 0 || offset > Log.End ? LeaderEpoch.None
+            : Log.EpochAt(new Offset(offset - 1));
+        FetchPosition position = new(new LeaderEpoch(epoch ?? View.LeaderEpoch.Value), new Offset(offset), last, new Offset(promised), 1)
+        {
+            IsStuck = isStuck,
+        };
         return Replica.Fetched(node, new BrokerEpoch(broker ?? node.Value[1] - '0'), position, Offset.Zero, Log, Now);
     }
 

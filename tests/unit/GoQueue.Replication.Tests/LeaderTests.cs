@@ -47,7 +47,11 @@ public sealed partial class LeaderTests
         scene.Fetch(N3, 6);
         scene.Replica.BecomeFollower(View(2, 2, N2, [N1, N2]));
         FetchPosition asked = scene.Replica.NextFetch(Offset.Zero, scene.Log);
-        scene.Replica.HandleFetchResponse(new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(7), Offset.Zero), Offset.Zero, scene.Log);
+        scene.Replica.HandleFetchResponse(
+            new PartitionFetchResponse(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(7), Offset.Zero),
+            Offset.Zero,
+            scene.Log
+        );
         Assert.True(scene.Replica.AdvanceAsFollower());
         Assert.Equal(7, scene.HighWatermark);
         Assert.Equal(6, scene.Replica.LastCount.End.Value);
@@ -165,7 +169,10 @@ public sealed partial class LeaderTests
     [Fact]
     public void R4_a_caught_up_replica_outside_the_set_holds_the_high_watermark_back()
     {
-        LeaderScene scene = new(view: View(1, 1, N1, [N1, N2]), options: new ReplicaOptions { MaxLag = TimeSpan.FromSeconds(10), ProposalRetry = TimeSpan.FromHours(1) });
+        LeaderScene scene = new(
+            view: View(1, 1, N1, [N1, N2]),
+            options: new ReplicaOptions { MaxLag = TimeSpan.FromSeconds(10), ProposalRetry = TimeSpan.FromHours(1) }
+        );
         scene.Fetch(N2, 5);
         scene.Fetch(N3, 5);
         scene.Replica.ProposalEnded(scene.Replica.TakeProposal()!, ProposalOutcome.Refused, scene.Now); // no proposal for an hour

@@ -24,7 +24,10 @@ public sealed class LogStartTests
     [Fact]
     public void L12_a_sole_replica_tells_what_it_promises_at_once()
     {
-        LeaderScene scene = new(5, new PartitionView(LeaderEpoch.Zero, PartitionEpoch.Zero, N1, [new ReplicaView(N1, new BrokerEpoch(1), true, true)], 1));
+        LeaderScene scene = new(
+            5,
+            new PartitionView(LeaderEpoch.Zero, PartitionEpoch.Zero, N1, [new ReplicaView(N1, new BrokerEpoch(1), true, true)], 1)
+        );
         Assert.True(scene.Replica.PromiseStart(new Offset(5)));
         Assert.Equal((5, true), (Start(scene), scene.Replica.KnowsStart));
     }
@@ -156,9 +159,21 @@ public sealed class LogStartTests
         {
             int round = follower.NextFetch(Offset.Zero, log).Round;
             follower.HandleFetchResponse(
-                new PartitionFetchResponse(new LeaderEpoch(1), round, ErrorCode.None, EpochEnd.Undefined, new Offset(highWatermark), Offset.Zero) { PromisedStart = new Offset(promised), LogStart = new Offset(start) },
+                new PartitionFetchResponse(
+                    new LeaderEpoch(1),
+                    round,
+                    ErrorCode.None,
+                    EpochEnd.Undefined,
+                    new Offset(highWatermark),
+                    Offset.Zero
+                )
+                {
+                    PromisedStart = new Offset(promised),
+                    LogStart = new Offset(start),
+                },
                 Offset.Zero,
-                log);
+                log
+            );
             follower.AdvanceAsFollower();
         }
     }

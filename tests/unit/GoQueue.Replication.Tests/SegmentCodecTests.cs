@@ -8,7 +8,10 @@ public sealed class SegmentCodecTests
     private const string Id = "00000001000200030405060708090a0b";
 
     private static readonly SegmentRequester Asker = new(
-        new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(7)), new LeaderEpoch(3), new BrokerEpoch(77));
+        new TopicPartition(new TopicId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionIndex(7)),
+        new LeaderEpoch(3),
+        new BrokerEpoch(77)
+    );
 
     private static readonly SegmentManifest Manifest = new(new Offset(1000), new Offset(2000), 0x04000000, 0xdeadbeef);
 
@@ -19,7 +22,10 @@ public sealed class SegmentCodecTests
         const string manifest = "00000000000003e8" + "00000000000007d0" + "0000000004000000" + "deadbeef";
         Assert.Equal("0102" + asker + "00000000000003e8", Hex(SegmentFetchCodec.EncodeManifestRequest(Asker, new Offset(1000))));
         Assert.Equal("0100" + manifest, Hex(SegmentFetchCodec.EncodeManifest(Manifest)));
-        Assert.Equal("0103" + asker + manifest + "0000000000100000" + "00100000", Hex(SegmentFetchCodec.EncodePartRequest(Asker, Manifest, 1 << 20, 1 << 20)));
+        Assert.Equal(
+            "0103" + asker + manifest + "0000000000100000" + "00100000",
+            Hex(SegmentFetchCodec.EncodePartRequest(Asker, Manifest, 1 << 20, 1 << 20))
+        );
         Assert.Equal("0100" + "e3069283", Hex(SegmentFetchCodec.EncodePartHead("123456789"u8)));
     }
 
@@ -62,7 +68,27 @@ public sealed class SegmentCodecTests
             Assert.False(SegmentFetchCodec.DecodeManifest(request.Span[..length]).IsOk);
         }
 
-        foreach (SegmentManifest impossible in new[] { Manifest with { EndOffset = new Offset(1000) }, Manifest with { SizeBytes = 0 }, Manifest with { SizeBytes = 1L << 31 }, Manifest with { BaseOffset = new Offset(-1) } })
+        foreach (
+            SegmentManifest impossible in new[]
+            {
+                Manifest with
+                {
+                    EndOffset = new Offset(1000),
+                },
+                Manifest with
+                {
+                    SizeBytes = 0,
+                },
+                Manifest with
+                {
+                    SizeBytes = 1L << 31,
+                },
+                Manifest with
+                {
+                    BaseOffset = new Offset(-1),
+                },
+            }
+        )
         {
             using SharedBuffer bytes = SegmentFetchCodec.EncodeManifest(impossible);
             Assert.False(SegmentFetchCodec.DecodeManifest(bytes.Span).IsOk);

@@ -24,7 +24,10 @@ public sealed class ShippingTests
     public void R7_an_offer_is_taken_up_by_shipping_and_the_high_watermark_that_came_with_it_counts()
     {
         PartitionReplica replica = Follower(out FetchPosition asked);
-        PartitionFetchResponse offer = new(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(3), Offset.Zero) { OffersSegment = true };
+        PartitionFetchResponse offer = new(asked.LeaderEpoch, asked.Round, ErrorCode.None, EpochEnd.Undefined, new Offset(3), Offset.Zero)
+        {
+            OffersSegment = true,
+        };
         Assert.Equal(FollowerMove.Ship, replica.HandleFetchResponse(offer, Offset.Zero, LogOf((0, 5))).Move);
         Assert.True(replica.AdvanceAsFollower());
         Assert.Equal(new Offset(3), replica.HighWatermark);

@@ -19,7 +19,10 @@ public sealed class BinaryPayloadTests
         byte[] payload = Written();
 
         Assert.Null(schema.Validate(payload, isFramed: true));
-        Assert.Equal("""{"id":7,"note":"ä","tags":["a","b"],"counts":{"x":-3},"state":"PAID","price":1.5}""", schema.ToJson(payload, isFramed: true));
+        Assert.Equal(
+            """{"id":7,"note":"ä","tags":["a","b"],"counts":{"x":-3},"state":"PAID","price":1.5}""",
+            schema.ToJson(payload, isFramed: true)
+        );
     }
 
     [Fact]
@@ -44,16 +47,22 @@ public sealed class BinaryPayloadTests
     [Fact]
     public void A_huge_count_and_endless_nesting_are_bounded()
     {
-        Assert.NotNull(OfAvro("""{"type":"array","items":"null"}""").Validate([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F, 0], isFramed: true));
+        Assert.NotNull(
+            OfAvro("""{"type":"array","items":"null"}""").Validate([0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F, 0], isFramed: true)
+        );
         byte[] deep = new byte[1 << 20];
         Array.Fill(deep, (byte)2);
-        Assert.NotNull(OfAvro("""{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]}]}""").Validate(deep, isFramed: true));
+        Assert.NotNull(
+            OfAvro("""{"type":"record","name":"L","fields":[{"name":"next","type":["null","L"]}]}""").Validate(deep, isFramed: true)
+        );
     }
 
     [Fact]
     public void Protobuf_is_checked_and_shown_with_and_without_its_message_type()
     {
-        SchemaDocument schema = OfProto("message First { int32 a = 1; } message Order { string id = 1; repeated int32 n = 2; map<string, bool> m = 3; Line line = 4; message Line { sint32 x = 1; } }");
+        SchemaDocument schema = OfProto(
+            "message First { int32 a = 1; } message Order { string id = 1; repeated int32 n = 2; map<string, bool> m = 3; Line line = 4; message Line { sint32 x = 1; } }"
+        );
         byte[] order = [0x0A, 1, (byte)'7', 0x12, 2, 5, 6, 0x1A, 5, 0x0A, 1, (byte)'k', 0x10, 1, 0x22, 2, 8, 3];
 
         Assert.Null(schema.Validate([2, 2, .. order], isFramed: true));
@@ -61,7 +70,10 @@ public sealed class BinaryPayloadTests
         Assert.Null(schema.Validate([0, 8, 9], isFramed: true));
         Assert.Null(schema.Validate([8, 9], isFramed: true)); // kafkajs leaves the type out
         Assert.Equal("""{"a":9}""", schema.ToJson((byte[])[8, 9], isFramed: true));
-        Assert.Equal(("/a", "wire type 2 found, 0 expected"), schema.Validate([0x0A, 1, 9], isFramed: false) is { } check ? (check.Path, check.Reason) : default);
+        Assert.Equal(
+            ("/a", "wire type 2 found, 0 expected"),
+            schema.Validate([0x0A, 1, 9], isFramed: false) is { } check ? (check.Path, check.Reason) : default
+        );
     }
 
     [Fact]

@@ -29,7 +29,8 @@ public sealed class JsonCompatibilityTests
     {
         string demand = required.Length > 0 ? $",\"required\":[\"{required}\"]" : string.Empty;
 
-        IReadOnlyList<string> reasons = OfJson($$"""{"type":"object","properties":{{after}}{{demand}}{{model}}}""").CheckCompatibility(OfJson($$"""{"type":"object","properties":{{before}}{{model}}}"""));
+        IReadOnlyList<string> reasons = OfJson($$"""{"type":"object","properties":{{after}}{{demand}}{{model}}}""")
+            .CheckCompatibility(OfJson($$"""{"type":"object","properties":{{before}}{{model}}}"""));
 
         Assert.True(isCompatible == (reasons.Count == 0), string.Join("; ", reasons));
     }
@@ -61,7 +62,10 @@ public sealed class JsonCompatibilityTests
     [InlineData("""{"type":"string","not":{"maxLength":3}}""", """{"type":"string","not":{"maxLength":2}}""")]
     [InlineData("""{"type":"object","dependencies":{"a":["b","c"]}}""", """{"type":"object","dependencies":{"a":["b"]}}""")]
     [InlineData("""{"type":"object","dependencies":{"a":["b"]}}""", """{"type":"object"}""")]
-    [InlineData("""{"type":"object","properties":{"a":{"type":"integer"}}}""", """{"type":"object","properties":{"a":{"type":["integer","string"]}}}""")]
+    [InlineData(
+        """{"type":"object","properties":{"a":{"type":"integer"}}}""",
+        """{"type":"object","properties":{"a":{"type":["integer","string"]}}}"""
+    )]
     public void Widening_reads_old_data_and_narrowing_does_not(string narrow, string wide)
     {
         Assert.Empty(OfJson(wide).CheckCompatibility(OfJson(narrow)));
@@ -103,7 +107,10 @@ public sealed class JsonCompatibilityTests
     [Fact]
     public void Another_type_is_incompatible_both_ways()
     {
-        Assert.Equal(["#/properties/a: the writer may write string, but the reader expects integer"], OfJson("""{"properties":{"a":{"type":"integer"}}}""").CheckCompatibility(OfJson("""{"properties":{"a":{"type":"string"}}}""")));
+        Assert.Equal(
+            ["#/properties/a: the writer may write string, but the reader expects integer"],
+            OfJson("""{"properties":{"a":{"type":"integer"}}}""").CheckCompatibility(OfJson("""{"properties":{"a":{"type":"string"}}}"""))
+        );
         Assert.NotEmpty(OfJson("""{"type":"string"}""").CheckCompatibility(OfJson("""{"type":"integer"}""")));
     }
 
@@ -111,7 +118,8 @@ public sealed class JsonCompatibilityTests
     [Fact]
     public void A_difference_behind_a_recursion_is_found()
     {
-        const string Tree = """{"$ref":"#/definitions/tree","definitions":{"tree":{"type":"object","properties":{"children":{"type":"array","items":{"$ref":"#/definitions/tree"}},"value":{"type":"TYPE"}}}}}""";
+        const string Tree =
+            """{"$ref":"#/definitions/tree","definitions":{"tree":{"type":"object","properties":{"children":{"type":"array","items":{"$ref":"#/definitions/tree"}},"value":{"type":"TYPE"}}}}}""";
         SchemaDocument numbers = OfJson(Tree.Replace("TYPE", "number"));
         SchemaDocument integers = OfJson(Tree.Replace("TYPE", "integer"));
 
@@ -128,10 +136,17 @@ public sealed class JsonCompatibilityTests
 
         static SchemaDocument Nested(int maxLength)
         {
-            IEnumerable<string> levels = Enumerable.Range(0, 40).Select(static i => $$$$"""
-                "d{{{{i}}}}":{"oneOf":[{"properties":{"a":{"$ref":"#/definitions/d{{{{i + 1}}}}"}}},{"properties":{"b":{"$ref":"#/definitions/d{{{{i + 1}}}}"}}}]}
-                """);
-            return OfJson($$$$"""{"$ref":"#/definitions/d0","definitions":{{{{{string.Join(",", levels)}}}},"d40":{"type":"string","maxLength":{{{{maxLength}}}}}}}""");
+            IEnumerable<string> levels = Enumerable
+                .Range(0, 40)
+                .Select(static i =>
+                    $$$$"""
+                        "d{{{{i}}}}":{"oneOf":[{"properties":{"a":{"$ref":"#/definitions/d{{{{i
+                            + 1}}}}"}}},{"properties":{"b":{"$ref":"#/definitions/d{{{{i + 1}}}}"}}}]}
+                        """
+                );
+            return OfJson(
+                $$$$"""{"$ref":"#/definitions/d0","definitions":{{{{{string.Join(",", levels)}}}},"d40":{"type":"string","maxLength":{{{{maxLength}}}}}}}"""
+            );
         }
     }
 }

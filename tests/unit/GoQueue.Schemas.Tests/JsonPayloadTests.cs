@@ -42,17 +42,31 @@ public sealed class JsonPayloadTests
     {
         byte[] payload = Encoding.UTF8.GetBytes($"\"{new string('a', 5000)}!\"");
 
-        Assert.Contains("does not match", OfJson("""{"pattern":"^(a+)+$"}""").Validate(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
-        Assert.Contains("takes too long", OfJson("""{"pattern":"^(?=(a+)+$)b"}""").Validate(payload, isFramed: false)?.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not match",
+            OfJson("""{"pattern":"^(a+)+$"}""").Validate(payload, isFramed: false)?.Reason,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "takes too long",
+            OfJson("""{"pattern":"^(?=(a+)+$)b"}""").Validate(payload, isFramed: false)?.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Alternatives_inside_alternatives_are_bounded()
     {
-        IEnumerable<string> levels = Enumerable.Range(0, 60).Select(static i => $$$"""
-            "d{{{i}}}":{"anyOf":[{"$ref":"#/definitions/d{{{i + 1}}}"},{"$ref":"#/definitions/d{{{i + 1}}}"}]}
-            """);
-        SchemaDocument schema = OfJson($$$$"""{"$ref":"#/definitions/d0","definitions":{{{{{string.Join(",", levels)}}}},"d60":{"type":"string"}}}""");
+        IEnumerable<string> levels = Enumerable
+            .Range(0, 60)
+            .Select(static i =>
+                $$$"""
+                    "d{{{i}}}":{"anyOf":[{"$ref":"#/definitions/d{{{i + 1}}}"},{"$ref":"#/definitions/d{{{i + 1}}}"}]}
+                    """
+            );
+        SchemaDocument schema = OfJson(
+            $$$$"""{"$ref":"#/definitions/d0","definitions":{{{{{string.Join(",", levels)}}}},"d60":{"type":"string"}}}"""
+        );
 
         Assert.NotNull(schema.Validate("7"u8, isFramed: false));
         Assert.Null(schema.Validate("\"a\""u8, isFramed: false));
@@ -62,7 +76,9 @@ public sealed class JsonPayloadTests
     public void What_fits_costs_no_memory()
     {
         SchemaDocument schema = OfJson(Order);
-        byte[] payload = Encoding.UTF8.GetBytes("""{"id":1,"email":"ada@example.com","lines":[{"sku":"abc","count":"many"},{"sku":"b"}]}""");
+        byte[] payload = Encoding.UTF8.GetBytes(
+            """{"id":1,"email":"ada@example.com","lines":[{"sku":"abc","count":"many"},{"sku":"b"}]}"""
+        );
         Assert.Equal(0, Allocated.By(() => Assert.Null(schema.Validate(payload, isFramed: false))));
     }
 
@@ -77,12 +93,18 @@ public sealed class JsonPayloadTests
             string text = Schema(random, 3);
             Result<SchemaDocument> parsed = Parse(SchemaType.Json, text);
             Assert.True(parsed.IsOk, $"{text}: {parsed.Error.Detail}");
-            JsonSchema theirs = JsonSchema.FromText(text, new BuildOptions { SchemaRegistry = new SchemaRegistry(), Dialect = Dialect.Draft07 });
+            JsonSchema theirs = JsonSchema.FromText(
+                text,
+                new BuildOptions { SchemaRegistry = new SchemaRegistry(), Dialect = Dialect.Draft07 }
+            );
             for (int j = 0; j < 5; j++)
             {
                 string value = Value(random, 3);
                 bool expected = theirs.Evaluate(JsonElement.Parse(value)).IsValid;
-                Assert.True(expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
+                Assert.True(
+                    expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null,
+                    $"{text} and {value}: the library says {expected}"
+                );
                 fitting += expected ? 1 : 0;
             }
         }
@@ -98,7 +120,8 @@ public sealed class JsonPayloadTests
         int fitting = 0;
         for (int i = 0; i < 1000; i++)
         {
-            string text = $$"""{"$schema":"https://json-schema.org/draft/2020-12/schema",{{Modern(Schema(random, 2))[1..^1]}},"unevaluatedProperties":{{Pick(random, "false", "{\"type\":\"integer\"}")}},"unevaluatedItems":{{Pick(random, "false", "{\"type\":\"string\"}")}}}""";
+            string text =
+                $$"""{"$schema":"https://json-schema.org/draft/2020-12/schema",{{Modern(Schema(random, 2))[1..^1]}},"unevaluatedProperties":{{Pick(random, "false", "{\"type\":\"integer\"}")}},"unevaluatedItems":{{Pick(random, "false", "{\"type\":\"string\"}")}}}""";
             Result<SchemaDocument> parsed = Parse(SchemaType.Json, text);
             Assert.True(parsed.IsOk, $"{text}: {parsed.Error.Detail}");
             JsonSchema theirs = JsonSchema.FromText(text, new BuildOptions { SchemaRegistry = new SchemaRegistry() });
@@ -106,7 +129,10 @@ public sealed class JsonPayloadTests
             {
                 string value = Value(random, 3);
                 bool expected = theirs.Evaluate(JsonElement.Parse(value)).IsValid;
-                Assert.True(expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null, $"{text} and {value}: the library says {expected}");
+                Assert.True(
+                    expected == parsed.Value.Validate(Encoding.UTF8.GetBytes(value), isFramed: false) is null,
+                    $"{text} and {value}: the library says {expected}"
+                );
                 fitting += expected ? 1 : 0;
             }
         }
@@ -119,15 +145,20 @@ public sealed class JsonPayloadTests
     [InlineData("""{"name":"a","children":[{"name":"b","size":1}]}""", "/children/0")]
     public void A_dynamic_reference_leads_to_the_outermost_schema(string payload, string? path)
     {
-        SchemaDocument schema = OfJson("""
+        SchemaDocument schema = OfJson(
+            """
             {"$schema":"https://json-schema.org/draft/2020-12/schema","$dynamicAnchor":"node","$ref":"#/$defs/tree","unevaluatedProperties":false,
              "$defs":{"tree":{"$id":"https://example.com/tree","$dynamicAnchor":"node","type":"object","properties":{"name":{"type":"string"},"children":{"type":"array","items":{"$dynamicRef":"#node"}}}}}}
-            """);
+            """
+        );
 
         Assert.Equal(path, schema.Validate(Encoding.UTF8.GetBytes(payload), isFramed: false)?.Path);
     }
 
-    private static string Modern(string schema) => schema.Replace("\"items\":[", "\"prefixItems\":[", StringComparison.Ordinal).Replace("\"additionalItems\"", "\"items\"", StringComparison.Ordinal);
+    private static string Modern(string schema) =>
+        schema
+            .Replace("\"items\":[", "\"prefixItems\":[", StringComparison.Ordinal)
+            .Replace("\"additionalItems\"", "\"items\"", StringComparison.Ordinal);
 
     private static string Schema(Random random, int depth)
     {
@@ -173,16 +204,18 @@ public sealed class JsonPayloadTests
         return $"{{{string.Join(",", keywords)}}}";
     }
 
-    private static string Value(Random random, int depth) => random.Next(depth > 0 ? 9 : 6) switch
-    {
-        0 => "null",
-        1 => "true",
-        2 => random.Next(6).ToString(),
-        3 => Pick(random, "0.5", "2.0", "1e1", "-3"),
-        4 or 5 => $"\"{Pick(random, "", "a", "ab", "b1", "ä")}\"",
-        6 => $"[{string.Join(",", Enumerable.Range(0, random.Next(4)).Select(_ => Value(random, depth - 1)))}]",
-        _ => $"{{{string.Join(",", ((string[])["a", "b", "ac"]).Where(_ => random.Next(2) == 0).Select(name => $"\"{name}\":{Value(random, depth - 1)}"))}}}",
-    };
+    private static string Value(Random random, int depth) =>
+        random.Next(depth > 0 ? 9 : 6) switch
+        {
+            0 => "null",
+            1 => "true",
+            2 => random.Next(6).ToString(),
+            3 => Pick(random, "0.5", "2.0", "1e1", "-3"),
+            4 or 5 => $"\"{Pick(random, "", "a", "ab", "b1", "ä")}\"",
+            6 => $"[{string.Join(",", Enumerable.Range(0, random.Next(4)).Select(_ => Value(random, depth - 1)))}]",
+            _ =>
+                $"{{{string.Join(",", ((string[])["a", "b", "ac"]).Where(_ => random.Next(2) == 0).Select(name => $"\"{name}\":{Value(random, depth - 1)}"))}}}",
+        };
 
     private static string Pick(Random random, params string[] choices) => choices[random.Next(choices.Length)];
 }

@@ -30,7 +30,8 @@ public sealed class JsonPropertyTests
                 Assert.True(expected == IsValid(schema, value), $"the fast path returns {!expected} for {value} and {schema.Text}");
                 Assert.True(
                     expected == fallback.Check(ref reader, PayloadCheck.Begin(value.Length)),
-                    $"the fallback returns {!expected} for {value} and {schema.Text}");
+                    $"the fallback returns {!expected} for {value} and {schema.Text}"
+                );
                 valid += expected ? 1 : 0;
             }
         }

@@ -9,7 +9,11 @@ namespace GoQueue.Schemas.Tests;
 public sealed class JsonSpecificationTests
 {
     [Theory]
-    [InlineData("'$ref':'in','$defs':{'c':{'type':'integer'},'in':{'$id':'in','$ref':'#/$defs/c','$defs':{'c':{'type':'string'}}}}", "'a'", "1")]
+    [InlineData(
+        "'$ref':'in','$defs':{'c':{'type':'integer'},'in':{'$id':'in','$ref':'#/$defs/c','$defs':{'c':{'type':'string'}}}}",
+        "'a'",
+        "1"
+    )]
     [InlineData("'$ref':'#c','$defs':{'in':{'$id':'in','$anchor':'c','type':'integer'},'c':{'$anchor':'c','type':'string'}}", "'a'", "1")]
     [InlineData("'$ref':'a/b','$defs':{'a':{'$id':'a/','$defs':{'b':{'$id':'b','type':'string'}}}}", "'a'", "1")]
     [InlineData("'$id':'urn:shop:order','$ref':'urn:shop:order#/$defs/c','$defs':{'c':{'type':'string'}}", "'a'", "1")]
@@ -81,16 +85,26 @@ public sealed class JsonSpecificationTests
     }
 
     [Fact]
-    public void A_remote_dynamic_reference_is_rejected() => Assert.Contains(
-        "fetches no remote schemas", Parse(SchemaType.Json, Modern("'$dynamicRef':'urn:shop:other#a'")).Error.Detail, StringComparison.Ordinal);
+    public void A_remote_dynamic_reference_is_rejected() =>
+        Assert.Contains(
+            "fetches no remote schemas",
+            Parse(SchemaType.Json, Modern("'$dynamicRef':'urn:shop:other#a'")).Error.Detail,
+            StringComparison.Ordinal
+        );
 
     /// <summary>A chain of resources that each define another dynamic anchor, which is too long for the fast path.</summary>
     private static JsonSchemaDocument WithDeepDynamicScope(string last, string link)
     {
-        string chain = string.Concat(Enumerable.Range(0, 30).Select(i =>
-            $"'r{i}':{{'$id':'r{i}',{link.Replace("NEXT", $"r{i + 1}")},'$defs':{{'t':{{'$dynamicAnchor':'t{i}','maximum':5}}}}}},"));
+        string chain = string.Concat(
+            Enumerable
+                .Range(0, 30)
+                .Select(i =>
+                    $"'r{i}':{{'$id':'r{i}',{link.Replace("NEXT", $"r{i + 1}")},'$defs':{{'t':{{'$dynamicAnchor':'t{i}','maximum':5}}}}}},"
+                )
+        );
         JsonSchemaDocument schema = (JsonSchemaDocument)OfJson(
-            Modern($"'$ref':'r0','$defs':{{{chain}'r30':{{'$id':'r30',{last},'$defs':{{'t':{{'$dynamicAnchor':'t0'}}}}}}}}"));
+            Modern($"'$ref':'r0','$defs':{{{chain}'r30':{{'$id':'r30',{last},'$defs':{{'t':{{'$dynamicAnchor':'t0'}}}}}}}}")
+        );
         Assert.False(schema.IsCompiled);
         return schema;
     }

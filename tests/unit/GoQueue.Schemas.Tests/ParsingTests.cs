@@ -34,18 +34,30 @@ public sealed class ParsingTests
     [InlineData(SchemaType.Json, "{\"not\":", "}")]
     [InlineData(SchemaType.Avro, "{\"type\":\"array\",\"items\":", "}")]
     [InlineData(SchemaType.Protobuf, "message A {", "}")]
-    public void Endless_nesting_is_refused(SchemaType type, string open, string close) => Assert.Equal(
-        ErrorCode.InvalidSchema,
-        Parse(type, string.Concat(Enumerable.Repeat(open, 20_000)) + string.Concat(Enumerable.Repeat(close, 20_000))).Error.Code);
+    public void Endless_nesting_is_refused(SchemaType type, string open, string close) =>
+        Assert.Equal(
+            ErrorCode.InvalidSchema,
+            Parse(type, string.Concat(Enumerable.Repeat(open, 20_000)) + string.Concat(Enumerable.Repeat(close, 20_000))).Error.Code
+        );
 
     [Fact]
     public void A_long_chain_of_references_is_refused_or_understood()
     {
-        string chain = string.Join(",", Enumerable.Range(0, 15_000).Select(static i => $$"""
-            "a{{i}}":{"$ref":"#/definitions/a{{i + 1}}"}
-            """));
+        string chain = string.Join(
+            ",",
+            Enumerable
+                .Range(0, 15_000)
+                .Select(static i =>
+                    $$"""
+                        "a{{i}}":{"$ref":"#/definitions/a{{i + 1}}"}
+                        """
+                )
+        );
 
-        Result<SchemaDocument> parsed = Parse(SchemaType.Json, $$$"""{"$ref":"#/definitions/a0","definitions":{{{{chain}}},"a15000":{"type":"string"} } }""");
+        Result<SchemaDocument> parsed = Parse(
+            SchemaType.Json,
+            $$$"""{"$ref":"#/definitions/a0","definitions":{{{{chain}}},"a15000":{"type":"string"} } }"""
+        );
 
         Assert.True(parsed.IsOk || parsed.Error.Code == ErrorCode.InvalidSchema);
     }
@@ -58,28 +70,47 @@ public sealed class ParsingTests
     public void Layout_and_a_byte_order_mark_make_no_other_schema()
     {
         SchemaDocument plain = OfJson("""{"type":"object","properties":{"a":{"type":"string"}}}""");
-        SchemaDocument saved = OfJson("\uFEFF{\r\n  \"type\": \"object\",\r\n  \"properties\": { \"a\": { \"type\": \"string\" } }\r\n}\r\n");
+        SchemaDocument saved = OfJson(
+            "\uFEFF{\r\n  \"type\": \"object\",\r\n  \"properties\": { \"a\": { \"type\": \"string\" } }\r\n}\r\n"
+        );
 
         Assert.Equal(plain.Fingerprint, saved.Fingerprint);
         Assert.Equal(plain.Text, saved.Text);
         Assert.NotEqual(plain.Fingerprint, OfJson("""{"properties":{"a":{"type":"string"}},"type":"object"}""").Fingerprint);
         Assert.Equal(
-            SchemaParser.Parse(new SchemaSource(SchemaType.Json, """{"properties":{},"type":"object"}""", []), isNormalized: true).Value.Fingerprint,
-            SchemaParser.Parse(new SchemaSource(SchemaType.Json, """{"type":"object","properties":{}}""", []), isNormalized: true).Value.Fingerprint);
+            SchemaParser
+                .Parse(new SchemaSource(SchemaType.Json, """{"properties":{},"type":"object"}""", []), isNormalized: true)
+                .Value.Fingerprint,
+            SchemaParser
+                .Parse(new SchemaSource(SchemaType.Json, """{"type":"object","properties":{}}""", []), isNormalized: true)
+                .Value.Fingerprint
+        );
     }
 
     [Fact]
     public void Schemas_build_on_others()
     {
-        Assert.True(Parse(SchemaType.Json, """{"$ref":"money.json"}""", Reference(SchemaType.Json, "money.json", """{"type":"integer"}""")).IsOk);
-        Assert.True(Parse(
-            SchemaType.Avro,
-            """{"type":"record","name":"A","fields":[{"name":"m","type":"shop.Money"}]}""",
-            Reference(SchemaType.Avro, "shop.Money", """{"type":"record","name":"Money","namespace":"shop","fields":[{"name":"cents","type":"long"}]}""")).IsOk);
-        Assert.True(Parse(
-            SchemaType.Protobuf,
-            "syntax = \"proto3\"; import \"money.proto\"; import \"google/protobuf/timestamp.proto\"; message A { shop.Money m = 1; google.protobuf.Timestamp t = 2; }",
-            Reference(SchemaType.Protobuf, "money.proto", "syntax = \"proto3\"; package shop; message Money { int64 cents = 1; }")).IsOk);
+        Assert.True(
+            Parse(SchemaType.Json, """{"$ref":"money.json"}""", Reference(SchemaType.Json, "money.json", """{"type":"integer"}""")).IsOk
+        );
+        Assert.True(
+            Parse(
+                SchemaType.Avro,
+                """{"type":"record","name":"A","fields":[{"name":"m","type":"shop.Money"}]}""",
+                Reference(
+                    SchemaType.Avro,
+                    "shop.Money",
+                    """{"type":"record","name":"Money","namespace":"shop","fields":[{"name":"cents","type":"long"}]}"""
+                )
+            ).IsOk
+        );
+        Assert.True(
+            Parse(
+                SchemaType.Protobuf,
+                "syntax = \"proto3\"; import \"money.proto\"; import \"google/protobuf/timestamp.proto\"; message A { shop.Money m = 1; google.protobuf.Timestamp t = 2; }",
+                Reference(SchemaType.Protobuf, "money.proto", "syntax = \"proto3\"; package shop; message Money { int64 cents = 1; }")
+            ).IsOk
+        );
     }
 
     [Theory]
@@ -98,10 +129,14 @@ public sealed class ParsingTests
     }
 
     [Fact]
-    public void A_reference_replaces_a_built_in_import() => Assert.True(Parse(
-        SchemaType.Protobuf,
-        "syntax = \"proto3\"; import \"confluent/meta.proto\"; message A { Own a = 1; }",
-        Reference(SchemaType.Protobuf, "confluent/meta.proto", "syntax = \"proto3\"; message Own {}")).IsOk);
+    public void A_reference_replaces_a_built_in_import() =>
+        Assert.True(
+            Parse(
+                SchemaType.Protobuf,
+                "syntax = \"proto3\"; import \"confluent/meta.proto\"; message A { Own a = 1; }",
+                Reference(SchemaType.Protobuf, "confluent/meta.proto", "syntax = \"proto3\"; message Own {}")
+            ).IsOk
+        );
 
     [Fact]
     public void A_file_with_only_enums_is_a_schema_that_no_payload_matches() =>
@@ -111,7 +146,9 @@ public sealed class ParsingTests
     [Fact]
     public void A_descriptor_is_the_same_schema_as_its_text()
     {
-        SchemaDocument text = Parse(SchemaType.Protobuf, """
+        SchemaDocument text = Parse(
+            SchemaType.Protobuf,
+            """
             // an order
             syntax = "proto3";
             package shop;
@@ -129,7 +166,8 @@ public sealed class ParsingTests
               message Line { string sku = 1; }
               enum State { UNKNOWN = 0; PAID = 1; }
             }
-            """).Value;
+            """
+        ).Value;
 
         SchemaDocument descriptor = Parse(SchemaType.Protobuf, text.Serialized).Value;
 

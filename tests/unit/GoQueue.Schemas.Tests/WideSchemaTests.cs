@@ -12,9 +12,22 @@ public sealed class WideSchemaTests
 
         static string Link(int index) => $"{{'$ref':'#/$defs/d{index % 101}'}}";
 
-        static SchemaDocument Types(string type) => OfJson(Modern("'$ref':'#/$defs/d0','$defs':{" + string.Join(',', Enumerable.Range(0, 101).Select(i =>
-            $"'d{i}':{{'type':'object','required':['kind'],'properties':{{'next':{Link((3 * i) + 1)},"
-            + $"'child':{{'oneOf':[{Link(7 * i)},{Link((7 * i) + 5)}]}},'kind':{{'const':{i}}},'value':{{'type':'{type}'}}}}}}")) + "}"));
+        static SchemaDocument Types(string type) =>
+            OfJson(
+                Modern(
+                    "'$ref':'#/$defs/d0','$defs':{"
+                        + string.Join(
+                            ',',
+                            Enumerable
+                                .Range(0, 101)
+                                .Select(i =>
+                                    $"'d{i}':{{'type':'object','required':['kind'],'properties':{{'next':{Link((3 * i) + 1)},"
+                                    + $"'child':{{'oneOf':[{Link(7 * i)},{Link((7 * i) + 5)}]}},'kind':{{'const':{i}}},'value':{{'type':'{type}'}}}}}}"
+                                )
+                        )
+                        + "}"
+                )
+            );
     }
 
     /// <summary>
@@ -24,7 +37,11 @@ public sealed class WideSchemaTests
     [InlineData(SchemaType.Json, "{'additionalProperties':false,'properties':{*}}", "'f#':{'type':'integer'}")]
     [InlineData(SchemaType.Json, "{'enum':[*]}", "#")]
     [InlineData(SchemaType.Json, "{'oneOf':[*]}", "{'const':#}")]
-    [InlineData(SchemaType.Json, "{'unevaluatedProperties':false,'oneOf':[*]}", "{'required':['k'],'properties':{'k':{'const':#},'f#':{}}}")]
+    [InlineData(
+        SchemaType.Json,
+        "{'unevaluatedProperties':false,'oneOf':[*]}",
+        "{'required':['k'],'properties':{'k':{'const':#},'f#':{}}}"
+    )]
     [InlineData(SchemaType.Json, "{'unevaluatedProperties':false,'allOf':[*]}", "{'properties':{'f#':{'type':'integer'}}}")]
     [InlineData(SchemaType.Avro, "[*]", "{'type':'record','name':'R#','fields':[]}")]
     [InlineData(SchemaType.Avro, "{'type':'record','name':'R','fields':[*]}", "{'name':'f#','type':'int','default':0}")]
@@ -42,7 +59,15 @@ public sealed class WideSchemaTests
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
 
-        SchemaDocument Schema(IEnumerable<int> numbers) => Parse(type, Quoted(frame.Replace(
-            "*", string.Join(type == SchemaType.Protobuf ? '\n' : ',', numbers.Select(number => entry.Replace("#", $"{number}")))))).Value;
+        SchemaDocument Schema(IEnumerable<int> numbers) =>
+            Parse(
+                type,
+                Quoted(
+                    frame.Replace(
+                        "*",
+                        string.Join(type == SchemaType.Protobuf ? '\n' : ',', numbers.Select(number => entry.Replace("#", $"{number}")))
+                    )
+                )
+            ).Value;
     }
 }

@@ -13,7 +13,14 @@ internal static class Batches
     public static readonly LogIdentity Log = new(new Guid("00112233-4455-6677-8899-aabbccddeeff"), 7);
 
     /// <summary>A stamped batch of <paramref name="count"/> records whose values name their offset.</summary>
-    public static SharedBuffer Make(long baseOffset, int count = 1, int epoch = 0, int valueBytes = 20, long? timestamp = null, int seed = 0)
+    public static SharedBuffer Make(
+        long baseOffset,
+        int count = 1,
+        int epoch = 0,
+        int valueBytes = 20,
+        long? timestamp = null,
+        int seed = 0
+    )
     {
         using RecordBatchBuilder builder = new();
         for (int index = 0; index < count; index++)
@@ -35,7 +42,15 @@ internal static class Batches
     }
 
     /// <summary>Appends one batch at the end and gives up the caller's reference.</summary>
-    public static byte[] AppendOne(this PartitionLog log, int count = 1, int epoch = 0, int valueBytes = 20, long? timestamp = null, int seed = 0, UnixMillis? now = null)
+    public static byte[] AppendOne(
+        this PartitionLog log,
+        int count = 1,
+        int epoch = 0,
+        int valueBytes = 20,
+        long? timestamp = null,
+        int seed = 0,
+        UnixMillis? now = null
+    )
     {
         using SharedBuffer batch = Make(log.EndOffset.Value, count, epoch, valueBytes, timestamp, seed);
         log.Append([batch], now ?? Now);

@@ -11,7 +11,13 @@ namespace GoQueue.Storage.Tests;
 /// <summary>A compacted log with a record of everything that was ever appended.</summary>
 internal sealed class CompactedTopic(int seed, int maxKeys, long tailCacheBytes = 0)
 {
-    private readonly PartitionLogOptions options = new() { SegmentBytes = 3000, IndexIntervalBytes = 400, TailCacheBytes = tailCacheBytes, ReserveBytes = 1024 };
+    private readonly PartitionLogOptions options = new()
+    {
+        SegmentBytes = 3000,
+        IndexIntervalBytes = 400,
+        TailCacheBytes = tailCacheBytes,
+        ReserveBytes = 1024,
+    };
 
     private readonly Random random = new(seed);
     private readonly Dictionary<long, (string? Key, string? Value)> appended = [];
@@ -117,23 +123,41 @@ internal sealed class CompactedTopic(int seed, int maxKeys, long tailCacheBytes 
         }
 
         HashSet<long> present = [.. left.Select(record => record.Offset)];
-        Dictionary<string, long> last = appended.Where(entry => entry.Value.Key is not null && entry.Key < Log.EndOffset.Value && !control.Contains(entry.Key))
-            .GroupBy(entry => entry.Value.Key!).ToDictionary(group => group.Key, group => group.Max(entry => entry.Key));
+        Dictionary<string, long> last = appended
+            .Where(entry => entry.Value.Key is not null && entry.Key < Log.EndOffset.Value && !control.Contains(entry.Key))
+            .GroupBy(entry => entry.Value.Key!)
+            .ToDictionary(group => group.Key, group => group.Max(entry => entry.Key));
         foreach ((long offset, (string? key, string? value)) in appended.Where(entry => entry.Key < Log.EndOffset.Value))
         {
-            bool mustStay = key is null || control.Contains(offset) || offset >= state.CleanedUpTo.Value && offset >= state.GapsBelow.Value
-                || (last[key] == offset && (value is not null || offset >= state.TombstoneHorizon(new UnixMillis(Now), 24 * 3600_000L).Value));
+            bool mustStay =
+                key is null
+                || control.Contains(offset)
+                || offset >= state.CleanedUpTo.Value && offset >= state.GapsBelow.Value
+                || (
+                    last[key] == offset
+                    && (value is not null || offset >= state.TombstoneHorizon(new UnixMillis(Now), 24 * 3600_000L).Value)
+                );
             Assert.True(!mustStay || present.Contains(offset), $"offset {offset} ({key}={value}) is gone");
         }
 
-        foreach (IGrouping<string?, (long Offset, string? Key, string? Value)> group in left.Where(record => record.Offset < state.CleanedUpTo.Value && record.Key is not null && !control.Contains(record.Offset)).GroupBy(record => record.Key))
+        foreach (
+            IGrouping<string?, (long Offset, string? Key, string? Value)> group in left.Where(record =>
+                    record.Offset < state.CleanedUpTo.Value && record.Key is not null && !control.Contains(record.Offset)
+                )
+                .GroupBy(record => record.Key)
+        )
         {
             Assert.True(group.Count() == 1, $"key {group.Key} has {group.Count()} records below {state.CleanedUpTo}");
         }
 
         foreach ((long producer, (long baseOffset, int sequence)) in producers.Where(entry => entry.Value.Base < Log.EndOffset.Value))
         {
-            Assert.Contains(Log.ReadAll(), batch => new RecordBatchHeader(batch) is { } header && header.ProducerId.Value == producer && header.BaseOffset.Value == baseOffset && header.BaseSequence == sequence);
+            Assert.Contains(Log.ReadAll(), batch =>
+                new RecordBatchHeader(batch) is { } header
+                && header.ProducerId.Value == producer
+                && header.BaseOffset.Value == baseOffset
+                && header.BaseSequence == sequence
+            );
         }
 
         foreach (long offset in present)
@@ -151,7 +175,13 @@ internal sealed class CompactedTopic(int seed, int maxKeys, long tailCacheBytes 
         Assert.Null(error);
         foreach (Record record in reader)
         {
-            records.Add((record.Offset.Value, record.KeyIsNull ? null : Encoding.UTF8.GetString(record.Key), record.ValueIsNull ? null : Encoding.UTF8.GetString(record.Value)));
+            records.Add(
+                (
+                    record.Offset.Value,
+                    record.KeyIsNull ? null : Encoding.UTF8.GetString(record.Key),
+                    record.ValueIsNull ? null : Encoding.UTF8.GetString(record.Value)
+                )
+            );
         }
 
         return records;
@@ -163,8 +193,17 @@ internal sealed class CompactedTopic(int seed, int maxKeys, long tailCacheBytes 
     {
         appended[offset] = (key, value);
         RecordHeader[] headers = ttlMillis is { } ttl ? [RecordHeader.OfText(RecordTtl.HeaderName, $"{ttl}")] : [];
-        Assert.True(builder.TryAppend(
-            new UnixMillis(Now), Encoding.UTF8.GetBytes(key ?? ""), key is null, Encoding.UTF8.GetBytes(value ?? ""), value is null, headers, int.MaxValue));
+        Assert.True(
+            builder.TryAppend(
+                new UnixMillis(Now),
+                Encoding.UTF8.GetBytes(key ?? ""),
+                key is null,
+                Encoding.UTF8.GetBytes(value ?? ""),
+                value is null,
+                headers,
+                int.MaxValue
+            )
+        );
     }
 
     private void Send(RecordBatchBuilder builder, long next, long producer, int sequence)

@@ -109,7 +109,12 @@ internal sealed class CrashScript(int seed)
 {
     public static readonly PartitionLogOptions Options = new()
     {
-        SegmentBytes = 6000, IndexIntervalBytes = 600, CheckpointBytes = 2500, UnflushedWindowBytes = 5000, TailCacheBytes = 0, ReserveBytes = 4096,
+        SegmentBytes = 6000,
+        IndexIntervalBytes = 600,
+        CheckpointBytes = 2500,
+        UnflushedWindowBytes = 5000,
+        TailCacheBytes = 0,
+        ReserveBytes = 4096,
     };
 
     private readonly Random random = new(seed);

@@ -15,7 +15,13 @@ public sealed class CutFileTests : IDisposable
     private const string First = "00000000000000000000.log";
     private const int Count = 20;
 
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 1 << 20, IndexIntervalBytes = 512, TailCacheBytes = 0, ReserveBytes = 65536 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 1 << 20,
+        IndexIntervalBytes = 512,
+        TailCacheBytes = 0,
+        ReserveBytes = 65536,
+    };
 
     private readonly VirtualDisk disk = new();
     private readonly TempFolder folder = new();
@@ -205,7 +211,14 @@ public sealed class CutFileTests : IDisposable
                 log.Flush();
             }
 
-            using (FileStream hand = new(Path.Join(directory.Path, First), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+            using (
+                FileStream hand = new(
+                    Path.Join(directory.Path, First),
+                    FileMode.Open,
+                    FileAccess.ReadWrite,
+                    FileShare.ReadWrite | FileShare.Delete
+                )
+            )
             {
                 hand.SetLength(SegmentHeader.Size + ends[42] + 1);
             }

@@ -10,7 +10,14 @@ public sealed class DamageTests
 {
     private const string FirstSegment = "00000000000000000000.log";
 
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 1 << 20, CheckpointBytes = 1 << 20, TailCacheBytes = 0, ReserveBytes = 65536, IndexIntervalBytes = 512 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 1 << 20,
+        CheckpointBytes = 1 << 20,
+        TailCacheBytes = 0,
+        ReserveBytes = 65536,
+        IndexIntervalBytes = 512,
+    };
 
     private readonly VirtualDisk disk = new();
 
@@ -271,7 +278,9 @@ public sealed class DamageTests
             file.Write(0, bytes);
         }
 
-        NewerFormatException refused = Assert.Throws<NewerFormatException>(() => PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now));
+        NewerFormatException refused = Assert.Throws<NewerFormatException>(() =>
+            PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now)
+        );
         Assert.Contains("version 9", refused.Message, StringComparison.Ordinal);
     }
 

@@ -6,7 +6,13 @@ namespace GoQueue.Storage.Tests;
 /// <summary>A disk that fills up, and one that fails.</summary>
 public sealed class DiskTroubleTests
 {
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 8192, TailCacheBytes = 0, IndexIntervalBytes = 512, ReserveBytes = 4096 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 8192,
+        TailCacheBytes = 0,
+        IndexIntervalBytes = 512,
+        ReserveBytes = 4096,
+    };
 
     private readonly VirtualDisk disk = new();
 
@@ -115,7 +121,10 @@ public sealed class DiskTroubleTests
             log.WriteState([index], committed: new Offset(Math.Min(index, (byte)2)));
         }
 
-        Assert.Equal((new Offset(2), new Offset(2), new Offset(6)), (log.CommittedEnd, log.NewestStateUpTo(new Offset(4)), log.NewestStateUpTo(log.EndOffset)));
+        Assert.Equal(
+            (new Offset(2), new Offset(2), new Offset(6)),
+            (log.CommittedEnd, log.NewestStateUpTo(new Offset(4)), log.NewestStateUpTo(log.EndOffset))
+        );
         log.TruncateTo(new Offset(4));
         Assert.True(log.TryLoadState(out Offset at, out byte[] state));
         Assert.Equal((new Offset(2), 2, new Offset(2)), (at, state[0], log.CommittedEnd));

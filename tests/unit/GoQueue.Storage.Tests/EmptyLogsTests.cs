@@ -8,7 +8,10 @@ public sealed class EmptyLogsTests
     private const string Unfinished = ".unfinished";
 
     private static readonly UnixMillis Now = new(1_700_000_000_000);
-    private static readonly (string Name, LogIdentity Identity)[] Wanted = [.. Enumerable.Range(0, 20).Select(static i => ($"log-{i}", new LogIdentity(Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"), i)))];
+    private static readonly (string Name, LogIdentity Identity)[] Wanted =
+    [
+        .. Enumerable.Range(0, 20).Select(static i => ($"log-{i}", new LogIdentity(Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"), i))),
+    ];
 
     [Fact]
     public void Many_new_logs_wait_for_two_flushes_and_are_opened_without_any()

@@ -9,7 +9,14 @@ namespace GoQueue.Storage.Tests;
 /// </summary>
 public sealed class EpochsKeptTests
 {
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 2000, TailCacheBytes = 0, IndexIntervalBytes = 512, ReserveBytes = 4096, RecycleSegments = false };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 2000,
+        TailCacheBytes = 0,
+        IndexIntervalBytes = 512,
+        ReserveBytes = 4096,
+        RecycleSegments = false,
+    };
 
     /// <summary>Seed disks-1795288780229.</summary>
     [Fact]

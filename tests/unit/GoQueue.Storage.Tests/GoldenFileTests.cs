@@ -38,11 +38,17 @@ public sealed class GoldenFileTests
     {
         // Written by hand from the golden bytes, not by the code under test.
         VirtualDisk disk = new();
-        foreach ((string golden, string name) in new[]
-        {
-            ("offset-index", "00000000000000000000.index"), ("time-index", "00000000000000000000.timeindex"), ("checkpoint", "checkpoint"),
-            ("leader-epochs", "leader-epochs"), ("state", "00000000000000000004.state"), ("clean", "clean"),
-        })
+        foreach (
+            (string golden, string name) in new[]
+            {
+                ("offset-index", "00000000000000000000.index"),
+                ("time-index", "00000000000000000000.timeindex"),
+                ("checkpoint", "checkpoint"),
+                ("leader-epochs", "leader-epochs"),
+                ("state", "00000000000000000004.state"),
+                ("clean", "clean"),
+            }
+        )
         {
             using ILogFile file = disk.Root.Create(name);
             file.Write(0, Bytes(Path.Join(Folder, golden == "time-index" ? $"{timeIndex}.hex" : $"{golden}-v2.hex")));
@@ -66,7 +72,14 @@ public sealed class GoldenFileTests
     private static SortedDictionary<string, byte[]> Files()
     {
         VirtualDisk disk = new();
-        using (PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, new PartitionLogOptions { IndexIntervalBytes = 100, RecycleSegments = false }, Batches.Now))
+        using (
+            PartitionLog log = PartitionLog.Open(
+                disk.Root,
+                Batches.Log,
+                new PartitionLogOptions { IndexIntervalBytes = 100, RecycleSegments = false },
+                Batches.Now
+            )
+        )
         {
             foreach ((int count, int epoch) in new[] { (1, 0), (2, 0), (2, 2) })
             {

@@ -27,7 +27,10 @@ public sealed class LeaderEpochsTests
             epochs.Assign(new LeaderEpoch(epoch), new Offset(start));
         }
 
-        Assert.Equal(new EpochStart(new LeaderEpoch(answered), new Offset(end)), epochs.EndOffsetFor(new LeaderEpoch(asked), new Offset(33)));
+        Assert.Equal(
+            new EpochStart(new LeaderEpoch(answered), new Offset(end)),
+            epochs.EndOffsetFor(new LeaderEpoch(asked), new Offset(33))
+        );
     }
 
     [Fact]

@@ -43,7 +43,10 @@ public sealed class LogCleanerTests
                 }
             }
 
-            Assert.True(topic.Log.SizeBytes < topic.WrittenBytes / 2, $"seed {seed}: {topic.Log.SizeBytes} of {topic.WrittenBytes} bytes are left");
+            Assert.True(
+                topic.Log.SizeBytes < topic.WrittenBytes / 2,
+                $"seed {seed}: {topic.Log.SizeBytes} of {topic.WrittenBytes} bytes are left"
+            );
             topic.Log.Dispose();
         }
     }

@@ -133,8 +133,18 @@ public abstract class LogDirectoryContract : IDisposable
         random.NextBytes(all);
         using ILogFile file = Directory.Create("read");
         file.Write(0, all); // and not flushed
-        foreach ((int position, int length) in new[] { (0, 4096), (1, 4096), (4095, 2), (0, all.Length), (290_000, 10_001), (290_000, 20_000), (all.Length, 100) }
-            .Concat(Enumerable.Range(0, 50).Select(_ => (random.Next(all.Length), random.Next(1, 100_000)))))
+        foreach (
+            (int position, int length) in new[]
+            {
+                (0, 4096),
+                (1, 4096),
+                (4095, 2),
+                (0, all.Length),
+                (290_000, 10_001),
+                (290_000, 20_000),
+                (all.Length, 100),
+            }.Concat(Enumerable.Range(0, 50).Select(_ => (random.Next(all.Length), random.Next(1, 100_000))))
+        )
         {
             Span<byte> room = new byte[length + ILogFile.ReadThroughSlackBytes];
             (int start, int read) = file.ReadThrough(position, length, room);
@@ -154,7 +164,8 @@ public abstract class LogDirectoryContract : IDisposable
         _ = Directory.Subdirectory("dir");
         Assert.Equal(
             [new("B", 'B', false), new("a", 'a', false), new("b", 'b', false), new LogDirectoryEntry("dir", 0, true)],
-            Directory.List());
+            Directory.List()
+        );
         Assert.True(Directory.Exists("a") && Directory.Exists("dir") && !Directory.Exists("c"));
         Assert.True(Directory.AvailableBytes > 0);
     }

@@ -8,7 +8,13 @@ namespace GoQueue.Storage.Tests;
 /// <summary>Rolling, retention, time look-up, truncation, deletion.</summary>
 public sealed class MaintenanceTests
 {
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 4096, IndexIntervalBytes = 300, TailCacheBytes = 0, ReserveBytes = 4096 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 4096,
+        IndexIntervalBytes = 300,
+        TailCacheBytes = 0,
+        ReserveBytes = 4096,
+    };
 
     private readonly VirtualDisk disk = new();
 

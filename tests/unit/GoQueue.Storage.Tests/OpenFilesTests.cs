@@ -29,8 +29,17 @@ public sealed class OpenFilesTests : IDisposable
     public void Logs_that_nobody_uses_keep_no_file_open_and_go_on_when_they_are_used()
     {
         PhysicalLogDirectory root = new(folder.Path, files);
-        PartitionLogOptions options = new() { SegmentBytes = 4096, TailCacheBytes = 0, IndexIntervalBytes = 256, ReserveBytes = 4096 };
-        PartitionLog[] logs = [.. Enumerable.Range(0, 20).Select(i => PartitionLog.Open(root.Subdirectory($"p{i}"), Batches.Log, options, Batches.Now))];
+        PartitionLogOptions options = new()
+        {
+            SegmentBytes = 4096,
+            TailCacheBytes = 0,
+            IndexIntervalBytes = 256,
+            ReserveBytes = 4096,
+        };
+        PartitionLog[] logs =
+        [
+            .. Enumerable.Range(0, 20).Select(i => PartitionLog.Open(root.Subdirectory($"p{i}"), Batches.Log, options, Batches.Now)),
+        ];
         for (int round = 1; round <= 6; round++)
         {
             foreach (PartitionLog log in logs)
@@ -93,7 +102,9 @@ public sealed class OpenFilesTests : IDisposable
         using ILogFile unused = new PhysicalLogDirectory(folder.Path, files).Create("unused");
         Assert.Equal("opened", files.Open("x", () => files.Count > 0 ? throw new IOException("test", TooManyOpenFiles) : "opened"));
         Assert.Equal(0, shortages);
-        DiskFullException refused = Assert.ThrowsAny<DiskFullException>(() => files.Open<string>("x", () => throw new IOException("test", TooManyOpenFiles)));
+        DiskFullException refused = Assert.ThrowsAny<DiskFullException>(() =>
+            files.Open<string>("x", () => throw new IOException("test", TooManyOpenFiles))
+        );
         Assert.True(ErrorCodes.IsRetriable(refused.Code));
         Assert.Contains("ulimit", refused.Message, StringComparison.Ordinal);
         Assert.Equal(1, shortages);

@@ -7,7 +7,12 @@ namespace GoQueue.Storage.Tests;
 public sealed class PartitionLogTests : IDisposable
 {
     private readonly TempFolder folder = new();
-    private readonly PartitionLogOptions small = new() { SegmentBytes = 4096, IndexIntervalBytes = 256, CheckpointBytes = 2048 };
+    private readonly PartitionLogOptions small = new()
+    {
+        SegmentBytes = 4096,
+        IndexIntervalBytes = 256,
+        CheckpointBytes = 2048,
+    };
 
     private PhysicalLogDirectory Directory => new(Path.Join(folder.Path, "log"));
 
@@ -17,13 +22,18 @@ public sealed class PartitionLogTests : IDisposable
     public void Large_reads_of_real_files_give_what_was_written_the_first_time_and_again()
     {
         using GoQueue.Testing.TempFolder real = new();
-        using PartitionLog large = PartitionLog.Open(new PhysicalLogDirectory(real.Path), Batches.Log, new PartitionLogOptions { SegmentBytes = 2 << 20, TailCacheBytes = 0 }, Batches.Now);
+        using PartitionLog large = PartitionLog.Open(
+            new PhysicalLogDirectory(real.Path),
+            Batches.Log,
+            new PartitionLogOptions { SegmentBytes = 2 << 20, TailCacheBytes = 0 },
+            Batches.Now
+        );
         byte[] written = [.. Enumerable.Range(0, 300).SelectMany(i => large.AppendOne(valueBytes: 10_000 + i))];
         large.Flush();
         for (int round = 0; round < 2; round++)
         {
             List<byte> read = [];
-            for (Offset at = Offset.Zero; at < large.EndOffset;)
+            for (Offset at = Offset.Zero; at < large.EndOffset; )
             {
                 LogRead part = large.Read(at, large.EndOffset, 400_000);
                 BufferSlice slice = Assert.Single(part.Slices);
@@ -41,7 +51,15 @@ public sealed class PartitionLogTests : IDisposable
     {
         foreach (long cacheBytes in new long[] { 0, 1 << 20 })
         {
-            using PartitionLog log = PartitionLog.Open(new PhysicalLogDirectory(Path.Join(folder.Path, $"log{cacheBytes}")), Batches.Log, small with { TailCacheBytes = cacheBytes }, Batches.Now);
+            using PartitionLog log = PartitionLog.Open(
+                new PhysicalLogDirectory(Path.Join(folder.Path, $"log{cacheBytes}")),
+                Batches.Log,
+                small with
+                {
+                    TailCacheBytes = cacheBytes,
+                },
+                Batches.Now
+            );
             List<byte[]> written = [];
             for (int index = 0; index < 200; index++)
             {

@@ -195,11 +195,24 @@ public sealed class PendingFilesTests
     {
         VirtualDisk disk = new();
         Random random = new(1);
-        PendingKey[] keys = [.. Enumerable.Range(0, 40_000).Select(i => new PendingKey(i / 10_000, random.NextInt64(long.MinValue, long.MaxValue)))];
+        PendingKey[] keys =
+        [
+            .. Enumerable.Range(0, 40_000).Select(i => new PendingKey(i / 10_000, random.NextInt64(long.MinValue, long.MaxValue))),
+        ];
         using PendingFiles files = Open(disk, isSearched: true);
         for (int seal = 0; seal < 64; seal++)
         {
-            files.Write(new SealedEntries(seal + 1, [.. keys.Skip(seal * 625).Take(625).Order().Select(static key => new PendingEntry(key, BitConverter.GetBytes(key.Second)))]));
+            files.Write(
+                new SealedEntries(
+                    seal + 1,
+                    [
+                        .. keys.Skip(seal * 625)
+                            .Take(625)
+                            .Order()
+                            .Select(static key => new PendingEntry(key, BitConverter.GetBytes(key.Second))),
+                    ]
+                )
+            );
         }
 
         Check(files);
@@ -231,12 +244,25 @@ public sealed class PendingFilesTests
     {
         VirtualDisk disk = new();
         Random random = new(2);
-        PendingKey[][] seals = [.. Enumerable.Range(0, 12).Select(_ => Enumerable.Range(0, 1000).Select(_ => new PendingKey(1, random.NextInt64(long.MinValue, long.MaxValue))).Order().ToArray())];
+        PendingKey[][] seals =
+        [
+            .. Enumerable
+                .Range(0, 12)
+                .Select(_ =>
+                    Enumerable
+                        .Range(0, 1000)
+                        .Select(_ => new PendingKey(1, random.NextInt64(long.MinValue, long.MaxValue)))
+                        .Order()
+                        .ToArray()
+                ),
+        ];
         using (PendingFiles written = Open(disk, isSearched: true))
         {
             for (int seal = 0; seal < seals.Length; seal++)
             {
-                written.Write(new SealedEntries(seal + 1, [.. seals[seal].Select(static key => new PendingEntry(key, Array.Empty<byte>()))]));
+                written.Write(
+                    new SealedEntries(seal + 1, [.. seals[seal].Select(static key => new PendingEntry(key, Array.Empty<byte>()))])
+                );
             }
         }
 
@@ -251,9 +277,16 @@ public sealed class PendingFilesTests
     public void Hashes_with_offsets_and_times_take_about_half_of_their_size_and_are_all_found()
     {
         Random random = new(3);
-        PendingEntry[] ids = [.. Enumerable.Range(0, 5000)
-            .Select(i => new PendingEntry(new PendingKey((7L << 32) | (uint)random.Next(), random.NextInt64()), Convert.FromHexString($"{1_000_000 + i:x16}{1_700_000_000_000 + (i / 10):x16}")))
-            .Order(PendingEntry.ByKey)];
+        PendingEntry[] ids =
+        [
+            .. Enumerable
+                .Range(0, 5000)
+                .Select(i => new PendingEntry(
+                    new PendingKey((7L << 32) | (uint)random.Next(), random.NextInt64()),
+                    Convert.FromHexString($"{1_000_000 + i:x16}{1_700_000_000_000 + (i / 10):x16}")
+                ))
+                .Order(PendingEntry.ByKey),
+        ];
         VirtualDisk disk = new();
         using PendingFiles files = Open(disk, isSearched: true);
         files.Write(new SealedEntries(1, ids));
@@ -272,8 +305,15 @@ public sealed class PendingFilesTests
         (ArrayBufferWriter<byte> block, ArrayBufferWriter<byte> list) = (new(), new());
         byte[] filter = [.. Enumerable.Repeat((byte)0xff, KeyFilter.BlockBytes)];
         PendingLayout.WriteEntry(block, entry);
-        PendingLayout.WriteBlock(list, new PendingBlock(PendingLayout.HeaderSize, block.WrittenCount, Crc32C.Compute(block.WrittenSpan), entry.Key));
-        PendingHeader described = new(1, entry.Key, PendingLayout.HeaderSize + block.WrittenCount, 1) { FilterBytes = filter.Length, FilterChecksum = Crc32C.Compute(filter) };
+        PendingLayout.WriteBlock(
+            list,
+            new PendingBlock(PendingLayout.HeaderSize, block.WrittenCount, Crc32C.Compute(block.WrittenSpan), entry.Key)
+        );
+        PendingHeader described = new(1, entry.Key, PendingLayout.HeaderSize + block.WrittenCount, 1)
+        {
+            FilterBytes = filter.Length,
+            FilterChecksum = Crc32C.Compute(filter),
+        };
         byte[] header = PendingLayout.WriteHeader(FramedFile.ChecksumSeed(Batches.Log, Name), described, list.WrittenSpan);
         Assert.Equal(1, header[2]);
         using (ILogFile file = disk.Root.Create(Name))
@@ -292,7 +332,9 @@ public sealed class PendingFilesTests
     [Fact]
     public void The_golden_file_holds_what_is_written_today()
     {
-        byte[] golden = Convert.FromHexString(string.Concat(File.ReadAllText(Path.Join(FindTests(), "Golden", "pending-v1.hex")).Where(char.IsAsciiHexDigit)));
+        byte[] golden = Convert.FromHexString(
+            string.Concat(File.ReadAllText(Path.Join(FindTests(), "Golden", "pending-v1.hex")).Where(char.IsAsciiHexDigit))
+        );
         VirtualDisk disk = new();
         using (ILogFile file = disk.Root.Create("3-0000000001-0000000001.pending"))
         {
@@ -312,8 +354,14 @@ public sealed class PendingFilesTests
             files.Write(new SealedEntries(1, entries));
         }
 
-        Assert.Equal(entries.Select(Show), Open(disk).Read(PendingKey.Lowest, PendingKey.Highest, static found => found.Select(Show).ToArray()));
-        Assert.Equal(entries.Select(Show), Open(today).Read(PendingKey.Lowest, PendingKey.Highest, static found => found.Select(Show).ToArray()));
+        Assert.Equal(
+            entries.Select(Show),
+            Open(disk).Read(PendingKey.Lowest, PendingKey.Highest, static found => found.Select(Show).ToArray())
+        );
+        Assert.Equal(
+            entries.Select(Show),
+            Open(today).Read(PendingKey.Lowest, PendingKey.Highest, static found => found.Select(Show).ToArray())
+        );
 
         static string Show(PendingEntry entry) => $"{entry.Key} {(entry.Value is { } value ? Convert.ToHexString(value.Span) : "removed")}";
     }
@@ -323,7 +371,16 @@ public sealed class PendingFilesTests
     {
         VirtualDisk disk = new();
         using PendingFiles files = Open(disk);
-        files.Write(new SealedEntries(1, [.. Enumerable.Range(0, 1000).Select(static i => Entry(i, $"{{\"order\":{i},\"customer\":\"somebody\",\"state\":\"waiting for its payment\"}}"))]));
+        files.Write(
+            new SealedEntries(
+                1,
+                [
+                    .. Enumerable
+                        .Range(0, 1000)
+                        .Select(static i => Entry(i, $"{{\"order\":{i},\"customer\":\"somebody\",\"state\":\"waiting for its payment\"}}")),
+                ]
+            )
+        );
         Assert.InRange(files.SizeBytes, 1000, 40_000);
     }
 
@@ -338,7 +395,12 @@ public sealed class PendingFilesTests
         files = Open(disk);
         for (int seal = 1; seal <= 20; seal++)
         {
-            files.Write(new SealedEntries(seal, [new PendingEntry(new PendingKey(seal - 1, 0), null), Entry(seal, "next"), Entry(1000 + seal, "stays")]));
+            files.Write(
+                new SealedEntries(
+                    seal,
+                    [new PendingEntry(new PendingKey(seal - 1, 0), null), Entry(seal, "next"), Entry(1000 + seal, "stays")]
+                )
+            );
             written = seal;
             TidyAll(files, seal, NothingIsGone);
         }
@@ -349,13 +411,12 @@ public sealed class PendingFilesTests
     private static IEnumerable<string> Expected(int seals) =>
         seals == 0 ? [] : [$"{seals}=next", .. Enumerable.Range(1, seals).Select(seal => $"{1000 + seal}=stays")];
 
-    private static PendingFiles Open(VirtualDisk disk, bool isSearched = false) => new(new LogFolder(disk.Root, Batches.Log), Part, isSearched);
+    private static PendingFiles Open(VirtualDisk disk, bool isSearched = false) =>
+        new(new LogFolder(disk.Root, Batches.Log), Part, isSearched);
 
     private static void TidyAll(PendingFiles files, long seals, Func<PendingKey, bool> isGone)
     {
-        while (files.Tidy(seals, new PendingLimits((key, _) => isGone(key), default), 100))
-        {
-        }
+        while (files.Tidy(seals, new PendingLimits((key, _) => isGone(key), default), 100)) { }
     }
 
     private static SealedEntries Seal(int number, Random random, SortedDictionary<PendingKey, byte[]> expected)
@@ -363,7 +424,10 @@ public sealed class PendingFilesTests
         SortedDictionary<PendingKey, PendingEntry> entries = [];
         for (int i = random.Next(1, 60); i > 0; i--)
         {
-            PendingKey key = expected.Count > 0 && random.Next(3) == 0 ? expected.Keys.ElementAt(random.Next(expected.Count)) : new PendingKey(random.Next(-1000, 1000), random.Next(5));
+            PendingKey key =
+                expected.Count > 0 && random.Next(3) == 0
+                    ? expected.Keys.ElementAt(random.Next(expected.Count))
+                    : new PendingKey(random.Next(-1000, 1000), random.Next(5));
             if (random.Next(3) == 0)
             {
                 entries[key] = new PendingEntry(key, null);
@@ -371,7 +435,9 @@ public sealed class PendingFilesTests
             }
             else
             {
-                byte[] value = Encoding.UTF8.GetBytes($"{number}" + new string('v', random.Next(4) == 0 ? random.Next(30_000) : random.Next(20)));
+                byte[] value = Encoding.UTF8.GetBytes(
+                    $"{number}" + new string('v', random.Next(4) == 0 ? random.Next(30_000) : random.Next(20))
+                );
                 entries[key] = new PendingEntry(key, value);
                 expected[key] = value;
             }
@@ -383,7 +449,13 @@ public sealed class PendingFilesTests
     private static PendingEntry Entry(long key, string value) => new(new PendingKey(key, 0), Encoding.UTF8.GetBytes(value));
 
     private static string[] Read(PendingFiles files, PendingKey after, PendingKey upTo) =>
-        files.Read(after, upTo, static entries => entries.Where(static entry => !entry.IsRemoved).Select(static entry => Text(new(entry.Key, entry.Value!.Value.ToArray()))).ToArray());
+        files.Read(after, upTo, static entries =>
+            entries
+                .Where(static entry => !entry.IsRemoved)
+                .Select(static entry => Text(new(entry.Key, entry.Value!.Value.ToArray())))
+                .ToArray()
+        );
 
-    private static string Text(KeyValuePair<PendingKey, byte[]> entry) => $"{(entry.Key.Second == 0 ? entry.Key.First : entry.Key)}={Encoding.UTF8.GetString(entry.Value)}";
+    private static string Text(KeyValuePair<PendingKey, byte[]> entry) =>
+        $"{(entry.Key.Second == 0 ? entry.Key.First : entry.Key)}={Encoding.UTF8.GetString(entry.Value)}";
 }

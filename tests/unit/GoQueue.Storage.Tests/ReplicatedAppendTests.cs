@@ -48,7 +48,10 @@ public sealed class ReplicatedAppendTests
         log.Epochs.Assign(new LeaderEpoch(5), log.EndOffset);
         using SharedBuffer run = Run([], [(1, 3), (2, 4)]);
         log.AppendReplicated(new BufferSlice(run, 0, run.Length), Batches.Now);
-        Assert.Equal([new EpochStart(new LeaderEpoch(3), Offset.Zero), new EpochStart(new LeaderEpoch(4), new Offset(2))], log.Epochs.Entries);
+        Assert.Equal(
+            [new EpochStart(new LeaderEpoch(3), Offset.Zero), new EpochStart(new LeaderEpoch(4), new Offset(2))],
+            log.Epochs.Entries
+        );
     }
 
     [Fact]

@@ -7,7 +7,12 @@ namespace GoQueue.Storage.Tests;
 /// <summary>What a roll does in the writer's turn, and what it leaves to be done beside it.</summary>
 public sealed class RollTests
 {
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 4096, IndexIntervalBytes = 256, TailCacheBytes = 0 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 4096,
+        IndexIntervalBytes = 256,
+        TailCacheBytes = 0,
+    };
 
     [Fact]
     public void A_roll_costs_the_writer_one_flush_of_the_header_and_one_sync_of_the_directory_when_the_last_roll_is_finished()
@@ -49,7 +54,10 @@ public sealed class RollTests
         log.FinishRoll();
         Assert.False(log.HasBackgroundWork);
         Assert.Contains(disk.Root.List(), entry => entry.Name == "00000000000000000000.index");
-        Assert.True(disk.Root.List().Single(entry => entry.Name == "00000000000000000000.log").Length < SegmentHeader.Size + Options.SegmentBytes, "the sealed segment has no reserved room");
+        Assert.True(
+            disk.Root.List().Single(entry => entry.Name == "00000000000000000000.log").Length < SegmentHeader.Size + Options.SegmentBytes,
+            "the sealed segment has no reserved room"
+        );
         Assert.True(log.TryLoadState(out Offset at, out byte[] state));
         Assert.Equal((log.EndOffset, 3), (at, state.Length));
         log.Dispose();
@@ -74,7 +82,10 @@ public sealed class RollTests
             Assert.Equal(2, again.Recovery.ScannedSegments);
             Assert.Empty(again.CorruptRanges);
             Assert.Equal(end, again.EndOffset);
-            Assert.True(disk.Root.List().Single(entry => entry.Name == "00000000000000000000.log").Length < SegmentHeader.Size + Options.SegmentBytes);
+            Assert.True(
+                disk.Root.List().Single(entry => entry.Name == "00000000000000000000.log").Length
+                    < SegmentHeader.Size + Options.SegmentBytes
+            );
             Assert.Contains(disk.Root.List(), entry => entry.Name == "00000000000000000000.index");
             again.Close();
         }

@@ -7,7 +7,13 @@ namespace GoQueue.Storage.Tests;
 /// <summary>The scrub finds what no reader meets, in steps of any size, and takes nothing else for damage.</summary>
 public sealed class ScrubTests
 {
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 4096, IndexIntervalBytes = 256, TailCacheBytes = 0, ReserveBytes = 4096 };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 4096,
+        IndexIntervalBytes = 256,
+        TailCacheBytes = 0,
+        ReserveBytes = 4096,
+    };
     private static readonly TimeSpan Interval = TimeSpan.FromDays(7);
 
     private readonly VirtualDisk disk = new();
@@ -272,5 +278,6 @@ public sealed class ScrubTests
         return log.SizeBytes;
     }
 
-    private List<string> Segments() => [.. disk.Root.List().Select(entry => entry.Name).Where(name => name.EndsWith(".log", StringComparison.Ordinal))];
+    private List<string> Segments() =>
+        [.. disk.Root.List().Select(entry => entry.Name).Where(name => name.EndsWith(".log", StringComparison.Ordinal))];
 }

@@ -67,5 +67,10 @@ public sealed class SharedMemoryTests
     }
 
     private PartitionLog Open(string name, MemoryBudget memory) =>
-        PartitionLog.Open(disk.Root.Subdirectory(name), Batches.Log, new PartitionLogOptions { Memory = memory, ReserveBytes = 0 }, Batches.Now);
+        PartitionLog.Open(
+            disk.Root.Subdirectory(name),
+            Batches.Log,
+            new PartitionLogOptions { Memory = memory, ReserveBytes = 0 },
+            Batches.Now
+        );
 }

@@ -11,7 +11,11 @@ public sealed class ShippingTests
 {
     private static readonly PartitionLogOptions Options = new()
     {
-        SegmentBytes = 4000, IndexIntervalBytes = 400, CheckpointBytes = 2500, TailCacheBytes = 0, ReserveBytes = 4096,
+        SegmentBytes = 4000,
+        IndexIntervalBytes = 400,
+        CheckpointBytes = 2500,
+        TailCacheBytes = 0,
+        ReserveBytes = 4096,
     };
 
     [Fact]
@@ -55,7 +59,15 @@ public sealed class ShippingTests
     public void A_segment_is_adopted_behind_records_that_were_fetched_and_fetching_goes_on_behind_it()
     {
         using PartitionLog leader = Leader(new VirtualDisk().Root, 60);
-        using PartitionLog follower = PartitionLog.Open(new VirtualDisk().Root, Batches.Log, Options with { SegmentBytes = 1500 }, Batches.Now);
+        using PartitionLog follower = PartitionLog.Open(
+            new VirtualDisk().Root,
+            Batches.Log,
+            Options with
+            {
+                SegmentBytes = 1500,
+            },
+            Batches.Now
+        );
         Fetch(leader, follower, until: leader.EndOfFirstSegment());
         Ship(leader, follower);
         Fetch(leader, follower, until: leader.EndOffset);
@@ -106,7 +118,10 @@ public sealed class ShippingTests
         using (PartitionLog follower = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now))
         {
             Ship(leader, follower);
-            Assert.Equal(leader.ReadAll().TakeWhile(batch => new RecordBatchHeader(batch).BaseOffset < follower.EndOffset).Count(), follower.ReadAll().Count);
+            Assert.Equal(
+                leader.ReadAll().TakeWhile(batch => new RecordBatchHeader(batch).BaseOffset < follower.EndOffset).Count(),
+                follower.ReadAll().Count
+            );
         }
 
         disk.Crash(CrashMode.DropUnflushed);

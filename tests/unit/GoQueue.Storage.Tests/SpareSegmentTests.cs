@@ -23,7 +23,10 @@ public sealed class SpareSegmentTests
         int segments = log.SegmentCount;
         AppendUntil(log, () => log.SegmentCount == segments + 1);
         Assert.DoesNotContain(disk.Root.List(), entry => entry.Name == "spare.zero");
-        Assert.Equal(Options.SegmentBytes + SegmentHeader.Size, disk.Root.List().Last(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Length);
+        Assert.Equal(
+            Options.SegmentBytes + SegmentHeader.Size,
+            disk.Root.List().Last(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Length
+        );
         CheckContent(log);
     }
 

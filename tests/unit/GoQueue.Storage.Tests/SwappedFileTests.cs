@@ -15,7 +15,14 @@ public sealed class SwappedFileTests
 {
     private const string First = "00000000000000000000.log";
 
-    private static readonly PartitionLogOptions Options = new() { SegmentBytes = 4096, IndexIntervalBytes = 256, TailCacheBytes = 0, ReserveBytes = 8192, RecycleSegments = false };
+    private static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 4096,
+        IndexIntervalBytes = 256,
+        TailCacheBytes = 0,
+        ReserveBytes = 8192,
+        RecycleSegments = false,
+    };
     private static readonly LogIdentity Other = Batches.Log with { Number = 8 };
 
     private readonly VirtualDisk disk = new();
@@ -39,9 +46,14 @@ public sealed class SwappedFileTests
             Assert.Equal(ErrorCode.CorruptLog, log.Read(at, log.EndOffset, 1 << 20).Error?.Code);
         }
 
-        Assert.Equal(ErrorCode.CorruptLog, log.OffsetForTime(new UnixMillis(Batches.Now.Value + range.Start.Value), log.EndOffset).Error.Code);
+        Assert.Equal(
+            ErrorCode.CorruptLog,
+            log.OffsetForTime(new UnixMillis(Batches.Now.Value + range.Start.Value), log.EndOffset).Error.Code
+        );
         Assert.Equal(0, log.Recovery.TruncatedBytes);
-        Assert.All(new[] { Offset.Zero, range.End }.Where(at => at < range.Start || at >= range.End), at => Assert.All(ReadFrom(log, at), batch => IsOwn(batch)));
+        Assert.All(new[] { Offset.Zero, range.End }.Where(at => at < range.Start || at >= range.End), at =>
+            Assert.All(ReadFrom(log, at), batch => IsOwn(batch))
+        );
         log.AppendOne(); // it goes on behind
         Assert.Single(log.ReadAll(new Offset(log.EndOffset.Value - 1)));
         log.Close();

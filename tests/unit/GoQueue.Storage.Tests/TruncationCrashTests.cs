@@ -17,7 +17,12 @@ public sealed class TruncationCrashTests
 
     private static readonly PartitionLogOptions Options = new()
     {
-        SegmentBytes = 6000, IndexIntervalBytes = 600, CheckpointBytes = 2500, UnflushedWindowBytes = 5000, TailCacheBytes = 0, ReserveBytes = 4096,
+        SegmentBytes = 6000,
+        IndexIntervalBytes = 600,
+        CheckpointBytes = 2500,
+        UnflushedWindowBytes = 5000,
+        TailCacheBytes = 0,
+        ReserveBytes = 4096,
     };
 
     [Theory]
@@ -34,7 +39,10 @@ public sealed class TruncationCrashTests
         {
             (VirtualDisk disk, List<byte[]> all) = Cut(at, mode);
             bool isDone = Check(disk, all, $"cut at operation {at} of {operations}, {mode}");
-            Assert.False(done > 0 && !isDone && mode == CrashMode.DropUnflushed, "what was decided at one operation is decided at the next");
+            Assert.False(
+                done > 0 && !isDone && mode == CrashMode.DropUnflushed,
+                "what was decided at one operation is decided at the next"
+            );
             (done, undone) = isDone ? (done + 1, undone) : (done, undone + 1);
         }
 
@@ -146,7 +154,10 @@ public sealed class TruncationCrashTests
         using PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, Options, Batches.Now);
         Assert.Empty(log.Recovery.CorruptRanges);
         bool isDone = log.EndOffset.Value != all.Count * Batch;
-        Assert.True(!isDone || log.EndOffset.Value == NewEnd, $"{where}: the log ends at {log.EndOffset}, neither where it did nor at {NewEnd}");
+        Assert.True(
+            !isDone || log.EndOffset.Value == NewEnd,
+            $"{where}: the log ends at {log.EndOffset}, neither where it did nor at {NewEnd}"
+        );
         Assert.Equal(all.Take((int)log.EndOffset.Value / Batch), log.ReadAll());
         Assert.Equal(isDone ? [0, 30] : (long[])[0, 30, 60, 90], log.Epochs.Entries.Select(entry => entry.StartOffset.Value));
         Assert.False(disk.Root.Exists("truncate"), $"{where}: the intent is still there");

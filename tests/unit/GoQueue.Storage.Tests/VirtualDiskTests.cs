@@ -67,7 +67,13 @@ public sealed class VirtualDiskTests
     [Fact]
     public void Faults_come_when_they_were_ordered()
     {
-        VirtualDisk disk = new() { FailFlush = 1, FailWrite = 2, FailRead = 1, Capacity = 100 };
+        VirtualDisk disk = new()
+        {
+            FailFlush = 1,
+            FailWrite = 2,
+            FailRead = 1,
+            Capacity = 100,
+        };
         ILogFile file = disk.Root.Create("x");
         file.Write(0, [1]);
         Assert.Throws<FlushFailedException>(file.Flush);

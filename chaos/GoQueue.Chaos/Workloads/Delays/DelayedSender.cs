@@ -37,7 +37,8 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
                     await ChangeAsync(process, waiting[random.Next(waiting.Count)]);
                 }
             },
-            stop);
+            stop
+        );
     }
 
     private async Task ScheduleAsync(ClientProcess process)
@@ -46,8 +47,19 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
         // Uses the harness's clock, because node clocks may be skewed.
         long deliverAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + delay;
         MessageId message = process.NextMessage();
-        ScheduleValue value = new() { Topic = plan.Topic, Partition = random.Next(plan.Partitions), Record = new HistoryRecord(null, message), Due = history.Now + (delay * 1_000_000L) };
-        object body = new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = value.Partition, deliverAt };
+        ScheduleValue value = new()
+        {
+            Topic = plan.Topic,
+            Partition = random.Next(plan.Partitions),
+            Record = new HistoryRecord(null, message),
+            Due = history.Now + (delay * 1_000_000L),
+        };
+        object body = new
+        {
+            value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)),
+            partition = value.Partition,
+            deliverAt,
+        };
         process.Invoke(Operation.Schedule, value);
         NodeRestResponse response = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", body);
         if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
@@ -71,7 +83,12 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
             return;
         }
 
-        CancelValue value = new() { Topic = plan.Topic, Partition = message.Partition, Message = message.Message };
+        CancelValue value = new()
+        {
+            Topic = plan.Topic,
+            Partition = message.Partition,
+            Message = message.Message,
+        };
         process.Invoke(Operation.Cancel, value);
         NodeRestResponse response = await nodes.SendAsync(HttpMethod.Delete, path, null);
         if (response.IsOk)

@@ -21,7 +21,15 @@ internal sealed class Latecomer(RecordingQueueClient client, Random random)
             await Task.Delay(Late, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (Delivery message in messages)
             {
-                await client.SettleAsync(random.Next(6) switch { 0 => Operation.Nack, 1 => Operation.Reject, _ => Operation.Ack }, [message]);
+                await client.SettleAsync(
+                    random.Next(6) switch
+                    {
+                        0 => Operation.Nack,
+                        1 => Operation.Reject,
+                        _ => Operation.Ack,
+                    },
+                    [message]
+                );
             }
         }
     }

@@ -154,5 +154,6 @@ internal sealed class Member(RecordingMemberClient client, TimeSpan session, Ran
         return true;
     }
 
-    private static async Task PauseAsync(TimeSpan time, CancellationToken stop) => await Task.Delay(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private static async Task PauseAsync(TimeSpan time, CancellationToken stop) =>
+        await Task.Delay(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -27,7 +27,10 @@ internal sealed class PriorityClients(AnyNode nodes, WorkloadPlan plan, IHistory
     {
         ClientProcess process = new(recorder);
         Random own = new(random.Next());
-        await new Pace(SentPerSecond).RunAsync(() => SendOneAsync(process, own.Next(OneInUsual) > 0 ? "critical" : Others[own.Next(Others.Length)]), stop);
+        await new Pace(SentPerSecond).RunAsync(
+            () => SendOneAsync(process, own.Next(OneInUsual) > 0 ? "critical" : Others[own.Next(Others.Length)]),
+            stop
+        );
     }
 
     public async Task WorkAsync(CancellationToken stop)
@@ -49,9 +52,23 @@ internal sealed class PriorityClients(AnyNode nodes, WorkloadPlan plan, IHistory
     private async Task SendOneAsync(ClientProcess process, string priority)
     {
         MessageId message = process.NextMessage();
-        SendValue value = new() { Topic = plan.Topic, Partition = 0, Records = [new HistoryRecord(null, message)], Priority = priority };
+        SendValue value = new()
+        {
+            Topic = plan.Topic,
+            Partition = 0,
+            Records = [new HistoryRecord(null, message)],
+            Priority = priority,
+        };
         process.Invoke(Operation.Send, value);
-        NodeRestResponse response = await nodes.PostAsync($"/v1/topics/{plan.Topic}/publish", new { value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)), partition = 0, priority });
+        NodeRestResponse response = await nodes.PostAsync(
+            $"/v1/topics/{plan.Topic}/publish",
+            new
+            {
+                value = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)),
+                partition = 0,
+                priority,
+            }
+        );
         if (response.IsOk && response.Body.TryGetProperty("offset", out JsonElement offset))
         {
             process.Ok(Operation.Send, value with { Records = [new HistoryRecord(offset.GetInt64(), message)] });

@@ -18,10 +18,24 @@ internal sealed class RecordingQueueClient(AnyNode nodes, WorkloadPlan plan, IHi
     /// <summary>Polls for messages. Returns none if the request fails.</summary>
     public async Task<IReadOnlyList<Delivery>> PollAsync(int most, TimeSpan wait, TimeSpan visibility)
     {
-        ReceiveValue asked = new() { Topic = plan.Topic, Group = plan.SharedGroup, LeaseMillis = (long)visibility.TotalMilliseconds };
+        ReceiveValue asked = new()
+        {
+            Topic = plan.Topic,
+            Group = plan.SharedGroup,
+            LeaseMillis = (long)visibility.TotalMilliseconds,
+        };
         process.Invoke(Operation.Receive, asked);
         NodeRestResponse response = await nodes.PostAsync(
-            $"/v1/groups/{plan.SharedGroup}/poll", new { topic = plan.Topic, max = most, waitMs = (int)wait.TotalMilliseconds, visibilityMs = asked.LeaseMillis, consumer = name });
+            $"/v1/groups/{plan.SharedGroup}/poll",
+            new
+            {
+                topic = plan.Topic,
+                max = most,
+                waitMs = (int)wait.TotalMilliseconds,
+                visibilityMs = asked.LeaseMillis,
+                consumer = name,
+            }
+        );
         if (!response.IsOk)
         {
             process.Refused(RequestChannel.Read, Operation.Receive, asked, response); // any leased messages are redelivered
@@ -42,23 +56,32 @@ internal sealed class RecordingQueueClient(AnyNode nodes, WorkloadPlan plan, IHi
             beside.Add(new ClientProcess(recorder));
         }
 
-        SettleValue[] asked = [.. messages.Select(message => new SettleValue
-        {
-            Topic = plan.Topic, Group = plan.SharedGroup, Messages = [new SettledMessage(message.Message, message.Receipt)], LeaseMillis = settlement == Operation.Extend ? millis : null,
-            DelayMillis = settlement == Operation.Nack ? millis : null,
-        })];
+        SettleValue[] asked =
+        [
+            .. messages.Select(message => new SettleValue
+            {
+                Topic = plan.Topic,
+                Group = plan.SharedGroup,
+                Messages = [new SettledMessage(message.Message, message.Receipt)],
+                LeaseMillis = settlement == Operation.Extend ? millis : null,
+                DelayMillis = settlement == Operation.Nack ? millis : null,
+            }),
+        ];
         for (int i = 0; i < asked.Length; i++)
         {
             beside[i].Invoke(settlement, asked[i]);
         }
 
         string[] receipts = [.. messages.Select(static message => message.Receipt)];
-        NodeRestResponse response = await nodes.PostAsync($"/v1/groups/{plan.SharedGroup}/{(settlement == Operation.Extend ? "visibility" : settlement.Name())}", settlement switch
-        {
-            Operation.Extend => new { receipts, visibilityMs = millis },
-            Operation.Nack => new { receipts, delayMs = millis },
-            _ => new { receipts },
-        });
+        NodeRestResponse response = await nodes.PostAsync(
+            $"/v1/groups/{plan.SharedGroup}/{(settlement == Operation.Extend ? "visibility" : settlement.Name())}",
+            settlement switch
+            {
+                Operation.Extend => new { receipts, visibilityMs = millis },
+                Operation.Nack => new { receipts, delayMs = millis },
+                _ => new { receipts },
+            }
+        );
         for (int i = 0; i < asked.Length; i++)
         {
             End(beside[i], settlement, asked[i], response, i, isAlone: asked.Length == 1);

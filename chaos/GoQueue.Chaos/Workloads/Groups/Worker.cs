@@ -22,7 +22,7 @@ internal sealed class Worker(RecordingQueueClient client, Random random)
         {
             TimeSpan visibility = TimeSpan.FromSeconds(random.Next(3) == 0 ? 2 : 5);
             IReadOnlyList<Delivery> messages = await client.PollAsync(1 + random.Next(MaxMessages), Wait, visibility);
-            for (int done = 0; done < messages.Count && !stop.IsCancellationRequested;)
+            for (int done = 0; done < messages.Count && !stop.IsCancellationRequested; )
             {
                 // Unusual settlements use one message per request, so that the response refers to that message.
                 bool isUsual = random.Next(5) > 0;
@@ -40,17 +40,18 @@ internal sealed class Worker(RecordingQueueClient client, Random random)
         }
     }
 
-    private Task DoOtherwiseAsync(Delivery[] message, TimeSpan visibility, CancellationToken stop) => random.Next(9) switch
-    {
-        0 or 1 => client.SettleAsync(Operation.Nack, message, random.Next(2) == 0 ? null : random.Next(1_000)),
-        2 => client.SettleAsync(Operation.Reject, message),
-        3 => client.SettleAsync(Operation.Extend, message, 0),
-        4 => TakeLongerAsync(message, visibility, stop),
-        5 => Task.CompletedTask, // never settled
-        6 => ComeLateAsync(message, visibility, stop),
-        7 => AcknowledgeTwiceAsync(message),
-        _ => UseAgainAsync(message),
-    };
+    private Task DoOtherwiseAsync(Delivery[] message, TimeSpan visibility, CancellationToken stop) =>
+        random.Next(9) switch
+        {
+            0 or 1 => client.SettleAsync(Operation.Nack, message, random.Next(2) == 0 ? null : random.Next(1_000)),
+            2 => client.SettleAsync(Operation.Reject, message),
+            3 => client.SettleAsync(Operation.Extend, message, 0),
+            4 => TakeLongerAsync(message, visibility, stop),
+            5 => Task.CompletedTask, // never settled
+            6 => ComeLateAsync(message, visibility, stop),
+            7 => AcknowledgeTwiceAsync(message),
+            _ => UseAgainAsync(message),
+        };
 
     /// <summary>Extends the lease and acknowledges after the original lease would have expired.</summary>
     private async Task TakeLongerAsync(Delivery[] message, TimeSpan visibility, CancellationToken stop)
@@ -77,7 +78,12 @@ internal sealed class Worker(RecordingQueueClient client, Random random)
     {
         if (old.Count > 0)
         {
-            Operation settlement = random.Next(4) switch { 0 => Operation.Nack, 1 => Operation.Extend, _ => Operation.Ack };
+            Operation settlement = random.Next(4) switch
+            {
+                0 => Operation.Nack,
+                1 => Operation.Extend,
+                _ => Operation.Ack,
+            };
             await client.SettleAsync(settlement, [old[random.Next(old.Count)]], settlement == Operation.Ack ? null : 1_000);
         }
 
@@ -96,5 +102,6 @@ internal sealed class Worker(RecordingQueueClient client, Random random)
         }
     }
 
-    private static async Task PauseAsync(TimeSpan time, CancellationToken stop) => await Task.Delay(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private static async Task PauseAsync(TimeSpan time, CancellationToken stop) =>
+        await Task.Delay(time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -45,14 +45,25 @@ internal sealed class KafkaClients(Cluster cluster, WorkloadPlan plan, HistoryWr
 
         for (int i = 1; i <= Transferrers && plan.Chosen.Contains("transaction"); i++)
         {
-            run(new KafkaTransfers(() => Servers, plan, recorder, NameOf("transfers", i), TransfersPerSecond / Transferrers, new Random(seeds.Next())).RunAsync);
+            run(
+                new KafkaTransfers(
+                    () => Servers,
+                    plan,
+                    recorder,
+                    NameOf("transfers", i),
+                    TransfersPerSecond / Transferrers,
+                    new Random(seeds.Next())
+                ).RunAsync
+            );
         }
 
         runToTheEnd(new KafkaPoller(() => Servers, plan, recorder, Enumerable.Range(0, plan.Partitions)).RunAsync);
         runToTheEnd(new KafkaPoller(() => Servers, plan, recorder, [0]).RunAsync);
         for (int i = 1; i <= 2 && plan.Chosen.Contains("group"); i++)
         {
-            runToTheEnd(new KafkaMember(() => Servers, plan, recorder, NameOf("member", i), isNewer: i == 2, new Random(seeds.Next())).RunAsync);
+            runToTheEnd(
+                new KafkaMember(() => Servers, plan, recorder, NameOf("member", i), isNewer: i == 2, new Random(seeds.Next())).RunAsync
+            );
         }
     }
 

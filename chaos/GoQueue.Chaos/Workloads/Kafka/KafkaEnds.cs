@@ -12,16 +12,27 @@ internal sealed class KafkaEnds(Func<string> servers, WorkloadPlan plan, IHistor
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using IConsumer<Ignore, Ignore> consumer = new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig
-        {
-            BootstrapServers = servers(),
-            ClientId = "chaos-ends",
-            GroupId = "chaos-ends", // never joined
-            IsolationLevel = IsolationLevel.ReadUncommitted, // otherwise the end is the last stable offset
-            SocketTimeoutMs = (int)WaitTimeout.TotalMilliseconds,
-        }).SetLogHandler(static (_, _) => { }).Build();
+        using IConsumer<Ignore, Ignore> consumer = new ConsumerBuilder<Ignore, Ignore>(
+            new ConsumerConfig
+            {
+                BootstrapServers = servers(),
+                ClientId = "chaos-ends",
+                GroupId = "chaos-ends", // never joined
+                IsolationLevel = IsolationLevel.ReadUncommitted, // otherwise the end is the last stable offset
+                SocketTimeoutMs = (int)WaitTimeout.TotalMilliseconds,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
         ClientProcess process = new(recorder);
-        await new Pace(perSecond).RunAsync(() => Task.Factory.StartNew(() => Ask(process, consumer), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default), stop);
+        await new Pace(perSecond).RunAsync(
+            () =>
+                Task.Factory.StartNew(
+                    () => Ask(process, consumer),
+                    CancellationToken.None,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                ),
+            stop
+        );
     }
 
     private void Ask(ClientProcess process, IConsumer<Ignore, Ignore> consumer)

@@ -11,7 +11,14 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 /// lost commit until another member takes over. It also sometimes leaves, with or without committing, and rejoins as a new member.
 /// </summary>
 /// <param name="isNewer">Whether to use the new consumer group protocol (KIP-848).</param>
-internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, string name, bool isNewer, Random random)
+internal sealed class KafkaMember(
+    Func<string> servers,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    string name,
+    bool isNewer,
+    Random random
+)
 {
     private const int MaxMessages = 200;
     private const int OneInLeaves = 40;
@@ -25,12 +32,19 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
     /// <summary>Errors that guarantee that the committed offsets are unchanged.</summary>
     private static readonly HashSet<ErrorCode> DefiniteFailures =
     [
-        ErrorCode.IllegalGeneration, ErrorCode.UnknownMemberId, ErrorCode.RebalanceInProgress, ErrorCode.FencedInstanceId, ErrorCode.StaleMemberEpoch, ErrorCode.FencedMemberEpoch, ErrorCode.Local_AssignmentLost,
+        ErrorCode.IllegalGeneration,
+        ErrorCode.UnknownMemberId,
+        ErrorCode.RebalanceInProgress,
+        ErrorCode.FencedInstanceId,
+        ErrorCode.StaleMemberEpoch,
+        ErrorCode.FencedMemberEpoch,
+        ErrorCode.Local_AssignmentLost,
     ];
 
     private int times;
 
-    public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task RunAsync(CancellationToken stop) =>
+        Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Run(CancellationToken stop)
     {
@@ -38,7 +52,10 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
         {
             ClientProcess process = new(recorder); // a new member, which starts at the committed offsets
             string member = $"{name}/{(++times).ToString(CultureInfo.InvariantCulture)}";
-            using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(Config()).SetLogHandler(static (_, _) => { }).SetPartitionsLostHandler(static (_, _) => { }).Build();
+            using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(Config())
+                .SetLogHandler(static (_, _) => { })
+                .SetPartitionsLostHandler(static (_, _) => { })
+                .Build();
             consumer.Subscribe(plan.Topic);
             while (!stop.IsCancellationRequested && Work(process, consumer, member))
             {
@@ -52,7 +69,13 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
     /// <summary>False when the member is to leave.</summary>
     private bool Work(ClientProcess process, IConsumer<Ignore, byte[]> consumer, string member)
     {
-        PollValue asked = new() { Group = plan.ExclusiveGroup, Member = member, Partitions = [], ReadsAhead = true };
+        PollValue asked = new()
+        {
+            Group = plan.ExclusiveGroup,
+            Member = member,
+            Partitions = [],
+            ReadsAhead = true,
+        };
         process.Invoke(Operation.Poll, asked);
         PolledPartition[] polled;
         try
@@ -89,7 +112,20 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
 
     private bool Commit(ClientProcess process, IConsumer<Ignore, byte[]> consumer, string member, int partition, long next)
     {
-        GroupOffsetsValue asked = new() { Group = plan.ExclusiveGroup, Member = member, Offsets = [new PartitionPosition { Topic = plan.Topic, Partition = partition, Offset = next }] };
+        GroupOffsetsValue asked = new()
+        {
+            Group = plan.ExclusiveGroup,
+            Member = member,
+            Offsets =
+            [
+                new PartitionPosition
+                {
+                    Topic = plan.Topic,
+                    Partition = partition,
+                    Offset = next,
+                },
+            ],
+        };
         process.Invoke(Operation.Commit, asked);
         try
         {
@@ -107,12 +143,23 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
 
     private void Look(ClientProcess process, IConsumer<Ignore, byte[]> consumer, string member, int partition)
     {
-        GroupOffsetsValue asked = new() { Group = plan.ExclusiveGroup, Member = member, Offsets = [new PartitionPosition { Topic = plan.Topic, Partition = partition }] };
+        GroupOffsetsValue asked = new()
+        {
+            Group = plan.ExclusiveGroup,
+            Member = member,
+            Offsets = [new PartitionPosition { Topic = plan.Topic, Partition = partition }],
+        };
         process.Invoke(Operation.Committed, asked);
         try
         {
             Offset at = consumer.Committed([new TopicPartition(plan.Topic, partition)], TimeSpan.FromMilliseconds(RequestMillis))[0].Offset;
-            process.Ok(Operation.Committed, asked with { Offsets = [asked.Offsets[0] with { Offset = at == Offset.Unset ? null : at.Value }] });
+            process.Ok(
+                Operation.Committed,
+                asked with
+                {
+                    Offsets = [asked.Offsets[0] with { Offset = at == Offset.Unset ? null : at.Value }],
+                }
+            );
         }
         catch (KafkaException failure)
         {
@@ -137,7 +184,10 @@ internal sealed class KafkaMember(Func<string> servers, WorkloadPlan plan, IHist
         }
         else
         {
-            (config.SessionTimeoutMs, config.HeartbeatIntervalMs) = ((int)GroupClients.Session.TotalMilliseconds, (int)GroupClients.Session.TotalMilliseconds / 6);
+            (config.SessionTimeoutMs, config.HeartbeatIntervalMs) = (
+                (int)GroupClients.Session.TotalMilliseconds,
+                (int)GroupClients.Session.TotalMilliseconds / 6
+            );
         }
 
         return config;

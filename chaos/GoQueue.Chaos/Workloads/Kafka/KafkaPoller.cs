@@ -16,7 +16,8 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
 
     private readonly Dictionary<int, long> positions = partitions.ToDictionary(static partition => partition, static _ => 0L);
 
-    public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task RunAsync(CancellationToken stop) =>
+        Task.Factory.StartNew(() => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Waits for one message, then returns all available messages grouped by partition.</summary>
     public static IEnumerable<PolledPartition> Take(IConsumer<Ignore, byte[]> consumer, string topic, TimeSpan timeout, int most)
@@ -27,13 +28,15 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
             messages.Add(next);
         }
 
-        return messages.GroupBy(static one => one.Partition.Value).Select(part => new PolledPartition
-        {
-            Topic = topic,
-            Partition = part.Key,
-            Records = [.. part.Select(static one => MessageBody.Read(one.Offset.Value, one.Message.Value ?? []))],
-            Next = part.Last().Offset.Value + 1,
-        });
+        return messages
+            .GroupBy(static one => one.Partition.Value)
+            .Select(part => new PolledPartition
+            {
+                Topic = topic,
+                Partition = part.Key,
+                Records = [.. part.Select(static one => MessageBody.Read(one.Offset.Value, one.Message.Value ?? []))],
+                Next = part.Last().Offset.Value + 1,
+            });
     }
 
     private void Run(CancellationToken stop)
@@ -41,16 +44,29 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
         ClientProcess process = new(recorder);
         while (!stop.IsCancellationRequested)
         {
-            using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig
+            using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(
+                new ConsumerConfig
+                {
+                    BootstrapServers = servers(),
+                    ClientId = "chaos-poller",
+                    GroupId = "chaos-poller", // it commits nothing
+                    EnableAutoCommit = false,
+                    AutoOffsetReset = AutoOffsetReset.Error,
+                    IsolationLevel = IsolationLevel.ReadCommitted,
+                }
+            ).SetLogHandler(static (_, _) => { }).Build();
+            AssignValue assigned = new()
             {
-                BootstrapServers = servers(),
-                ClientId = "chaos-poller",
-                GroupId = "chaos-poller", // it commits nothing
-                EnableAutoCommit = false,
-                AutoOffsetReset = AutoOffsetReset.Error,
-                IsolationLevel = IsolationLevel.ReadCommitted,
-            }).SetLogHandler(static (_, _) => { }).Build();
-            AssignValue assigned = new() { Partitions = [.. positions.Select(at => new PartitionPosition { Topic = plan.Topic, Partition = at.Key, Offset = at.Value })] };
+                Partitions =
+                [
+                    .. positions.Select(at => new PartitionPosition
+                    {
+                        Topic = plan.Topic,
+                        Partition = at.Key,
+                        Offset = at.Value,
+                    }),
+                ],
+            };
             process.Invoke(Operation.Assign, assigned);
             process.Ok(Operation.Assign, assigned);
             consumer.Assign(positions.Select(at => new TopicPartitionOffset(plan.Topic, at.Key, at.Value)));
@@ -64,11 +80,26 @@ internal sealed class KafkaPoller(Func<string> servers, WorkloadPlan plan, IHist
     {
         while (!stop.IsCancellationRequested)
         {
-            PollValue asked = new() { Partitions = [.. positions.Select(at => new PolledPartition { Topic = plan.Topic, Partition = at.Key, From = at.Value, Records = [] })] };
+            PollValue asked = new()
+            {
+                Partitions =
+                [
+                    .. positions.Select(at => new PolledPartition
+                    {
+                        Topic = plan.Topic,
+                        Partition = at.Key,
+                        From = at.Value,
+                        Records = [],
+                    }),
+                ],
+            };
             process.Invoke(Operation.Poll, asked);
             try
             {
-                PolledPartition[] polled = [.. Take(consumer, plan.Topic, WaitTimeout, MaxMessages).Select(one => one with { From = positions[one.Partition] })];
+                PolledPartition[] polled =
+                [
+                    .. Take(consumer, plan.Topic, WaitTimeout, MaxMessages).Select(one => one with { From = positions[one.Partition] }),
+                ];
                 foreach (PolledPartition one in polled)
                 {
                     positions[one.Partition] = one.Next!.Value;

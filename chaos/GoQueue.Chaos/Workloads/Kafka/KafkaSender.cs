@@ -8,7 +8,14 @@ using GoQueue.History.Format;
 namespace GoQueue.Chaos.Workloads.Kafka;
 
 /// <summary>An idempotent producer, acks all, with one message at a time or several that travel in batches.</summary>
-internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHistoryRecorder recorder, string name, int lanes, double perSecond)
+internal sealed class KafkaSender(
+    Func<string> servers,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    string name,
+    int lanes,
+    double perSecond
+)
 {
     // Shorter than a long fault, so that unknown outcomes do occur.
     private const int DeliveryMillis = 12_000;
@@ -76,15 +83,17 @@ internal sealed class KafkaSender(Func<string> servers, WorkloadPlan plan, IHist
     private IProducer<Null, byte[]> Make()
     {
         made++;
-        return new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = servers(),
-            ClientId = $"chaos-{name}",
-            EnableIdempotence = true,
-            LingerMs = 1,
-            MessageTimeoutMs = DeliveryMillis,
-            SocketTimeoutMs = RequestMillis,
-        }).SetLogHandler(static (_, _) => { }).Build();
+        return new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = servers(),
+                ClientId = $"chaos-{name}",
+                EnableIdempotence = true,
+                LingerMs = 1,
+                MessageTimeoutMs = DeliveryMillis,
+                SocketTimeoutMs = RequestMillis,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
     }
 
     private void Replace(IProducer<Null, byte[]> broken)

@@ -11,7 +11,14 @@ namespace GoQueue.Chaos.Workloads.Kafka;
 /// aborted, and some are left open when their producer closes. Error handling follows Confluent's documentation: abort when required, and
 /// otherwise create a new producer.
 /// </summary>
-internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, HistoryWriter history, string name, double perSecond, Random random)
+internal sealed class KafkaTransfers(
+    Func<string> servers,
+    WorkloadPlan plan,
+    HistoryWriter history,
+    string name,
+    double perSecond,
+    Random random
+)
 {
     private const int OneInAborted = 5;
     private const int OneInLeftOpen = 25;
@@ -24,7 +31,14 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
     public async Task RunAsync(CancellationToken stop)
     {
         ClientProcess process = new(history);
-        await Task.Factory.StartNew(() => new Pace(perSecond).RunAsync(() => TransferAsync(process), stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+        await Task
+            .Factory.StartNew(
+                () => new Pace(perSecond).RunAsync(() => TransferAsync(process), stop),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            )
+            .Unwrap();
         producer?.Dispose();
     }
 
@@ -52,7 +66,10 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
             for (int i = 0; i < halves.Length; i++)
             {
                 MessageId message = halves[i].Records[0].Message!.Value;
-                DeliveryResult<Null, byte[]> stored = await producer.ProduceAsync(new TopicPartition(plan.Topic, halves[i].Partition!.Value), new Message<Null, byte[]> { Value = MessageBody.Create(message, plan.Bytes) });
+                DeliveryResult<Null, byte[]> stored = await producer.ProduceAsync(
+                    new TopicPartition(plan.Topic, halves[i].Partition!.Value),
+                    new Message<Null, byte[]> { Value = MessageBody.Create(message, plan.Bytes) }
+                );
                 halves[i] = halves[i] with { Records = [new HistoryRecord(stored.Offset.Value, message)] };
             }
 
@@ -86,21 +103,31 @@ internal sealed class KafkaTransfers(Func<string> servers, WorkloadPlan plan, Hi
         }
     }
 
-    private SendValue Half(ClientProcess process, int partition) => new() { Topic = plan.Topic, Partition = partition, Records = [new HistoryRecord(null, process.NextMessage())], Producer = name };
+    private SendValue Half(ClientProcess process, int partition) =>
+        new()
+        {
+            Topic = plan.Topic,
+            Partition = partition,
+            Records = [new HistoryRecord(null, process.NextMessage())],
+            Producer = name,
+        };
 
-    private TransactionValue ValueOf(SendValue[] halves) => new() { Producer = name, Steps = [.. halves.Select(static half => new TransactionStep { Send = half })] };
+    private TransactionValue ValueOf(SendValue[] halves) =>
+        new() { Producer = name, Steps = [.. halves.Select(static half => new TransactionStep { Send = half })] };
 
     private IProducer<Null, byte[]> Begin()
     {
-        IProducer<Null, byte[]> begun = new ProducerBuilder<Null, byte[]>(new ProducerConfig
-        {
-            BootstrapServers = servers(),
-            TransactionalId = name,
-            LingerMs = 0,
-            TransactionTimeoutMs = TransactionMillis,
-            MessageTimeoutMs = TransactionMillis,
-            SocketTimeoutMs = RequestMillis,
-        }).SetLogHandler(static (_, _) => { }).Build();
+        IProducer<Null, byte[]> begun = new ProducerBuilder<Null, byte[]>(
+            new ProducerConfig
+            {
+                BootstrapServers = servers(),
+                TransactionalId = name,
+                LingerMs = 0,
+                TransactionTimeoutMs = TransactionMillis,
+                MessageTimeoutMs = TransactionMillis,
+                SocketTimeoutMs = RequestMillis,
+            }
+        ).SetLogHandler(static (_, _) => { }).Build();
         try
         {
             begun.InitTransactions(WaitTimeout);

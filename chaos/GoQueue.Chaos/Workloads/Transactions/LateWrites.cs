@@ -28,7 +28,8 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
                     await CommitAsync(process, node, aborted);
                 }
             },
-            stop);
+            stop
+        );
     }
 
     /// <summary>The publish whose transaction was aborted; null when none was stored.</summary>
@@ -85,7 +86,9 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
     private async Task<Dictionary<string, object>?> BeginAsync(Node node)
     {
         NodeRestResponse response = await PostAsync(node, "begin", new { transactionalId = name, timeoutMs = 10_000 });
-        return response.IsOk ? response.Body.EnumerateObject().ToDictionary(static field => field.Name, static field => (object)field.Value) : null;
+        return response.IsOk
+            ? response.Body.EnumerateObject().ToDictionary(static field => field.Name, static field => (object)field.Value)
+            : null;
     }
 
     /// <summary>Builds the history value and the request body for one message.</summary>
@@ -93,14 +96,24 @@ internal sealed class LateWrites(Cluster cluster, WorkloadPlan plan, HistoryWrit
     {
         MessageId message = process.NextMessage();
         int partition = random.Next(plan.Partitions);
-        SendValue send = new() { Topic = plan.Topic, Partition = partition, Records = [new HistoryRecord(null, message)], Producer = name };
-        return (new TransactionValue { Producer = name, Steps = [new TransactionStep { Send = send }] }, new Dictionary<string, object>(transaction)
+        SendValue send = new()
         {
-            ["topic"] = plan.Topic,
-            ["partition"] = partition,
-            ["value"] = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)),
-        });
+            Topic = plan.Topic,
+            Partition = partition,
+            Records = [new HistoryRecord(null, message)],
+            Producer = name,
+        };
+        return (
+            new TransactionValue { Producer = name, Steps = [new TransactionStep { Send = send }] },
+            new Dictionary<string, object>(transaction)
+            {
+                ["topic"] = plan.Topic,
+                ["partition"] = partition,
+                ["value"] = Encoding.ASCII.GetString(MessageBody.Create(message, plan.Bytes)),
+            }
+        );
     }
 
-    private Task<NodeRestResponse> PostAsync(Node node, string what, object body) => cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/transactions/{what}", body, WaitTimeout, CancellationToken.None);
+    private Task<NodeRestResponse> PostAsync(Node node, string what, object body) =>
+        cluster.Rest.SendAsync(node, HttpMethod.Post, $"/v1/transactions/{what}", body, WaitTimeout, CancellationToken.None);
 }

@@ -14,7 +14,14 @@ namespace GoQueue.Chaos.Workloads.Transactions;
 /// <param name="plan">The plan of the output topic.</param>
 /// <param name="name">Its transactional id.</param>
 /// <param name="quiet">Once cancelled, the member stays in the group, so that even a slow machine finishes the remaining input.</param>
-internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, IHistoryRecorder recorder, string name, Random random, CancellationToken quiet)
+internal sealed class Pipeline(
+    Func<IReadOnlyList<string>> endpoints,
+    WorkloadPlan plan,
+    IHistoryRecorder recorder,
+    string name,
+    Random random,
+    CancellationToken quiet
+)
 {
     private const int MaxMessages = 20;
     private const int ShortestStayMillis = 3_000;
@@ -28,7 +35,13 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
 
     public async Task RunAsync(CancellationToken stop)
     {
-        GroupConsumerOptions options = new() { Group = plan.Inputs.ExclusiveGroup, Topics = [plan.Inputs.Topic], Type = ConsumerGroupType.Exclusive, SessionTimeout = GroupClients.Session };
+        GroupConsumerOptions options = new()
+        {
+            Group = plan.Inputs.ExclusiveGroup,
+            Topics = [plan.Inputs.Topic],
+            Type = ConsumerGroupType.Exclusive,
+            SessionTimeout = GroupClients.Session,
+        };
         while (!stop.IsCancellationRequested)
         {
             using CancellationTokenSource leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -37,14 +50,24 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
                 leave.CancelAfter(random.Next(ShortestStayMillis, LongestStayMillis));
             }
 
-            await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions
-            {
-                Address = string.Join(',', endpoints()), ClientId = $"chaos-{name}", RequestTimeout = RequestTimeout, ConnectTimeout = TimeSpan.FromSeconds(2),
-            });
+            await using GoQueueClient client = GoQueueClient.Connect(
+                new GoQueueClientOptions
+                {
+                    Address = string.Join(',', endpoints()),
+                    ClientId = $"chaos-{name}",
+                    RequestTimeout = RequestTimeout,
+                    ConnectTimeout = TimeSpan.FromSeconds(2),
+                }
+            );
             await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(options);
             try
             {
-                await consumer.RunTransactionsAsync(name, (messages, transaction, _) => HandleAsync(messages, transaction), MaxMessages, leave.Token);
+                await consumer.RunTransactionsAsync(
+                    name,
+                    (messages, transaction, _) => HandleAsync(messages, transaction),
+                    MaxMessages,
+                    leave.Token
+                );
             }
             catch (GoQueueException)
             {
@@ -56,13 +79,26 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
     private async Task HandleAsync(IReadOnlyList<GroupMessage> messages, GoQueueTransaction transaction)
     {
         SendValue[] outputs = [.. messages.Select(OutputOf)];
-        TransactionValue value = new() { Producer = name, Steps = [.. outputs.Select(static output => new TransactionStep { Send = output })] };
+        TransactionValue value = new()
+        {
+            Producer = name,
+            Steps = [.. outputs.Select(static output => new TransactionStep { Send = output })],
+        };
         process.Invoke(Operation.Transaction, value);
         bool mayBeCommitted = false;
         try
         {
             IReadOnlyList<DeliveryReport> stored = await transaction.PublishAsync(plan.Topic, [.. outputs.Select(MessageOf)]);
-            value = value with { Steps = [.. outputs.Select((output, i) => new TransactionStep { Send = output with { Records = [output.Records[0] with { Offset = stored[i].Offset }] } })] };
+            value = value with
+            {
+                Steps =
+                [
+                    .. outputs.Select(
+                        (output, i) =>
+                            new TransactionStep { Send = output with { Records = [output.Records[0] with { Offset = stored[i].Offset }] } }
+                    ),
+                ],
+            };
             int choice = random.Next(10);
             FailIf(choice == 0);
             if (choice == 1)
@@ -94,15 +130,17 @@ internal sealed class Pipeline(Func<IReadOnlyList<string>> endpoints, WorkloadPl
         }
     }
 
-    private SendValue OutputOf(GroupMessage input) => new()
-    {
-        Topic = plan.Topic,
-        Partition = input.Partition,
-        Records = [new HistoryRecord(null, process.NextMessage()) { Source = MessageBody.Read(input.Offset, input.Value).Message }],
-        Producer = name,
-    };
+    private SendValue OutputOf(GroupMessage input) =>
+        new()
+        {
+            Topic = plan.Topic,
+            Partition = input.Partition,
+            Records = [new HistoryRecord(null, process.NextMessage()) { Source = MessageBody.Read(input.Offset, input.Value).Message }],
+            Producer = name,
+        };
 
-    private ProducerMessage MessageOf(SendValue output) => new(null, MessageBody.Create(output.Records[0].Message!.Value, plan.Bytes)) { Partition = output.Partition };
+    private ProducerMessage MessageOf(SendValue output) =>
+        new(null, MessageBody.Create(output.Records[0].Message!.Value, plan.Bytes)) { Partition = output.Partition };
 
     private static void FailIf(bool fails)
     {

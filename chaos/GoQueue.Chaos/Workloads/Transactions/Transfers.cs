@@ -11,7 +11,14 @@ namespace GoQueue.Chaos.Workloads.Transactions;
 /// The bank transfer workload: each transaction debits one partition and credits another, so the total is constant only if no consumer sees
 /// half a transaction (T3). Some are aborted after both writes, and some stay open until their timeout or the next begin.
 /// </summary>
-internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadPlan plan, HistoryWriter history, string name, double perSecond, Random random)
+internal sealed class Transfers(
+    Func<IReadOnlyList<string>> endpoints,
+    WorkloadPlan plan,
+    HistoryWriter history,
+    string name,
+    double perSecond,
+    Random random
+)
 {
     private const int OneInAborted = 5;
     private const int OneInLeftOpen = 25;
@@ -22,13 +29,15 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions
-        {
-            Address = string.Join(',', endpoints()),
-            ClientId = $"chaos-{name}",
-            RequestTimeout = RequestTimeout,
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-        });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = string.Join(',', endpoints()),
+                ClientId = $"chaos-{name}",
+                RequestTimeout = RequestTimeout,
+                ConnectTimeout = TimeSpan.FromSeconds(2),
+            }
+        );
         ClientProcess process = new(history);
         await new Pace(perSecond).RunAsync(() => TransferAsync(process, client), stop);
     }
@@ -55,7 +64,10 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
             for (int i = 0; i < halves.Length; i++)
             {
                 MessageId message = halves[i].Records[0].Message!.Value;
-                DeliveryReport report = await transaction.PublishAsync(plan.Topic, new ProducerMessage(null, MessageBody.Create(message, plan.Bytes)) { Partition = halves[i].Partition });
+                DeliveryReport report = await transaction.PublishAsync(
+                    plan.Topic,
+                    new ProducerMessage(null, MessageBody.Create(message, plan.Bytes)) { Partition = halves[i].Partition }
+                );
                 halves[i] = halves[i] with { Records = [new HistoryRecord(report.Offset, message)] };
             }
 
@@ -98,5 +110,11 @@ internal sealed class Transfers(Func<IReadOnlyList<string>> endpoints, WorkloadP
     }
 
     private SendValue Half(ClientProcess process, int partition) =>
-        new() { Topic = plan.Topic, Partition = partition, Records = [new HistoryRecord(null, process.NextMessage())], Producer = name };
+        new()
+        {
+            Topic = plan.Topic,
+            Partition = partition,
+            Records = [new HistoryRecord(null, process.NextMessage())],
+            Producer = name,
+        };
 }

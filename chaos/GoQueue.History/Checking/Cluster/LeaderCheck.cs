@@ -26,7 +26,11 @@ internal sealed class LeaderCheck(CheckContext context) : Check(context)
             case MetadataValue metadata:
                 if (versions.TryGetValue((node, metadata.Boot), out (long Version, long Event) before) && metadata.Version < before.Version)
                 {
-                    Report("M2", $"the metadata of node {node} went from version {before.Version} back to {metadata.Version}", [before.Event, seen.Index]);
+                    Report(
+                        "M2",
+                        $"the metadata of node {node} went from version {before.Version} back to {metadata.Version}",
+                        [before.Event, seen.Index]
+                    );
                 }
 
                 versions[(node, metadata.Boot)] = (Math.Max(metadata.Version, before.Version), seen.Index);
@@ -34,7 +38,11 @@ internal sealed class LeaderCheck(CheckContext context) : Check(context)
             case RaftValue { Fact: RaftFact.Leads } raft:
                 if (!terms.TryAdd(raft.Term, (node, seen.Index)) && terms[raft.Term].Leader != node)
                 {
-                    Report("M1", $"nodes {terms[raft.Term].Leader} and {node} both lead term {raft.Term}", [terms[raft.Term].Event, seen.Index]);
+                    Report(
+                        "M1",
+                        $"nodes {terms[raft.Term].Leader} and {node} both lead term {raft.Term}",
+                        [terms[raft.Term].Event, seen.Index]
+                    );
                 }
 
                 break;
@@ -66,15 +74,30 @@ internal sealed class LeaderCheck(CheckContext context) : Check(context)
     private void Leads(HistoryEvent seen, string node, LeaderValue value)
     {
         int partition = Context.Partitions.Number(value.Topic, value.Partition);
-        if (value.Leader is { } leader && !leaders.TryAdd((partition, value.LeaderEpoch), (leader, seen.Index)) && leaders[(partition, value.LeaderEpoch)] is var other && other.Leader != leader)
+        if (
+            value.Leader is { } leader
+            && !leaders.TryAdd((partition, value.LeaderEpoch), (leader, seen.Index))
+            && leaders[(partition, value.LeaderEpoch)] is var other
+            && other.Leader != leader
+        )
         {
-            Report("M1", $"nodes {other.Leader} and {leader} both lead it in epoch {value.LeaderEpoch}", [other.Event, seen.Index], partition);
+            Report(
+                "M1",
+                $"nodes {other.Leader} and {leader} both lead it in epoch {value.LeaderEpoch}",
+                [other.Event, seen.Index],
+                partition
+            );
         }
 
         (string, string?, int) observer = (node, value.Boot, partition);
         if (epochs.TryGetValue(observer, out (long Epoch, long Event) before) && value.LeaderEpoch < before.Epoch)
         {
-            Report("M2", $"on node {node} its epoch went from {before.Epoch} back to {value.LeaderEpoch}", [before.Event, seen.Index], partition);
+            Report(
+                "M2",
+                $"on node {node} its epoch went from {before.Epoch} back to {value.LeaderEpoch}",
+                [before.Event, seen.Index],
+                partition
+            );
         }
 
         epochs[observer] = (Math.Max(value.LeaderEpoch, before.Epoch), seen.Index);
@@ -91,7 +114,12 @@ internal sealed class LeaderCheck(CheckContext context) : Check(context)
 
     private void CheckChoice(int partition, (LeaderValue Value, long Event) before, (LeaderValue Value, long Event) after)
     {
-        if (after.Value.Leader is not { } leader || after.Value.LeaderEpoch == before.Value.LeaderEpoch || before.Value.InSync.Contains(leader) || before.Value.Eligible.Contains(leader))
+        if (
+            after.Value.Leader is not { } leader
+            || after.Value.LeaderEpoch == before.Value.LeaderEpoch
+            || before.Value.InSync.Contains(leader)
+            || before.Value.Eligible.Contains(leader)
+        )
         {
             return;
         }
@@ -102,9 +130,10 @@ internal sealed class LeaderCheck(CheckContext context) : Check(context)
             Report(
                 "M3",
                 $"node {leader} leads epoch {after.Value.LeaderEpoch}, and was neither in sync [{string.Join(' ', before.Value.InSync)}] nor eligible [{string.Join(' ', before.Value.Eligible)}]"
-                + (before.Value.IsUncleanAllowed ? ", with no entry in the audit trail" : ""),
+                    + (before.Value.IsUncleanAllowed ? ", with no entry in the audit trail" : ""),
                 [before.Event, after.Event],
-                partition);
+                partition
+            );
         }
     }
 }

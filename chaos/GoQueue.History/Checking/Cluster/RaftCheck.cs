@@ -22,21 +22,33 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
             case MetadataValue { Hash: { } hash } metadata:
                 if (!states.TryAdd(metadata.Version, (hash, seen.Index)) && states[metadata.Version].Hash != hash)
                 {
-                    Report("M4", $"version {metadata.Version} of the metadata differs on node {node}", [states[metadata.Version].Event, seen.Index]);
+                    Report(
+                        "M4",
+                        $"version {metadata.Version} of the metadata differs on node {node}",
+                        [states[metadata.Version].Event, seen.Index]
+                    );
                 }
 
                 break;
             case RaftValue { Fact: RaftFact.Entry, Hash: { } hash } entry:
                 if (!entries.TryAdd((entry.Index, entry.Term), (hash, seen.Index)) && entries[(entry.Index, entry.Term)].Hash != hash)
                 {
-                    Report("M4", $"entry {entry.Index} of term {entry.Term} differs on node {node}", [entries[(entry.Index, entry.Term)].Event, seen.Index]);
+                    Report(
+                        "M4",
+                        $"entry {entry.Index} of term {entry.Term} differs on node {node}",
+                        [entries[(entry.Index, entry.Term)].Event, seen.Index]
+                    );
                 }
 
                 break;
             case RaftValue { Fact: RaftFact.Vote } vote:
                 if (!votes.TryAdd((node, vote.Term), (vote.Candidate, seen.Index)) && votes[(node, vote.Term)].Candidate != vote.Candidate)
                 {
-                    Report("M4", $"node {node} voted for {votes[(node, vote.Term)].Candidate} and for {vote.Candidate} in term {vote.Term}", [votes[(node, vote.Term)].Event, seen.Index]);
+                    Report(
+                        "M4",
+                        $"node {node} voted for {votes[(node, vote.Term)].Candidate} and for {vote.Candidate} in term {vote.Term}",
+                        [votes[(node, vote.Term)].Event, seen.Index]
+                    );
                 }
 
                 break;
@@ -58,7 +70,11 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
         {
             if (before is { } previous && CanMiss(previous.Voters, membership.Voters))
             {
-                Report("M7", $"voters [{string.Join(' ', previous.Voters)}] became [{string.Join(' ', membership.Voters)}] at {index}: their majorities may not overlap", [previous.Event, membership.Event]);
+                Report(
+                    "M7",
+                    $"voters [{string.Join(' ', previous.Voters)}] became [{string.Join(' ', membership.Voters)}] at {index}: their majorities may not overlap",
+                    [previous.Event, membership.Event]
+                );
             }
 
             before = membership;
@@ -74,7 +90,8 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
     private static bool CanMiss(IReadOnlyList<string> one, IReadOnlyList<string> other)
     {
         int shared = one.Intersect(other).Count();
-        int fromShared = Math.Max(0, (one.Count / 2) + 1 - (one.Count - shared)) + Math.Max(0, (other.Count / 2) + 1 - (other.Count - shared));
+        int fromShared =
+            Math.Max(0, (one.Count / 2) + 1 - (one.Count - shared)) + Math.Max(0, (other.Count / 2) + 1 - (other.Count - shared));
         return fromShared <= shared;
     }
 
@@ -92,7 +109,11 @@ internal sealed class RaftCheck(CheckContext context) : Check(context)
 
         if (valid is { } known && value.Nodes.Except(known.Voters).FirstOrDefault() is { } stranger)
         {
-            Report("M7", $"node {stranger} was counted for entry {value.Index}, and the voters are [{string.Join(' ', known.Voters)}]", [known.Event, seen.Index]);
+            Report(
+                "M7",
+                $"node {stranger} was counted for entry {value.Index}, and the voters are [{string.Join(' ', known.Voters)}]",
+                [known.Event, seen.Index]
+            );
         }
     }
 }

@@ -37,7 +37,14 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
 
         foreach ((string topic, List<TopicOperation> operations) in topics)
         {
-            string?[] keys = [.. operations.Select(static operation => operation.Key).Where(static key => key is not null).Distinct().Order(StringComparer.Ordinal)];
+            string?[] keys =
+            [
+                .. operations
+                    .Select(static operation => operation.Key)
+                    .Where(static key => key is not null)
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ];
             // one finding per topic; more would probably be duplicates
             _ = (keys.Length == 0 ? [null] : keys).All(key => IsSound(topic, key, operations));
         }
@@ -73,7 +80,8 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
             Report(
                 "M5",
                 $"{name} is not linearizable: {Words(registers, at)} where it could only be {string.Join(" or ", result.Before.Select(registers.Text))}",
-                [at.Call, at.Return]);
+                [at.Call, at.Return]
+            );
         }
 
         return result.Outcome != SearchOutcome.NotLinearizable;
@@ -88,7 +96,11 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
             TopicAction.Create => (RegisterAction.CompareAndSet, ValueOf(registers, key, operation.Settings), RegisterOperation.Absent),
             TopicAction.Delete => (RegisterAction.Replace, RegisterOperation.Absent, RegisterOperation.Absent),
             TopicAction.FindAbsent => (RegisterAction.Read, RegisterOperation.Absent, 0L),
-            TopicAction.Set when !isOther && operation.Expected is { } before => (RegisterAction.CompareAndSet, registers.Number(operation.Value), registers.Number(before)),
+            TopicAction.Set when !isOther && operation.Expected is { } before => (
+                RegisterAction.CompareAndSet,
+                registers.Number(operation.Value),
+                registers.Number(before)
+            ),
             TopicAction.Set when !isOther => (RegisterAction.Replace, registers.Number(operation.Value), RegisterOperation.Absent),
             TopicAction.Read when !isOther => (RegisterAction.Read, registers.Number(operation.Value), 0L),
             TopicAction.FindOther when !isOther => (RegisterAction.FindOther, 0L, registers.Number(operation.Expected)),
@@ -100,11 +112,12 @@ internal sealed class RegisterCheck(CheckContext context) : Check(context)
     private static long ValueOf(RegisterHistory registers, string? key, IReadOnlyDictionary<string, string>? settings) =>
         key is not null && settings?.TryGetValue(key, out string? value) == true ? registers.Number(value) : RegisterOperation.Present;
 
-    private static string Words(RegisterHistory registers, RegisterOperation operation) => operation.Action switch
-    {
-        RegisterAction.Read => $"found {registers.Text(operation.Value)}",
-        RegisterAction.CompareAndSet => $"changed from {registers.Text(operation.Expected)} to {registers.Text(operation.Value)}",
-        RegisterAction.Write or RegisterAction.Replace => $"set to {registers.Text(operation.Value)}",
-        _ => $"found not {registers.Text(operation.Expected)}",
-    };
+    private static string Words(RegisterHistory registers, RegisterOperation operation) =>
+        operation.Action switch
+        {
+            RegisterAction.Read => $"found {registers.Text(operation.Value)}",
+            RegisterAction.CompareAndSet => $"changed from {registers.Text(operation.Expected)} to {registers.Text(operation.Value)}",
+            RegisterAction.Write or RegisterAction.Replace => $"set to {registers.Text(operation.Value)}",
+            _ => $"found not {registers.Text(operation.Expected)}",
+        };
 }

@@ -34,7 +34,17 @@ internal enum TopicAction : byte
 /// <param name="Key">Setting; null where it is about the topic itself.</param>
 /// <param name="Call">Index of the invocation.</param>
 /// <param name="Return">The index of the outcome, or <see cref="RegisterOperation.Never"/>.</param>
-internal sealed record TopicOperation(int Process, string Topic, TopicAction Action, string? Key, string? Value, string? Expected, IReadOnlyDictionary<string, string>? Settings, long Call, long Return)
+internal sealed record TopicOperation(
+    int Process,
+    string Topic,
+    TopicAction Action,
+    string? Key,
+    string? Value,
+    string? Expected,
+    IReadOnlyDictionary<string, string>? Settings,
+    long Call,
+    long Return
+)
 {
     public bool IsCertain => Return != RegisterOperation.Never;
 
@@ -48,12 +58,15 @@ internal sealed record TopicOperation(int Process, string Topic, TopicAction Act
         {
             (Operation.Create, EventType.Fail, "TOPIC_ALREADY_EXISTS") => TopicAction.FindThere,
             (Operation.Delete or Operation.CasConfig, EventType.Fail, "UNKNOWN_TOPIC") => TopicAction.FindAbsent,
-            (Operation.CasConfig, EventType.Fail, "PRECONDITION_FAILED") when value is ConfigValue { Expected: not null } => TopicAction.FindOther,
+            (Operation.CasConfig, EventType.Fail, "PRECONDITION_FAILED") when value is ConfigValue { Expected: not null } =>
+                TopicAction.FindOther,
             (_, EventType.Fail, _) => null,
             (Operation.Create, _, _) => TopicAction.Create,
             (Operation.Delete, _, _) => TopicAction.Delete,
             (Operation.CasConfig, _, _) => TopicAction.Set,
-            (Operation.Exists, EventType.Ok, _) when value is TopicValue { IsThere: { } isThere } => isThere ? TopicAction.FindThere : TopicAction.FindAbsent,
+            (Operation.Exists, EventType.Ok, _) when value is TopicValue { IsThere: { } isThere } => isThere
+                ? TopicAction.FindThere
+                : TopicAction.FindAbsent,
             (Operation.ReadConfig, EventType.Ok, _) => TopicAction.Read,
             _ => null,
         };
@@ -66,7 +79,17 @@ internal sealed record TopicOperation(int Process, string Topic, TopicAction Act
         return value switch
         {
             TopicValue topic => new(invocation.Process, topic.Topic, known, null, null, null, topic.Settings, invocation.Index, end),
-            ConfigValue config => new(invocation.Process, config.Topic, known, config.Key, config.Value, config.Expected, null, invocation.Index, end),
+            ConfigValue config => new(
+                invocation.Process,
+                config.Topic,
+                known,
+                config.Key,
+                config.Value,
+                config.Expected,
+                null,
+                invocation.Index,
+                end
+            ),
             _ => null,
         };
     }

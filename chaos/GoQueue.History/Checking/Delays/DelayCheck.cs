@@ -23,7 +23,11 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         switch (invocation.Value)
         {
             case ScheduleValue { Record.Message: { } id } schedule:
-                schedules[Context.Messages.Number(id)] = new Scheduled(invocation.Index, schedule.Due, schedule.Producer ?? $"process {invocation.Process}");
+                schedules[Context.Messages.Number(id)] = new Scheduled(
+                    invocation.Index,
+                    schedule.Due,
+                    schedule.Producer ?? $"process {invocation.Process}"
+                );
                 break;
             case CancelValue cancel when schedules.TryGetValue(Context.Messages.Number(cancel.Message), out Scheduled? scheduled):
                 scheduled.MayBeCancelled = true;
@@ -37,7 +41,8 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
     {
         switch (outcome.Value)
         {
-            case ScheduleValue { Record.Message: { } id } when outcome.Type == EventType.Ok && schedules.TryGetValue(Context.Messages.Number(id), out Scheduled? asked):
+            case ScheduleValue { Record.Message: { } id }
+                when outcome.Type == EventType.Ok && schedules.TryGetValue(Context.Messages.Number(id), out Scheduled? asked):
                 asked.AcceptedAt = outcome.Index;
                 break;
             case CancelValue cancel when schedules.TryGetValue(Context.Messages.Number(cancel.Message), out Scheduled? scheduled):
@@ -86,9 +91,19 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
             CheckLate(message, scheduled);
             if (scheduled.CancelledAt >= 0 && message.Has(MessageMarks.SeenCommitted))
             {
-                Report("D4", $"{message.Id} was cancelled, and delivered", [scheduled.CancelledAt, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "D4",
+                    $"{message.Id} was cancelled, and delivered",
+                    [scheduled.CancelledAt, message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
-            else if (scheduled is { AcceptedAt: >= 0, MayBeCancelled: false } && !message.Has(MessageMarks.SeenCommitted | MessageMarks.Final) && message.Partition >= 0)
+            else if (
+                scheduled is { AcceptedAt: >= 0, MayBeCancelled: false }
+                && !message.Has(MessageMarks.SeenCommitted | MessageMarks.Final)
+                && message.Partition >= 0
+            )
             {
                 CheckLost(number, message, scheduled);
             }
@@ -106,12 +121,21 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
 
         foreach (MessageId? id in messages)
         {
-            if (id is { } known && schedules.TryGetValue(Context.Messages.Number(known), out Scheduled? scheduled) && !scheduled.WasEarly
-                && at.Time < scheduled.Due - CheckContext.Nanos(Context.Configuration.ClockBoundMillis))
+            if (
+                id is { } known
+                && schedules.TryGetValue(Context.Messages.Number(known), out Scheduled? scheduled)
+                && !scheduled.WasEarly
+                && at.Time < scheduled.Due - CheckContext.Nanos(Context.Configuration.ClockBoundMillis)
+            )
             {
                 scheduled.WasEarly = true;
                 AnomalyLevel level = clocks.MayBeEarly(at.Time, scheduled.Due - at.Time) ? AnomalyLevel.Information : AnomalyLevel.Error;
-                Report("D1", $"{known} was visible {(scheduled.Due - at.Time) / 1_000_000} ms before it was due", [scheduled.Invoked, at.Index], level: level);
+                Report(
+                    "D1",
+                    $"{known} was visible {(scheduled.Due - at.Time) / 1_000_000} ms before it was due",
+                    [scheduled.Invoked, at.Index],
+                    level: level
+                );
             }
         }
     }
@@ -122,7 +146,13 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
     private void Polled(HistoryEvent invocation, HistoryEvent outcome, PolledPartition polled, bool isFollower)
     {
         Seen(outcome, polled.Records.Select(static record => record.Message));
-        if (isFollower || schedules.Count == 0 || polled.HighWatermark is not { } end || !Context.Faults.WasWellFor(LateBound, invocation.Time) || clocks.MayBeLate(invocation.Time))
+        if (
+            isFollower
+            || schedules.Count == 0
+            || polled.HighWatermark is not { } end
+            || !Context.Faults.WasWellFor(LateBound, invocation.Time)
+            || clocks.MayBeLate(invocation.Time)
+        )
         {
             return;
         }
@@ -141,7 +171,12 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
 
     private void CheckLate(in MessageFacts message, Scheduled scheduled)
     {
-        if (message.SeenOffset < 0 || scheduled.AcceptedAt < 0 || scheduled.MayBeCancelled || !ends.TryGetValue(message.SeenPartition, out List<(long Asked, long End, long Event)>? known))
+        if (
+            message.SeenOffset < 0
+            || scheduled.AcceptedAt < 0
+            || scheduled.MayBeCancelled
+            || !ends.TryGetValue(message.SeenPartition, out List<(long Asked, long End, long Event)>? known)
+        )
         {
             return;
         }
@@ -155,7 +190,8 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
                 $"{message.Id} was due, and {(known[at].Asked - scheduled.Due) / 1_000_000} ms later the log ended at {known[at].End}, before its offset {message.SeenOffset}",
                 [scheduled.AcceptedAt, known[at].Event],
                 message.SeenPartition,
-                message.SeenOffset);
+                message.SeenOffset
+            );
         }
     }
 
@@ -168,7 +204,12 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
         bool mayBeCleaned = partition.FinalStart > 0 || (Context.IsCompacted(message.Partition) && message.Key >= 0);
         if (partition.WasReadFinally && !mayBeCleaned && (hasDump ? !dump.Pending.Contains(number) && isDue : isDue))
         {
-            Report("D2", $"{message.Id} was accepted and is due, but was never delivered", [scheduled.Invoked, scheduled.AcceptedAt, partition.FinalEvent], message.Partition);
+            Report(
+                "D2",
+                $"{message.Id} was accepted and is due, but was never delivered",
+                [scheduled.Invoked, scheduled.AcceptedAt, partition.FinalEvent],
+                message.Partition
+            );
         }
     }
 
@@ -176,20 +217,27 @@ internal sealed class DelayCheck(CheckContext context) : Check(context)
     {
         var groups = schedules
             .Where(entry => Context.Messages[entry.Key] is { Key: >= 0, SeenOffset: >= 0 } && entry.Value.AcceptedAt >= 0)
-            .GroupBy(entry => (Context.Messages[entry.Key].SeenPartition, Context.Messages[entry.Key].Key, entry.Value.Due, entry.Value.Producer));
+            .GroupBy(entry =>
+                (Context.Messages[entry.Key].SeenPartition, Context.Messages[entry.Key].Key, entry.Value.Due, entry.Value.Producer)
+            );
         foreach (var group in groups)
         {
             KeyValuePair<int, Scheduled>? before = null;
             foreach (KeyValuePair<int, Scheduled> next in group.OrderBy(static entry => entry.Value.Invoked))
             {
-                if (before is { } earlier && earlier.Value.AcceptedAt < next.Value.Invoked && Context.Messages[next.Key].SeenOffset < Context.Messages[earlier.Key].SeenOffset)
+                if (
+                    before is { } earlier
+                    && earlier.Value.AcceptedAt < next.Value.Invoked
+                    && Context.Messages[next.Key].SeenOffset < Context.Messages[earlier.Key].SeenOffset
+                )
                 {
                     Report(
                         "D6",
                         $"{Context.Messages[next.Key].Id} was published after {Context.Messages[earlier.Key].Id} with the same due time, but has a lower offset",
                         [earlier.Value.Invoked, next.Value.Invoked],
                         group.Key.SeenPartition,
-                        Context.Messages[next.Key].SeenOffset);
+                        Context.Messages[next.Key].SeenOffset
+                    );
                 }
 
                 before = next;

@@ -81,7 +81,9 @@ internal sealed class FaultClock
             yield return doubt;
         }
 
-        foreach ((string fault, string? reason) in skipped.Where(fault => !effective.Contains(fault.Key) && !(areDrawn && effective.Count > 0)))
+        foreach (
+            (string fault, string? reason) in skipped.Where(fault => !effective.Contains(fault.Key) && !(areDrawn && effective.Count > 0))
+        )
         {
             yield return $"{fault} never took effect: it had no eligible target{(reason is null ? "" : $" ({reason})")}";
         }

@@ -28,12 +28,14 @@ internal sealed class LeaderTimes
 
     /// <summary>Returns whether a stale leader may have responded during the interval. Call this only after the last event.</summary>
     /// <param name="late">The maximum observation delay, which is also how long an observation stays valid.</param>
-    public bool MayBeDeposed(int partition, long from, long to, long late) => deposed.TryGetValue(partition, out List<long>? times) && times.Exists(time => time > from - late && time <= to + late);
+    public bool MayBeDeposed(int partition, long from, long to, long late) =>
+        deposed.TryGetValue(partition, out List<long>? times) && times.Exists(time => time > from - late && time <= to + late);
 
     /// <summary>
     /// Returns whether the leader may have changed during the interval. Call this only after the last event, because observations lag.
     /// </summary>
     /// <param name="late">The maximum observation delay.</param>
     public bool MayHaveChanged(int partition, long from, long to, long late) =>
-        seen.TryGetValue(partition, out SortedDictionary<long, long>? epochs) && epochs.Any(first => first.Key > 0 && first.Value > from && first.Value <= to + late);
+        seen.TryGetValue(partition, out SortedDictionary<long, long>? epochs)
+        && epochs.Any(first => first.Key > 0 && first.Value > from && first.Value <= to + late);
 }

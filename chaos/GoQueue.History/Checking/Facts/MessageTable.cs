@@ -113,10 +113,22 @@ internal sealed class MessageTable
         if (!exists)
         {
             number = facts.Count;
-            facts.Add(new MessageFacts
-            {
-                Id = id, Partition = -1, Key = -1, Transaction = -1, SeenPartition = -1, SentEvent = -1, OutcomeEvent = -1, AckOffset = -1, SeenOffset = -1, SeenEvent = -1, SeenTime = -1,
-            });
+            facts.Add(
+                new MessageFacts
+                {
+                    Id = id,
+                    Partition = -1,
+                    Key = -1,
+                    Transaction = -1,
+                    SeenPartition = -1,
+                    SentEvent = -1,
+                    OutcomeEvent = -1,
+                    AckOffset = -1,
+                    SeenOffset = -1,
+                    SeenEvent = -1,
+                    SeenTime = -1,
+                }
+            );
         }
 
         return number;

@@ -32,7 +32,8 @@ internal sealed class OffsetMap<T>
     }
 
     /// <summary>Returns the value at an offset without allocating a page.</summary>
-    public T Get(long offset) => offset >= 0 && pages.TryGetValue(offset >> PageBits, out T[]? page) ? page[offset & (PageSize - 1)] : default;
+    public T Get(long offset) =>
+        offset >= 0 && pages.TryGetValue(offset >> PageBits, out T[]? page) ? page[offset & (PageSize - 1)] : default;
 
     /// <summary>Offsets with a value other than the default, ascending.</summary>
     public IEnumerable<(long Offset, T Value)> Entries()

@@ -79,7 +79,10 @@ internal sealed class TransactionTable(CheckContext context)
                 int producer = Producers.Number(value.Producer);
                 TransactionFacts transaction = new()
                 {
-                    Producer = producer, Epoch = value.Epoch, InvokeEvent = invocation.Index, IsZombie = IsFenced(producer, value.Epoch, out _),
+                    Producer = producer,
+                    Epoch = value.Epoch,
+                    InvokeEvent = invocation.Index,
+                    IsZombie = IsFenced(producer, value.Epoch, out _),
                 };
                 open[invocation.Process] = All.Count;
                 All.Add(transaction);
@@ -105,7 +108,12 @@ internal sealed class TransactionTable(CheckContext context)
             transaction.Outcome = outcome.Type;
             transaction.CommitSent = value.CommitSent;
             Take(transaction, number, value);
-            foreach (HistoryRecord record in value.Steps.Where(static step => step.Poll is not null).SelectMany(static step => step.Poll!.Partitions).SelectMany(static partition => partition.Records))
+            foreach (
+                HistoryRecord record in value
+                    .Steps.Where(static step => step.Poll is not null)
+                    .SelectMany(static step => step.Poll!.Partitions)
+                    .SelectMany(static partition => partition.Records)
+            )
             {
                 if (record.Message is { } id)
                 {
@@ -143,7 +151,11 @@ internal sealed class TransactionTable(CheckContext context)
                 Link(send);
                 foreach (HistoryRecord record in send.Records)
                 {
-                    if (record.Message is { } id && context.Messages.Number(id) is var message && context.Messages[message].Transaction != number)
+                    if (
+                        record.Message is { } id
+                        && context.Messages.Number(id) is var message
+                        && context.Messages[message].Transaction != number
+                    )
                     {
                         context.Messages[message].Transaction = number;
                         transaction.Sent.Add(message);

@@ -76,7 +76,10 @@ internal sealed class WrongClocks(int nodes)
 
     /// <summary>Returns whether clock faults excuse a message that is early by this much.</summary>
     public bool MayBeEarly(long time, long by) =>
-        isBelieved || time < earlyUntil || (AreMostWrong && wrong.Values.Any(since => time - since > Believed)) || (by < Uncorrected && (wrong.Count + making.Count > 0 || time < slightlyEarlyUntil));
+        isBelieved
+        || time < earlyUntil
+        || (AreMostWrong && wrong.Values.Any(since => time - since > Believed))
+        || (by < Uncorrected && (wrong.Count + making.Count > 0 || time < slightlyEarlyUntil));
 
     /// <summary>Returns whether clock faults excuse a late message.</summary>
     public bool MayBeLate(long time) => wrong.Count > 0 || time < lateUntil;

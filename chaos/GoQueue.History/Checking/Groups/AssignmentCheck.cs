@@ -21,7 +21,11 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
         {
             foreach (int partition in commit.Offsets.Select(Number))
             {
-                if (begun.TryGetValue((commit.Group, partition), out Owner owner) && commit.Generation < owner.Generation && (commit.Member is null || commit.Member != owner.Member))
+                if (
+                    begun.TryGetValue((commit.Group, partition), out Owner owner)
+                    && commit.Generation < owner.Generation
+                    && (commit.Member is null || commit.Member != owner.Member)
+                )
                 {
                     newerAtCall[invocation.Process] = (partition, owner);
                 }
@@ -68,7 +72,12 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
 
         if (outcome is { Type: EventType.Ok, Operation: Operation.Commit } && hadNewer)
         {
-            Report("O2", $"a commit of generation {value.Generation} of {value.Group} was accepted after {newer.Owner.Member} had begun in generation {newer.Owner.Generation}", [newer.Owner.Event, outcome.Index], newer.Partition);
+            Report(
+                "O2",
+                $"a commit of generation {value.Generation} of {value.Group} was accepted after {newer.Owner.Member} had begun in generation {newer.Owner.Generation}",
+                [newer.Owner.Event, outcome.Index],
+                newer.Partition
+            );
         }
     }
 
@@ -99,9 +108,21 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
                 Begin(poll.Group!, partition, new Owner(member, generation, at.Index));
             }
 
-            if (!poll.ReadsAhead && committed.TryGetValue((poll.Group!, partition), out (long Offset, long Event) commit) && commit.Event < invocation.Index && polled.Records[0].Offset is { } first && first < commit.Offset)
+            if (
+                !poll.ReadsAhead
+                && committed.TryGetValue((poll.Group!, partition), out (long Offset, long Event) commit)
+                && commit.Event < invocation.Index
+                && polled.Records[0].Offset is { } first
+                && first < commit.Offset
+            )
             {
-                Report("O5", $"{poll.Member ?? "a member"} of {poll.Group} received {first}, below the committed offset {commit.Offset}", [commit.Event, at.Index], partition, first);
+                Report(
+                    "O5",
+                    $"{poll.Member ?? "a member"} of {poll.Group} received {first}, below the committed offset {commit.Offset}",
+                    [commit.Event, at.Index],
+                    partition,
+                    first
+                );
             }
         }
     }
@@ -119,10 +140,18 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
         foreach (PartitionPosition position in assignment.Partitions)
         {
             int partition = Number(position);
-            if (!owners.TryAdd((assignment.Group, assignment.Generation, partition), (assignment.Member, at.Index))
-                && owners[(assignment.Group, assignment.Generation, partition)] is var owner && owner.Member != assignment.Member)
+            if (
+                !owners.TryAdd((assignment.Group, assignment.Generation, partition), (assignment.Member, at.Index))
+                && owners[(assignment.Group, assignment.Generation, partition)] is var owner
+                && owner.Member != assignment.Member
+            )
             {
-                Report("O3", $"in generation {assignment.Generation} of {assignment.Group} both {owner.Member} and {assignment.Member} own it", [owner.Event, at.Index], partition);
+                Report(
+                    "O3",
+                    $"in generation {assignment.Generation} of {assignment.Group} both {owner.Member} and {assignment.Member} own it",
+                    [owner.Event, at.Index],
+                    partition
+                );
             }
 
             if (position.Offset is not null)
@@ -131,9 +160,19 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
                 Begin(assignment.Group, partition, new Owner(assignment.Member, assignment.Generation, at.Index));
             }
 
-            if (position.Offset is { } start && committed.TryGetValue((assignment.Group, partition), out (long Offset, long Event) commit) && start < commit.Offset)
+            if (
+                position.Offset is { } start
+                && committed.TryGetValue((assignment.Group, partition), out (long Offset, long Event) commit)
+                && start < commit.Offset
+            )
             {
-                Report("O5", $"{assignment.Member} of {assignment.Group} starts at {start}, below the committed offset {commit.Offset}", [commit.Event, at.Index], partition, start);
+                Report(
+                    "O5",
+                    $"{assignment.Member} of {assignment.Group} starts at {start}, below the committed offset {commit.Offset}",
+                    [commit.Event, at.Index],
+                    partition,
+                    start
+                );
             }
         }
     }
@@ -160,7 +199,12 @@ internal sealed class AssignmentCheck(CheckContext context) : Check(context)
             if (!since.IsReported && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
             {
                 orphans[key] = since with { IsReported = true };
-                Report("O6", $"no member of {state.Group} owned the partition for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], key.Item2);
+                Report(
+                    "O6",
+                    $"no member of {state.Group} owned the partition for {(at.Time - since.Time) / 1_000_000} ms",
+                    [since.Event, at.Index],
+                    key.Item2
+                );
             }
         }
     }

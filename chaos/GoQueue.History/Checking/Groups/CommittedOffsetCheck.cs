@@ -49,7 +49,14 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         open.Remove(outcome.Process);
         foreach ((string key, long offset) in outcome.Type == EventType.Fail ? [] : Writes(outcome))
         {
-            registers.Add(key, RegisterAction.Write, offset, 0, invocation.Index, outcome.Type == EventType.Ok ? outcome.Index : RegisterOperation.Never);
+            registers.Add(
+                key,
+                RegisterAction.Write,
+                offset,
+                0,
+                invocation.Index,
+                outcome.Type == EventType.Ok ? outcome.Index : RegisterOperation.Never
+            );
         }
 
         switch (outcome)
@@ -141,16 +148,32 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
     {
         foreach (((string group, int partition), (long committed, long at)) in atTheEnd)
         {
-            if (reset.Contains(group) || Context.IsCompacted(partition) || !done.TryGetValue((group, partition), out HashSet<long>? offsets))
+            if (
+                reset.Contains(group)
+                || Context.IsCompacted(partition)
+                || !done.TryGetValue((group, partition), out HashSet<long>? offsets)
+            )
             {
                 continue;
             }
 
             foreach (ref readonly MessageFacts message in Context.Messages.All)
             {
-                if (message.Partition == partition && message.AckOffset >= 0 && message.AckOffset < committed && message.Acks == SendAcks.All && !offsets.Contains(message.AckOffset))
+                if (
+                    message.Partition == partition
+                    && message.AckOffset >= 0
+                    && message.AckOffset < committed
+                    && message.Acks == SendAcks.All
+                    && !offsets.Contains(message.AckOffset)
+                )
                 {
-                    Report("O4", $"{group} is committed at {committed}, but no committing consumer received {message.Id} at {message.AckOffset}", [message.OutcomeEvent, at], partition, message.AckOffset);
+                    Report(
+                        "O4",
+                        $"{group} is committed at {committed}, but no committing consumer received {message.Id} at {message.AckOffset}",
+                        [message.OutcomeEvent, at],
+                        partition,
+                        message.AckOffset
+                    );
                 }
             }
         }
@@ -158,12 +181,15 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
 
     private static string Key(string group, string topic, int partition) => $"{group} {topic}-{partition}";
 
-    private static IEnumerable<(string Key, long Offset)> Writes(HistoryEvent at) => at.Value switch
-    {
-        GroupOffsetsValue commit when at.Operation is Operation.Commit or Operation.ResetOffsets => Writes(commit),
-        TransactionValue transaction => transaction.Steps.Where(static step => step.Commit is not null).SelectMany(static step => Writes(step.Commit!)),
-        _ => [],
-    };
+    private static IEnumerable<(string Key, long Offset)> Writes(HistoryEvent at) =>
+        at.Value switch
+        {
+            GroupOffsetsValue commit when at.Operation is Operation.Commit or Operation.ResetOffsets => Writes(commit),
+            TransactionValue transaction => transaction
+                .Steps.Where(static step => step.Commit is not null)
+                .SelectMany(static step => Writes(step.Commit!)),
+            _ => [],
+        };
 
     private static IEnumerable<(string Key, long Offset)> Writes(GroupOffsetsValue commit) =>
         commit.Offsets.Select(at => (Key(commit.Group, at.Topic, at.Partition), at.Offset ?? None));
@@ -175,7 +201,16 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         foreach (PartitionPosition position in read.Offsets)
         {
             string key = Key(read.Group, position.Topic, position.Partition);
-            reads.Add((key, Context.Partitions.Number(position.Topic, position.Partition), position.Offset ?? None, highest.GetValueOrDefault(key, None), call, at.Index));
+            reads.Add(
+                (
+                    key,
+                    Context.Partitions.Number(position.Topic, position.Partition),
+                    position.Offset ?? None,
+                    highest.GetValueOrDefault(key, None),
+                    call,
+                    at.Index
+                )
+            );
         }
     }
 
@@ -183,14 +218,22 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
     {
         foreach ((string key, int partition, long offset, long reached, long call, long end) in reads)
         {
-            long same = written.TryGetValue(key, out HashSet<long>? values) ? values.Where(value => value <= offset).DefaultIfEmpty(None).Max() : None;
+            long same = written.TryGetValue(key, out HashSet<long>? values)
+                ? values.Where(value => value <= offset).DefaultIfEmpty(None).Max()
+                : None;
             if (same == offset || (same != None && HoldsNoMessage(partition, same, offset)))
             {
                 registers.Add(key, RegisterAction.Read, same, 0, call, end);
             }
             else if (offset > reached)
             {
-                Report("O4", $"{key} is committed at {offset}, but no consumer committed or read beyond {reached}", [end], partition, offset);
+                Report(
+                    "O4",
+                    $"{key} is committed at {offset}, but no consumer committed or read beyond {reached}",
+                    [end],
+                    partition,
+                    offset
+                );
             }
             else
             {
@@ -222,7 +265,11 @@ internal sealed class CommittedOffsetCheck(CheckContext context) : Check(context
         else if (result.Outcome == SearchOutcome.NotLinearizable)
         {
             RegisterOperation at = registers.Of(key)[result.At];
-            Report("O1", $"{key} was read as {at.Value} where only {string.Join(" or ", result.Before)} could be committed", [at.Call, at.Return]);
+            Report(
+                "O1",
+                $"{key} was read as {at.Value} where only {string.Join(" or ", result.Before)} could be committed",
+                [at.Call, at.Return]
+            );
         }
     }
 }

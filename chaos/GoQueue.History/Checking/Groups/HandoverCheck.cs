@@ -24,7 +24,12 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
         }
 
         HashSet<int> kept = [.. invocation.Operation == Operation.Leave ? [] : (beat.Owned ?? []).Select(Number)];
-        foreach ((string, int) given in holders.Where(holder => holder.Value.Member == beat.Member && !kept.Contains(holder.Key.Partition)).Select(static holder => holder.Key).ToArray())
+        foreach (
+            (string, int) given in holders
+                .Where(holder => holder.Value.Member == beat.Member && !kept.Contains(holder.Key.Partition))
+                .Select(static holder => holder.Key)
+                .ToArray()
+        )
         {
             holders.Remove(given);
         }
@@ -59,10 +64,20 @@ internal sealed class HandoverCheck(CheckContext context) : Check(context)
                 continue; // a stale response
             }
 
-            if (holder.Member is { } other && other != told.Member && !doubtful.Contains(other) && seen.Time - lastHeartbeats.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound
-                && Context.Faults.WasQuietFor(2 * Session, seen.Time))
+            if (
+                holder.Member is { } other
+                && other != told.Member
+                && !doubtful.Contains(other)
+                && seen.Time - lastHeartbeats.GetValueOrDefault(other, long.MinValue / 2) < Session - Bound
+                && Context.Faults.WasQuietFor(2 * Session, seen.Time)
+            )
             {
-                Report("O3", $"{told.Member} of {told.Group} was assigned the partition before the live member {other} released it", [holder.Event, seen.Index], key.Item2);
+                Report(
+                    "O3",
+                    $"{told.Member} of {told.Group} was assigned the partition before the live member {other} released it",
+                    [holder.Event, seen.Index],
+                    key.Item2
+                );
             }
 
             holders[key] = new Holder(told.Member, told.Generation, seen.Index);

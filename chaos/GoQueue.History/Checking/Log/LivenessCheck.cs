@@ -34,11 +34,21 @@ internal sealed class LivenessCheck(CheckContext context) : Check(context)
         {
             if (!probe.IsOk)
             {
-                Report("L15", $"publishing or consuming still fails {probe.After / 1_000_000} ms after the last fault: {probe.Error}", [probe.Event], partition);
+                Report(
+                    "L15",
+                    $"publishing or consuming still fails {probe.After / 1_000_000} ms after the last fault: {probe.Error}",
+                    [probe.Event],
+                    partition
+                );
             }
             else if (probe.After > bound)
             {
-                Report("L15", $"publishing and consuming resumed only {probe.After / 1_000_000} ms after the last fault", [probe.Event], partition);
+                Report(
+                    "L15",
+                    $"publishing and consuming resumed only {probe.After / 1_000_000} ms after the last fault",
+                    [probe.Event],
+                    partition
+                );
             }
         }
     }

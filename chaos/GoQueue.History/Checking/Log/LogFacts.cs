@@ -27,7 +27,15 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
 
                 break;
             case ScheduleValue schedule:
-                SentOne(invocation, schedule.Record, schedule.Topic, schedule.Partition, SendKind.Scheduled, SendAcks.All, isIdempotent: true);
+                SentOne(
+                    invocation,
+                    schedule.Record,
+                    schedule.Topic,
+                    schedule.Partition,
+                    SendKind.Scheduled,
+                    SendAcks.All,
+                    isIdempotent: true
+                );
                 break;
             default:
                 break;
@@ -48,7 +56,13 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
                 foreach (Delivery delivery in receive.Deliveries)
                 {
                     HistoryRecord record = new(delivery.Offset, delivery.Message) { Key = delivery.Key };
-                    Observe(outcome, Context.Partitions.Number(receive.Topic, delivery.Partition), record, isCommitted: true, MessageMarks.Delivered);
+                    Observe(
+                        outcome,
+                        Context.Partitions.Number(receive.Topic, delivery.Partition),
+                        record,
+                        isCommitted: true,
+                        MessageMarks.Delivered
+                    );
                 }
 
                 break;
@@ -82,7 +96,12 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         Context.Faults.Observe(seen);
         if (seen.Value is LeaderValue leader)
         {
-            Context.Leaders.Observe(Context.Partitions.Number(leader.Topic, leader.Partition), leader.LeaderEpoch, seen.Time, isOwn: leader.Leader is not null && leader.Leader == seen.Node);
+            Context.Leaders.Observe(
+                Context.Partitions.Number(leader.Topic, leader.Partition),
+                leader.LeaderEpoch,
+                seen.Time,
+                isOwn: leader.Leader is not null && leader.Leader == seen.Node
+            );
         }
 
         if (seen.Value is FinalReadValue { } read && seen.Type == EventType.Ok)
@@ -109,7 +128,15 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         }
     }
 
-    private void SentOne(HistoryEvent at, HistoryRecord record, string topic, int? partition, SendKind kind, SendAcks acks, bool isIdempotent)
+    private void SentOne(
+        HistoryEvent at,
+        HistoryRecord record,
+        string topic,
+        int? partition,
+        SendKind kind,
+        SendAcks acks,
+        bool isIdempotent
+    )
     {
         if (record.Message is not { } id)
         {
@@ -146,7 +173,12 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
 
         int number = Messages.Number(id);
         ref MessageFacts message = ref Messages[number];
-        message.Outcome = at.Type switch { EventType.Ok => SendOutcome.Ok, EventType.Fail => SendOutcome.Fail, _ => SendOutcome.Info };
+        message.Outcome = at.Type switch
+        {
+            EventType.Ok => SendOutcome.Ok,
+            EventType.Fail => SendOutcome.Fail,
+            _ => SendOutcome.Info,
+        };
         message.OutcomeEvent = at.Index;
         if (index is { } known)
         {
@@ -243,18 +275,38 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         }
 
         message.Marks |= MessageMarks.Twice;
-        string text = $"{message.Id} appears at {offset} of {Context.Partitions.Name(partition)} and at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}";
-        if (Context.IsCompacted(partition) && partition == message.SeenPartition && message.Has(MessageMarks.Idempotent) && message.SeenEvent != at.Index)
+        string text =
+            $"{message.Id} appears at {offset} of {Context.Partitions.Name(partition)} and at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}";
+        if (
+            Context.IsCompacted(partition)
+            && partition == message.SeenPartition
+            && message.Has(MessageMarks.Idempotent)
+            && message.SeenEvent != at.Index
+        )
         {
             Report("L13", $"{text}: offsets were renumbered", [message.SeenEvent, at.Index], partition, offset);
         }
         else if (message.Kind == SendKind.Scheduled)
         {
-            Report("D3", text, [message.SeenEvent, at.Index], partition, offset, Context.Configuration.IsDelayExactlyOnce ? AnomalyLevel.Error : AnomalyLevel.Information);
+            Report(
+                "D3",
+                text,
+                [message.SeenEvent, at.Index],
+                partition,
+                offset,
+                Context.Configuration.IsDelayExactlyOnce ? AnomalyLevel.Error : AnomalyLevel.Information
+            );
         }
         else
         {
-            Report("L5", text, [message.SeenEvent, at.Index], partition, offset, message.Has(MessageMarks.Idempotent) ? AnomalyLevel.Error : AnomalyLevel.Information);
+            Report(
+                "L5",
+                text,
+                [message.SeenEvent, at.Index],
+                partition,
+                offset,
+                message.Has(MessageMarks.Idempotent) ? AnomalyLevel.Error : AnomalyLevel.Information
+            );
         }
     }
 
@@ -270,7 +322,13 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         if (isAnotherKey || isAnotherDigest)
         {
             message.Marks |= MessageMarks.Differs;
-            Report("L7", $"{message.Id} at {offset} has another {(isAnotherKey ? $"key ({record.Key})" : "key, header or time")} than was sent", [message.SentEvent, at.Index], partition, offset);
+            Report(
+                "L7",
+                $"{message.Id} at {offset} has another {(isAnotherKey ? $"key ({record.Key})" : "key, header or time")} than was sent",
+                [message.SentEvent, at.Index],
+                partition,
+                offset
+            );
         }
     }
 
@@ -293,7 +351,13 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         Report("L3", $"offset {offset} holds {before.Id} and {Messages[number].Id}", [earlier, at.Index], partition, offset);
         if (!isAcknowledgement && before.Has(MessageMarks.Polled) && before.SeenOffset == offset && before.SeenPartition == partition)
         {
-            Report("L2", $"{before.Id} was read at {offset}, where {Messages[number].Id} was found later", [before.SeenEvent, at.Index], partition, offset);
+            Report(
+                "L2",
+                $"{before.Id} was read at {offset}, where {Messages[number].Id} was found later",
+                [before.SeenEvent, at.Index],
+                partition,
+                offset
+            );
         }
     }
 
@@ -303,7 +367,13 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
         {
             if (message.Outcome == SendOutcome.NotSent && message.Has(MessageMarks.Seen))
             {
-                Report("L7", $"{message.Id} was read at {message.SeenOffset} but never sent", [message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "L7",
+                    $"{message.Id} was read at {message.SeenOffset} but never sent",
+                    [message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
         }
     }

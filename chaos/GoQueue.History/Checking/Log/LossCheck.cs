@@ -36,14 +36,21 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
 
     private void CheckOffset(in MessageFacts message)
     {
-        if (message.AckOffset >= 0 && message.SeenOffset >= 0 && !message.Has(MessageMarks.SeenAtAck) && message.Kind != SendKind.Scheduled && !IsPerhapsARepeat(message))
+        if (
+            message.AckOffset >= 0
+            && message.SeenOffset >= 0
+            && !message.Has(MessageMarks.SeenAtAck)
+            && message.Kind != SendKind.Scheduled
+            && !IsPerhapsARepeat(message)
+        )
         {
             Report(
                 "L4",
                 $"{message.Id} was acknowledged at {message.AckOffset} but appears at {message.SeenOffset} of {Context.Partitions.Name(message.SeenPartition)}",
                 [message.OutcomeEvent, message.SeenEvent],
                 message.Partition,
-                message.AckOffset);
+                message.AckOffset
+            );
         }
     }
 
@@ -51,14 +58,25 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
     /// A non-idempotent send may be stored twice (L5, informational), and cleanup may remove the acknowledged copy before it is read.
     /// </summary>
     private bool IsPerhapsARepeat(in MessageFacts message) =>
-        !message.Has(MessageMarks.Idempotent) && message.SeenPartition == message.Partition && message.SeenOffset > message.AckOffset
-        && ((Context.IsCompacted(message.Partition) && message.Key >= 0) || (Context.Partitions[message.Partition] is { WasReadFinally: true } partition && message.AckOffset < partition.FinalStart));
+        !message.Has(MessageMarks.Idempotent)
+        && message.SeenPartition == message.Partition
+        && message.SeenOffset > message.AckOffset
+        && (
+            (Context.IsCompacted(message.Partition) && message.Key >= 0)
+            || (Context.Partitions[message.Partition] is { WasReadFinally: true } partition && message.AckOffset < partition.FinalStart)
+        );
 
     private void CheckRefused(in MessageFacts message)
     {
         if (message.Outcome == SendOutcome.Fail && message.Kind != SendKind.Transaction && message.Has(MessageMarks.SeenCommitted))
         {
-            Report("L6", $"{message.Id} was rejected but was read at {message.SeenOffset}", [message.OutcomeEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+            Report(
+                "L6",
+                $"{message.Id} was rejected but was read at {message.SeenOffset}",
+                [message.OutcomeEvent, message.SeenEvent],
+                message.SeenPartition,
+                message.SeenOffset
+            );
         }
     }
 
@@ -72,7 +90,8 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
                 $"{message.Id} was read at {message.SeenOffset}, and the final read has it {(message.Has(MessageMarks.Final) ? "elsewhere" : "nowhere")}",
                 [message.SeenEvent, partition.FinalEvent],
                 message.SeenPartition,
-                message.SeenOffset);
+                message.SeenOffset
+            );
         }
     }
 
@@ -98,7 +117,8 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
             [message.SentEvent, isAcknowledged ? message.OutcomeEvent : message.SeenEvent, partition.FinalEvent],
             message.Partition,
             offset,
-            message.Acks == SendAcks.All || wasSeen ? AnomalyLevel.Error : AnomalyLevel.Information);
+            message.Acks == SendAcks.All || wasSeen ? AnomalyLevel.Error : AnomalyLevel.Information
+        );
     }
 
     /// <summary>

@@ -26,7 +26,11 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
                 {
                     if (at.Offset is { } offset)
                     {
-                        Of(outcome.Process)[Context.Partitions.Number(at.Topic, at.Partition)] = new Position(offset, outcome.Index, IsRebalanced: false);
+                        Of(outcome.Process)[Context.Partitions.Number(at.Topic, at.Partition)] = new Position(
+                            offset,
+                            outcome.Index,
+                            IsRebalanced: false
+                        );
                     }
                 }
 
@@ -97,7 +101,11 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
 
             if (next > 0 || isKnown)
             {
-                mine[partition] = new Position(Math.Max(next, isKnown && polled.Records.Count == 0 ? before.Next : 0), at.Index, IsRebalanced: false);
+                mine[partition] = new Position(
+                    Math.Max(next, isKnown && polled.Records.Count == 0 ? before.Next : 0),
+                    at.Index,
+                    IsRebalanced: false
+                );
             }
         }
     }
@@ -129,7 +137,14 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
         AnomalyLevel level = before.IsRebalanced ? AnomalyLevel.Information : AnomalyLevel.Error;
         if (first < before.Next)
         {
-            Report("L9", $"a reader at {before.Next} was given {(hasRecords ? "" : "the position ")}{first}", [before.Event, at.Index], partition, first, level);
+            Report(
+                "L9",
+                $"a reader at {before.Next} was given {(hasRecords ? "" : "the position ")}{first}",
+                [before.Event, at.Index],
+                partition,
+                first,
+                level
+            );
         }
         else if (first > before.Next)
         {
@@ -212,7 +227,8 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
                     gap.FirstEvent == gap.LastEvent ? [gap.LastEvent] : [gap.FirstEvent, gap.LastEvent],
                     partition,
                     seen[at],
-                    gap.Level);
+                    gap.Level
+                );
             }
         }
     }
@@ -222,5 +238,13 @@ internal sealed class PollCheck(CheckContext context) : Check(context)
 
     private readonly record struct Position(long Next, long Event, bool IsRebalanced);
 
-    private readonly record struct Gap(long After, long Before, long FirstEvent, long LastEvent, string Rule, ReadIsolation Isolation, AnomalyLevel Level);
+    private readonly record struct Gap(
+        long After,
+        long Before,
+        long FirstEvent,
+        long LastEvent,
+        string Rule,
+        ReadIsolation Isolation,
+        AnomalyLevel Level
+    );
 }

@@ -12,11 +12,15 @@ internal sealed class ProducerOrderCheck(CheckContext context) : Check(context)
     private readonly Dictionary<(int Producer, int Partition), List<Sent>> sends = [];
 
     /// <summary>A message acknowledged only by the leader may be lost with it, so later messages may get lower offsets.</summary>
-    private AnomalyLevel Level(bool isPromised) => Context.Configuration.IsOrdered && isPromised ? AnomalyLevel.Error : AnomalyLevel.Information;
+    private AnomalyLevel Level(bool isPromised) =>
+        Context.Configuration.IsOrdered && isPromised ? AnomalyLevel.Error : AnomalyLevel.Information;
 
     public override void Completed(HistoryEvent invocation, HistoryEvent outcome)
     {
-        if (outcome is not { Type: EventType.Ok, Value: SendValue { Partition: { } index, Acks: not SendAcks.None } send } || send.Records.Count == 0)
+        if (
+            outcome is not { Type: EventType.Ok, Value: SendValue { Partition: { } index, Acks: not SendAcks.None } send }
+            || send.Records.Count == 0
+        )
         {
             return;
         }
@@ -33,7 +37,14 @@ internal sealed class ProducerOrderCheck(CheckContext context) : Check(context)
 
             if (offset <= last)
             {
-                Report("L10", $"one send was acknowledged at {last} and then at {offset}", at: outcome, partition, offset, Level(send.Acks == SendAcks.All));
+                Report(
+                    "L10",
+                    $"one send was acknowledged at {last} and then at {offset}",
+                    at: outcome,
+                    partition,
+                    offset,
+                    Level(send.Acks == SendAcks.All)
+                );
             }
 
             last = Math.Max(last, offset);
@@ -63,7 +74,8 @@ internal sealed class ProducerOrderCheck(CheckContext context) : Check(context)
                         [list[i - 1].Invoked, list[i].Invoked],
                         partition,
                         list[i].First,
-                        Level(list[i].IsPromised && list[i - 1].IsPromised));
+                        Level(list[i].IsPromised && list[i - 1].IsPromised)
+                    );
                 }
             }
         }

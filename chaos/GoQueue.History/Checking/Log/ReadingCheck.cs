@@ -36,7 +36,11 @@ internal sealed class ReadingCheck(CheckContext context) : Check(context)
     {
         long read = 0;
         long there = 0;
-        foreach ((int partition, (long from, long next)) in readers.Values.Where(static reader => reader.PolledAtTheEnd).SelectMany(static reader => reader.Places))
+        foreach (
+            (int partition, (long from, long next)) in readers
+                .Values.Where(static reader => reader.PolledAtTheEnd)
+                .SelectMany(static reader => reader.Places)
+        )
         {
             read += next - from;
             there += Math.Max(next, Context.Partitions[partition].MaxAcknowledged + 1) - from;
@@ -46,7 +50,8 @@ internal sealed class ReadingCheck(CheckContext context) : Check(context)
         {
             Context.Doubts.Add(
                 $"the readers had read {read * 100 / there} % of the available messages, at least {Context.Configuration.LeastReadPercent} % are needed: "
-                + "anomalies in the unread messages cannot be detected");
+                    + "anomalies in the unread messages cannot be detected"
+            );
         }
     }
 
@@ -67,6 +72,7 @@ internal sealed class ReadingCheck(CheckContext context) : Check(context)
 
         public bool PolledAtTheEnd { get; set; }
 
-        public void Reaches(int partition, long next) => Places[partition] = (Places.TryGetValue(partition, out (long From, long Next) before) ? before.From : next, next);
+        public void Reaches(int partition, long next) =>
+            Places[partition] = (Places.TryGetValue(partition, out (long From, long Next) before) ? before.From : next, next);
     }
 }

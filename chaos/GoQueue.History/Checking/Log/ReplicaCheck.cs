@@ -10,6 +10,7 @@ namespace GoQueue.History.Checking.Log;
 internal sealed class ReplicaCheck(CheckContext context) : Check(context)
 {
     private readonly Dictionary<int, SortedDictionary<string, Replica>> partitions = [];
+
     // newest of each partition
     private readonly Dictionary<int, (long LeaderEpoch, long PartitionEpoch, IReadOnlyList<string> InSync)> inSync = [];
     private bool hasRecovered;
@@ -23,7 +24,10 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
                 break;
             case { Type: EventType.Ok, Value: LeaderValue { InSync: { Count: > 0 } nodes } leader }:
                 int partition = Context.Partitions.Number(leader.Topic, leader.Partition);
-                if (!inSync.TryGetValue(partition, out var known) || (leader.LeaderEpoch, leader.PartitionEpoch ?? 0).CompareTo((known.LeaderEpoch, known.PartitionEpoch)) >= 0)
+                if (
+                    !inSync.TryGetValue(partition, out var known)
+                    || (leader.LeaderEpoch, leader.PartitionEpoch ?? 0).CompareTo((known.LeaderEpoch, known.PartitionEpoch)) >= 0
+                )
                 {
                     inSync[partition] = (leader.LeaderEpoch, leader.PartitionEpoch ?? 0, nodes);
                 }
@@ -89,18 +93,31 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
     }
 
     /// <summary>Uses the latest observed ISR. Without one, all replicas of a recovered cluster count as in sync.</summary>
-    private bool IsInSync(int partition, string node) => inSync.TryGetValue(partition, out var newest) ? newest.InSync.Contains(node) : hasRecovered;
+    private bool IsInSync(int partition, string node) =>
+        inSync.TryGetValue(partition, out var newest) ? newest.InSync.Contains(node) : hasRecovered;
 
     private void CheckEnd(int partition, string node, Replica replica, long committed)
     {
         if (replica.End < committed)
         {
-            Report("L14", $"node {node} is in sync and serves up to {replica.End}, the committed end is {committed}", [replica.Event], partition, replica.End);
+            Report(
+                "L14",
+                $"node {node} is in sync and serves up to {replica.End}, the committed end is {committed}",
+                [replica.Event],
+                partition,
+                replica.End
+            );
         }
         else if (replica.HasBatches && Math.Max(replica.BatchesEnd, replica.Start) < committed)
         {
             long end = Math.Max(replica.BatchesEnd, replica.Start);
-            Report("L14", $"node {node} is in sync and its files end at {end}, the committed end is {committed}", [replica.Event], partition, end);
+            Report(
+                "L14",
+                $"node {node} is in sync and its files end at {end}, the committed end is {committed}",
+                [replica.Event],
+                partition,
+                end
+            );
         }
     }
 
@@ -116,14 +133,25 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
 
         if (difference is not null)
         {
-            Report("L14", $"nodes {one.Key} and {other.Key} differ at {at} ({difference})", [one.Value.Event, other.Value.Event], partition, at);
+            Report(
+                "L14",
+                $"nodes {one.Key} and {other.Key} differ at {at} ({difference})",
+                [one.Value.Event, other.Value.Event],
+                partition,
+                at
+            );
         }
     }
 
     private static string? Difference(OffsetMap<ulong> one, OffsetMap<ulong> other, long start, long end, out long at)
     {
-        using IEnumerator<(long Offset, ulong Value)> first = one.Entries().Where(entry => entry.Offset >= start && entry.Offset < end).GetEnumerator();
-        using IEnumerator<(long Offset, ulong Value)> second = other.Entries().Where(entry => entry.Offset >= start && entry.Offset < end).GetEnumerator();
+        using IEnumerator<(long Offset, ulong Value)> first = one.Entries()
+            .Where(entry => entry.Offset >= start && entry.Offset < end)
+            .GetEnumerator();
+        using IEnumerator<(long Offset, ulong Value)> second = other
+            .Entries()
+            .Where(entry => entry.Offset >= start && entry.Offset < end)
+            .GetEnumerator();
         while (true)
         {
             bool hasFirst = first.MoveNext();
@@ -136,7 +164,10 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
 
             if (!hasFirst || !hasSecond || first.Current.Offset != second.Current.Offset)
             {
-                at = !hasFirst ? second.Current.Offset : !hasSecond ? first.Current.Offset : Math.Min(first.Current.Offset, second.Current.Offset);
+                at =
+                    !hasFirst ? second.Current.Offset
+                    : !hasSecond ? first.Current.Offset
+                    : Math.Min(first.Current.Offset, second.Current.Offset);
                 return "only one has it";
             }
 

@@ -15,7 +15,12 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
         Dictionary<(int Partition, int Key), long> newest = [];
         foreach (ref readonly MessageFacts message in Context.Messages.All)
         {
-            if (message.Outcome == SendOutcome.Ok && message.AckOffset >= 0 && message.Acks == SendAcks.All && message.Kind == SendKind.Plain)
+            if (
+                message.Outcome == SendOutcome.Ok
+                && message.AckOffset >= 0
+                && message.Acks == SendAcks.All
+                && message.Kind == SendKind.Plain
+            )
             {
                 CheckRemoved(message);
             }
@@ -55,7 +60,9 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
     /// lost.
     /// </summary>
     private static long Offset(in MessageFacts message) =>
-        message.SeenOffset >= 0 ? message.SeenOffset : message.Outcome == SendOutcome.Ok && message.Acks == SendAcks.All ? message.AckOffset : -1;
+        message.SeenOffset >= 0 ? message.SeenOffset
+        : message.Outcome == SendOutcome.Ok && message.Acks == SendAcks.All ? message.AckOffset
+        : -1;
 
     private void CheckRemoved(in MessageFacts message)
     {
@@ -66,14 +73,18 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
             return;
         }
 
-        if (topic?.RetentionMillis is not { } retention || Context.Now - message.SentTime < CheckContext.Nanos(retention - Context.Configuration.ClockBoundMillis))
+        if (
+            topic?.RetentionMillis is not { } retention
+            || Context.Now - message.SentTime < CheckContext.Nanos(retention - Context.Configuration.ClockBoundMillis)
+        )
         {
             Report(
                 "L13",
                 $"{message.Id} at {message.AckOffset} was removed before its retention expired: the final read starts at {partition.FinalStart}",
                 [message.SentEvent, partition.FinalEvent],
                 message.Partition,
-                message.AckOffset);
+                message.AckOffset
+            );
         }
     }
 
@@ -81,7 +92,13 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
     {
         foreach (ref readonly MessageFacts message in Context.Messages.All)
         {
-            if (message.Key < 0 || message.Partition < 0 || uncertain.Contains((message.Partition, message.Key)) || !newest.TryGetValue((message.Partition, message.Key), out long last) || !Context.Partitions[message.Partition].WasReadFinally)
+            if (
+                message.Key < 0
+                || message.Partition < 0
+                || uncertain.Contains((message.Partition, message.Key))
+                || !newest.TryGetValue((message.Partition, message.Key), out long last)
+                || !Context.Partitions[message.Partition].WasReadFinally
+            )
             {
                 continue;
             }
@@ -90,11 +107,23 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
             bool isNewest = Offset(message) == last;
             if (isNewest && !message.Has(MessageMarks.Final) && !message.Has(MessageMarks.Tombstone))
             {
-                Report("L13", $"{message.Id} at {last} is the latest message of key {Context.Keys[message.Key]} but is missing", [message.SentEvent, partition.FinalEvent], message.Partition, last);
+                Report(
+                    "L13",
+                    $"{message.Id} at {last} is the latest message of key {Context.Keys[message.Key]} but is missing",
+                    [message.SentEvent, partition.FinalEvent],
+                    message.Partition,
+                    last
+                );
             }
             else if (!isNewest && message.Has(MessageMarks.Final) && IsDeletedAfter(message.Partition, last))
             {
-                Report("L13", $"key {Context.Keys[message.Key]} was deleted at {last} but reappeared with {message.Id}", [message.SentEvent, partition.FinalEvent], message.Partition, message.SeenOffset);
+                Report(
+                    "L13",
+                    $"key {Context.Keys[message.Key]} was deleted at {last} but reappeared with {message.Id}",
+                    [message.SentEvent, partition.FinalEvent],
+                    message.Partition,
+                    message.SeenOffset
+                );
             }
         }
     }
@@ -103,6 +132,9 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
     private bool IsDeletedAfter(int partition, long last)
     {
         int slot = Context.Partitions[partition].MessageAt.Get(last);
-        return slot > 0 && Context.Messages[slot - 1] is var newest && newest.Has(MessageMarks.Tombstone) && !newest.Has(MessageMarks.Final);
+        return slot > 0
+            && Context.Messages[slot - 1] is var newest
+            && newest.Has(MessageMarks.Tombstone)
+            && !newest.Has(MessageMarks.Final);
     }
 }

@@ -84,7 +84,13 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         long acknowledged = before.Find(entry => entry.Partition == partition).Acknowledged;
         if (end <= acknowledged && before.Exists(entry => entry.Partition == partition))
         {
-            Report("L11", $"the end offset is {end}, but {acknowledged} was acknowledged before the request", [invocation.Index, outcome.Index], partition, end);
+            Report(
+                "L11",
+                $"the end offset is {end}, but {acknowledged} was acknowledged before the request",
+                [invocation.Index, outcome.Index],
+                partition,
+                end
+            );
         }
     }
 
@@ -93,7 +99,12 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         foreach (Back one in back)
         {
             long late = CheckContext.Nanos(Context.Configuration.ObservationBoundMillis);
-            bool isExcused = !one.IsProved && (Context.Leaders.MayHaveChanged(one.Partition, one.Since, one.Until, late) || Context.Leaders.MayBeDeposed(one.Partition, one.Since, one.Until, late));
+            bool isExcused =
+                !one.IsProved
+                && (
+                    Context.Leaders.MayHaveChanged(one.Partition, one.Since, one.Until, late)
+                    || Context.Leaders.MayBeDeposed(one.Partition, one.Since, one.Until, late)
+                );
             Report("L12", one.Text, one.Events, one.Partition, one.To, isExcused ? AnomalyLevel.Information : AnomalyLevel.Error);
         }
     }
@@ -105,14 +116,25 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         reported[(at.Process, partition)] = new ReportedMarks(
             Highest(at, partition, before.End, "end", end, isProved),
             Highest(at, partition, before.Start, "start", start, isProved: true), // every eligible leader has promised this start offset
-            Highest(at, partition, before.Stable, "last stable offset", stable, isProved));
+            Highest(at, partition, before.Stable, "last stable offset", stable, isProved)
+        );
     }
 
     private Mark Highest(HistoryEvent at, int partition, Mark before, string what, long? now, bool isProved)
     {
         if (now < before.Offset)
         {
-            back.Add(new Back($"process {at.Process} observed that the {what} went from {before.Offset} back to {now}", [before.Event, at.Index], partition, now.Value, before.Time, at.Time, isProved));
+            back.Add(
+                new Back(
+                    $"process {at.Process} observed that the {what} went from {before.Offset} back to {now}",
+                    [before.Event, at.Index],
+                    partition,
+                    now.Value,
+                    before.Time,
+                    at.Time,
+                    isProved
+                )
+            );
         }
 
         return now >= before.Offset ? new Mark(now.Value, at.Index, at.Time) : before;
@@ -141,7 +163,13 @@ internal sealed class WatermarkCheck(CheckContext context) : Check(context)
         if (!since.IsReported && at.Time - since.Time > bound && Context.Faults.WasQuietFor(bound, at.Time))
         {
             stuck[partition] = since with { IsReported = true };
-            Report("T10", $"the last stable offset stalled at {stable} below the end offset {end} for {(at.Time - since.Time) / 1_000_000} ms", [since.Event, at.Index], partition, stable);
+            Report(
+                "T10",
+                $"the last stable offset stalled at {stable} below the end offset {end} for {(at.Time - since.Time) / 1_000_000} ms",
+                [since.Event, at.Index],
+                partition,
+                stable
+            );
         }
     }
 

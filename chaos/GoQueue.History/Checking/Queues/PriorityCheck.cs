@@ -66,14 +66,22 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 }
 
                 break;
-            case SettleValue settle when outcome is { Type: EventType.Ok, Operation: Operation.Nack } && settle.DelayMillis is { } delay && Queue(settle.Topic, settle.Group) is { } returned:
+            case SettleValue settle
+                when outcome is { Type: EventType.Ok, Operation: Operation.Nack }
+                    && settle.DelayMillis is { } delay
+                    && Queue(settle.Topic, settle.Group) is { } returned:
                 foreach (SettledMessage message in settle.Messages)
                 {
                     int number = Context.Messages.Number(message.Message);
                     // a second failure may have been the final attempt
                     if (returned.Returned.Add(number) && returned.Positions.TryGetValue(number, out PrioritizedPosition position))
                     {
-                        returned.Waiting[number] = new WaitingMessage(position, outcome.Time + CheckContext.Nanos(delay), outcome.Index, returned.Lost + Attempts(settle.Topic) - 1);
+                        returned.Waiting[number] = new WaitingMessage(
+                            position,
+                            outcome.Time + CheckContext.Nanos(delay),
+                            outcome.Index,
+                            returned.Lost + Attempts(settle.Topic) - 1
+                        );
                     }
                 }
 
@@ -92,7 +100,10 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                 $"priority {gap.Priority} got nothing for {(gap.Until - gap.Since) / 1_000_000} ms while others were delivered",
                 [gap.Waiting, gap.Event],
                 gap.Partition,
-                level: Context.Leaders.MayHaveChanged(gap.Partition, gap.Since, gap.Until, ObservationBound) ? AnomalyLevel.Information : AnomalyLevel.Error);
+                level: Context.Leaders.MayHaveChanged(gap.Partition, gap.Since, gap.Until, ObservationBound)
+                    ? AnomalyLevel.Information
+                    : AnomalyLevel.Error
+            );
         }
     }
 
@@ -123,10 +134,19 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
 
             int number = Context.Messages.Number(id);
             published[number] = priority;
-            if (Context.Topic(send.Topic) is { HasPriorities: true } topic && outcome.Type == EventType.Ok && record.Offset is { } offset && send.Partition is { } partition)
+            if (
+                Context.Topic(send.Topic) is { HasPriorities: true } topic
+                && outcome.Type == EventType.Ok
+                && record.Offset is { } offset
+                && send.Partition is { } partition
+            )
             {
                 PrioritizedPosition position = new(Context.Partitions.Number(send.Topic, partition), offset, priority);
-                foreach (PriorityFacts queue in topic.Queues.Select(group => Queue(send.Topic, group)!).Where(queue => !queue.Positions.ContainsKey(number)))
+                foreach (
+                    PriorityFacts queue in topic
+                        .Queues.Select(group => Queue(send.Topic, group)!)
+                        .Where(queue => !queue.Positions.ContainsKey(number))
+                )
                 {
                     queue.Waiting[number] = new WaitingMessage(position, outcome.Time, outcome.Index, queue.Lost + Attempts(send.Topic));
                 }
@@ -138,9 +158,19 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
     {
         foreach (Delivery delivery in receive.Deliveries)
         {
-            if (delivery.Priority is { } told && published.TryGetValue(Context.Messages.Number(delivery.Message), out string? priority) && told != priority)
+            if (
+                delivery.Priority is { } told
+                && published.TryGetValue(Context.Messages.Number(delivery.Message), out string? priority)
+                && told != priority
+            )
             {
-                Report("Q9", $"{delivery.Message} was published with priority {priority}, and delivered with {told}", outcome, Context.Partitions.Number(receive.Topic, delivery.Partition), delivery.Offset);
+                Report(
+                    "Q9",
+                    $"{delivery.Message} was published with priority {priority}, and delivered with {told}",
+                    outcome,
+                    Context.Partitions.Number(receive.Topic, delivery.Partition),
+                    delivery.Offset
+                );
             }
         }
     }
@@ -176,12 +206,19 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
     {
         foreach ((int number, WaitingMessage message) in queue.Waiting)
         {
-            if (message.Position.Partition != delivered[0].Partition || message.Since + ClockBound >= invocation.Time || message.Passed > MaxPassed || queue.Lost >= message.EndsWith)
+            if (
+                message.Position.Partition != delivered[0].Partition
+                || message.Since + ClockBound >= invocation.Time
+                || message.Passed > MaxPassed
+                || queue.Lost >= message.EndsWith
+            )
             {
                 continue;
             }
 
-            message.Passed += delivered.Count(position => position.Priority == message.Position.Priority && position.Offset > message.Position.Offset);
+            message.Passed += delivered.Count(position =>
+                position.Priority == message.Position.Priority && position.Offset > message.Position.Offset
+            );
             if (message.Passed > MaxPassed)
             {
                 Report(
@@ -189,7 +226,8 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
                     $"{message.Passed} later messages of priority {message.Position.Priority} were delivered while {Context.Messages[number].Id} waited{(queue.Returned.Contains(number) ? " to be delivered again" : "")}",
                     [message.Event, outcome.Index],
                     message.Position.Partition,
-                    message.Position.Offset);
+                    message.Position.Offset
+                );
             }
         }
     }
@@ -197,11 +235,18 @@ internal sealed class PriorityCheck(CheckContext context) : Check(context)
     private void CheckStarved(PriorityFacts queue, HistoryEvent invocation, HistoryEvent outcome, PrioritizedPosition[] delivered)
     {
         int partition = delivered[0].Partition;
-        foreach (IGrouping<string, WaitingMessage> some in queue.Waiting.Values.Where(message => message.Position.Partition == partition && queue.Lost < message.EndsWith).GroupBy(static message => message.Position.Priority))
+        foreach (
+            IGrouping<string, WaitingMessage> some in queue
+                .Waiting.Values.Where(message => message.Position.Partition == partition && queue.Lost < message.EndsWith)
+                .GroupBy(static message => message.Position.Priority)
+        )
         {
             WaitingMessage first = some.MinBy(static message => message.Since)!;
             long since = Math.Max(Math.Max(first.Since, queue.DoubtUntil), queue.Served.GetValueOrDefault((partition, some.Key)));
-            if (invocation.Time - since > CheckContext.Nanos(Context.Configuration.StarvationBoundMillis) && !delivered.Any(position => position.Priority == some.Key))
+            if (
+                invocation.Time - since > CheckContext.Nanos(Context.Configuration.StarvationBoundMillis)
+                && !delivered.Any(position => position.Priority == some.Key)
+            )
             {
                 gaps.Add(new Gap(partition, some.Key, since, invocation.Time, first.Event, outcome.Index));
                 queue.Served[(partition, some.Key)] = invocation.Time; // report each starvation period once

@@ -30,7 +30,13 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                     staleAtCall[(invocation.Process, settled.Message)] = reason;
                 }
 
-                Change(message, settled.Receipt, lease => lease with { IsReleased = true, IsOpenEnded = lease.IsOpenEnded || invocation.Operation == Operation.Extend });
+                Change(message, settled.Receipt, lease =>
+                    lease with
+                    {
+                        IsReleased = true,
+                        IsOpenEnded = lease.IsOpenEnded || invocation.Operation == Operation.Extend,
+                    }
+                );
             }
         }
     }
@@ -95,7 +101,11 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         {
             if (queue.StateEvent is { Value: QueueStateValue { Stuck: > 0 } state } end)
             {
-                Report("Q8", $"{state.Stuck} messages remain for {name}, but no consumer received one within the recovery limit", [end.Index]);
+                Report(
+                    "Q8",
+                    $"{state.Stuck} messages remain for {name}, but no consumer received one within the recovery limit",
+                    [end.Index]
+                );
             }
 
             foreach ((int number, QueuedFacts message) in queue.Messages)
@@ -117,8 +127,14 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         CheckLost();
         foreach (Forgettable one in forgettable)
         {
-            bool isExcused = !Context.Configuration.DoLeasesSurviveFaults
-                && Context.Leaders.MayHaveChanged(one.Partition, one.Since, one.Until, CheckContext.Nanos(Context.Configuration.ObservationBoundMillis));
+            bool isExcused =
+                !Context.Configuration.DoLeasesSurviveFaults
+                && Context.Leaders.MayHaveChanged(
+                    one.Partition,
+                    one.Since,
+                    one.Until,
+                    CheckContext.Nanos(Context.Configuration.ObservationBoundMillis)
+                );
             Report(one.Id, one.Text, one.Events, one.Partition, one.Offset, isExcused ? AnomalyLevel.Information : AnomalyLevel.Error);
         }
     }
@@ -173,7 +189,17 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             if (!message.Known.Exists(lease => lease.Receipt == delivery.Receipt))
             {
-                message.Known.Add(new Lease(delivery.Receipt, outcome.Process, invocation.Time, outcome.Time, CheckContext.Nanos(receive.LeaseMillis), outcome.Index, IsReleased: FollowsSameKey(receive, number)));
+                message.Known.Add(
+                    new Lease(
+                        delivery.Receipt,
+                        outcome.Process,
+                        invocation.Time,
+                        outcome.Time,
+                        CheckContext.Nanos(receive.LeaseMillis),
+                        outcome.Index,
+                        IsReleased: FollowsSameKey(receive, number)
+                    )
+                );
             }
         }
     }
@@ -185,7 +211,10 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
     private bool FollowsSameKey(ReceiveValue receive, int number)
     {
         int key = Context.Messages[number].Key;
-        return key >= 0 && receive.Deliveries.TakeWhile(delivery => delivery.Message != Id(number)).Any(delivery => Context.Messages[Context.Messages.Number(delivery.Message)].Key == key);
+        return key >= 0
+            && receive
+                .Deliveries.TakeWhile(delivery => delivery.Message != Id(number))
+                .Any(delivery => Context.Messages[Context.Messages.Number(delivery.Message)].Key == key);
     }
 
     private void CheckDelivery(HistoryEvent invocation, HistoryEvent outcome, Delivery delivery, QueuedFacts message)
@@ -193,7 +222,13 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         int partition = Context.Partitions.Number(outcome.As<ReceiveValue>().Topic, delivery.Partition);
         if (message.AckedAt >= 0 && message.AckedAt < invocation.Index)
         {
-            Report("Q2", $"{delivery.Message} was redelivered after it was acknowledged", [message.AckedAt, outcome.Index], partition, delivery.Offset);
+            Report(
+                "Q2",
+                $"{delivery.Message} was redelivered after it was acknowledged",
+                [message.AckedAt, outcome.Index],
+                partition,
+                delivery.Offset
+            );
         }
 
         int before = 0;
@@ -207,31 +242,83 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             // Whichever lease came first, it was granted before its response and lasted at least until its invocation plus its duration.
             long length = CheckContext.Nanos(outcome.As<ReceiveValue>().LeaseMillis);
-            if (outcome.Time < lease.Invoked + lease.Length - ClockBound && lease.RespondedAt < invocation.Time + length - ClockBound && lease.Process != outcome.Process)
+            if (
+                outcome.Time < lease.Invoked + lease.Length - ClockBound
+                && lease.RespondedAt < invocation.Time + length - ClockBound
+                && lease.Process != outcome.Process
+            )
             {
-                ReportUnlessForgotten("Q3", $"{delivery.Message} has two concurrent leases", lease, invocation, outcome, partition, delivery.Offset);
+                ReportUnlessForgotten(
+                    "Q3",
+                    $"{delivery.Message} has two concurrent leases",
+                    lease,
+                    invocation,
+                    outcome,
+                    partition,
+                    delivery.Offset
+                );
             }
         }
 
         if (delivery.Attempt < before + 1)
         {
-            ReportUnlessForgotten("Q5", $"{delivery.Message} was delivered at least {before + 1} times, but its attempt number is {delivery.Attempt}", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
+            ReportUnlessForgotten(
+                "Q5",
+                $"{delivery.Message} was delivered at least {before + 1} times, but its attempt number is {delivery.Attempt}",
+                message.Known.MinBy(static lease => lease.Invoked),
+                invocation,
+                outcome,
+                partition,
+                delivery.Offset
+            );
         }
 
         if (before > 0 && !delivery.IsRedelivered)
         {
-            ReportUnlessForgotten("Q6", $"{delivery.Message} was delivered before but is not marked as redelivered", message.Known.MinBy(static lease => lease.Invoked), invocation, outcome, partition, delivery.Offset);
+            ReportUnlessForgotten(
+                "Q6",
+                $"{delivery.Message} was delivered before but is not marked as redelivered",
+                message.Known.MinBy(static lease => lease.Invoked),
+                invocation,
+                outcome,
+                partition,
+                delivery.Offset
+            );
         }
 
         if (Context.Topic(outcome.As<ReceiveValue>().Topic)?.MaxDeliveries is { } most && Math.Max(delivery.Attempt, before + 1) > most)
         {
-            Report("Q5", $"{delivery.Message} was delivered {Math.Max(delivery.Attempt, before + 1)} times, but the limit is {most}", outcome, partition, delivery.Offset);
+            Report(
+                "Q5",
+                $"{delivery.Message} was delivered {Math.Max(delivery.Attempt, before + 1)} times, but the limit is {most}",
+                outcome,
+                partition,
+                delivery.Offset
+            );
         }
     }
 
     /// <summary>Reports an error unless a leader change may have lost the other lease. The order of the two leases is unknown.</summary>
-    private void ReportUnlessForgotten(string id, string text, in Lease other, HistoryEvent invocation, HistoryEvent outcome, int partition, long offset) =>
-        forgettable.Add(new Forgettable(id, text, [other.Event, outcome.Index], partition, offset, Math.Min(other.Invoked, invocation.Time), outcome.Time));
+    private void ReportUnlessForgotten(
+        string id,
+        string text,
+        in Lease other,
+        HistoryEvent invocation,
+        HistoryEvent outcome,
+        int partition,
+        long offset
+    ) =>
+        forgettable.Add(
+            new Forgettable(
+                id,
+                text,
+                [other.Event, outcome.Index],
+                partition,
+                offset,
+                Math.Min(other.Invoked, invocation.Time),
+                outcome.Time
+            )
+        );
 
     /// <summary>
     /// Messages with the same key that were acknowledged before this one was sent must be settled, or precede it in the same response.
@@ -254,7 +341,10 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             }
 
             ref readonly MessageFacts before = ref Context.Messages[earlier];
-            bool isInFront = outcome.As<ReceiveValue>().Deliveries.TakeWhile(delivery => delivery.Message != Id(number)).Any(delivery => delivery.Message == Id(earlier));
+            bool isInFront = outcome
+                .As<ReceiveValue>()
+                .Deliveries.TakeWhile(delivery => delivery.Message != Id(number))
+                .Any(delivery => delivery.Message == Id(earlier));
             if (before.OutcomeEvent < message.SentEvent && !queue.Message(earlier).AckInvoked && !isInFront)
             {
                 queue.OutOfOrder.Add((earlier, number, outcome.Index));
@@ -288,7 +378,11 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
 
             if (wasStale)
             {
-                Report("Q4", $"{outcome.Operation.Name()} of {settled.Message} worked with a receipt that {reason}", [invocation.Index, outcome.Index]);
+                Report(
+                    "Q4",
+                    $"{outcome.Operation.Name()} of {settled.Message} worked with a receipt that {reason}",
+                    [invocation.Index, outcome.Index]
+                );
             }
 
             if (outcome.Operation is Operation.Ack && message.AckedAt < 0)
@@ -300,7 +394,13 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             if (outcome.Operation == Operation.Extend)
             {
                 long end = outcome.Time + CheckContext.Nanos(settle.LeaseMillis ?? 0); // at the latest
-                Change(message, settled.Receipt, lease => lease with { Length = Math.Max(lease.Length, end - lease.RespondedAt), IsOpenEnded = false });
+                Change(message, settled.Receipt, lease =>
+                    lease with
+                    {
+                        Length = Math.Max(lease.Length, end - lease.RespondedAt),
+                        IsOpenEnded = false,
+                    }
+                );
             }
         }
     }
@@ -355,7 +455,8 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 "Q5",
                 $"{Id(number)} is {string.Join(" and ", places)}",
                 [message.AckedAt >= 0 ? message.AckedAt : -1, queue.StateEvent?.Index ?? queue.DeadLettersEvent!.Index],
-                level: message.IsInQueue || Context.Configuration.AreDeadLettersExactlyOnce ? AnomalyLevel.Error : AnomalyLevel.Information);
+                level: message.IsInQueue || Context.Configuration.AreDeadLettersExactlyOnce ? AnomalyLevel.Error : AnomalyLevel.Information
+            );
         }
     }
 
@@ -367,10 +468,16 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         }
 
         Lease last = message.Known[^1];
-        long due = Math.Max(last.RespondedAt + last.Length + ClockBound, Context.Faults.QuietSince) + CheckContext.Nanos(Context.Configuration.RecoveryBoundMillis);
+        long due =
+            Math.Max(last.RespondedAt + last.Length + ClockBound, Context.Faults.QuietSince)
+            + CheckContext.Nanos(Context.Configuration.RecoveryBoundMillis);
         if (state.Time > due && queue.LastReceive is { } receive && receive.Time > due)
         {
-            Report("Q8", $"the lease on {Id(number)} expired {(state.Time - due) / 1_000_000} ms before the recovery limit, but the message was not redelivered", [last.Event, receive.Index]);
+            Report(
+                "Q8",
+                $"the lease on {Id(number)} expired {(state.Time - due) / 1_000_000} ms before the recovery limit, but the message was not redelivered",
+                [last.Event, receive.Index]
+            );
         }
     }
 
@@ -379,7 +486,13 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         for (int number = 0; number < Context.Messages.Count; number++)
         {
             ref readonly MessageFacts message = ref Context.Messages[number];
-            if (message.Outcome != SendOutcome.Ok || message.Kind != SendKind.Plain || message.Acks != SendAcks.All || message.Partition < 0 || Context.TopicOf(message.Partition) is not { Queues.Count: > 0 } topic)
+            if (
+                message.Outcome != SendOutcome.Ok
+                || message.Kind != SendKind.Plain
+                || message.Acks != SendAcks.All
+                || message.Partition < 0
+                || Context.TopicOf(message.Partition) is not { Queues.Count: > 0 } topic
+            )
             {
                 continue;
             }
@@ -389,13 +502,29 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 QueueFacts queue = Queue(topic.Name, group);
                 bool isKnown = queue.Messages.TryGetValue(number, out QueuedFacts? facts);
                 bool isThere = isKnown && (facts!.AckInvoked || facts.IsInQueue || facts.IsAckedInState || facts.DeadLetters > 0);
-                if (isKnown && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false } && queue.DeadLettersEvent is { } deadLetters)
+                if (
+                    isKnown
+                    && facts is { RejectedAt: >= 0, DeadLetters: 0, AckedAt: < 0, MayBeAcked: false, IsInQueue: false }
+                    && queue.DeadLettersEvent is { } deadLetters
+                )
                 {
-                    Report("Q1", $"{message.Id} was rejected by {group} but not dead-lettered", [facts.RejectedAt, deadLetters.Index], message.Partition, message.AckOffset);
+                    Report(
+                        "Q1",
+                        $"{message.Id} was rejected by {group} but not dead-lettered",
+                        [facts.RejectedAt, deadLetters.Index],
+                        message.Partition,
+                        message.AckOffset
+                    );
                 }
                 else if (queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state && !isThere)
                 {
-                    Report("Q1", $"{message.Id} was never settled by {group}, and is neither in its queue nor a dead letter", [message.SentEvent, state.Index], message.Partition, message.AckOffset);
+                    Report(
+                        "Q1",
+                        $"{message.Id} was never settled by {group}, and is neither in its queue nor a dead letter",
+                        [message.SentEvent, state.Index],
+                        message.Partition,
+                        message.AckOffset
+                    );
                 }
             }
         }

@@ -88,4 +88,13 @@ internal sealed class QueuedFacts
 /// <summary>A lease as the client saw it. Times in nanoseconds.</summary>
 /// <param name="IsReleased">The holder requested to end or change the lease, so it no longer proves an overlap.</param>
 /// <param name="IsOpenEnded">The holder requested an extension that took effect at an unknown time, so the expiry is unknown.</param>
-internal readonly record struct Lease(string Receipt, int Process, long Invoked, long RespondedAt, long Length, long Event, bool IsReleased, bool IsOpenEnded = false);
+internal readonly record struct Lease(
+    string Receipt,
+    int Process,
+    long Invoked,
+    long RespondedAt,
+    long Length,
+    long Event,
+    bool IsReleased,
+    bool IsOpenEnded = false
+);

@@ -33,7 +33,13 @@ internal sealed class CycleCheck(CheckContext context) : Check(context)
             if (!component.Any(reported.Contains))
             {
                 bool hasReads = graph.HasInside(component, EdgeKinds.WriteRead);
-                Report(graph, component, EdgeKinds.WriteRead | EdgeKinds.Time | EdgeKinds.WriteWrite, hasReads ? "T4" : "T1", AnomalyLevel.Information);
+                Report(
+                    graph,
+                    component,
+                    EdgeKinds.WriteRead | EdgeKinds.Time | EdgeKinds.WriteWrite,
+                    hasReads ? "T4" : "T1",
+                    AnomalyLevel.Information
+                );
             }
         }
     }
@@ -131,17 +137,20 @@ internal sealed class CycleCheck(CheckContext context) : Check(context)
             if (edge.From < All.Count)
             {
                 events.Add(All[edge.From].InvokeEvent);
-                words.Add($"{Context.Transactions.Producers[All[edge.From].Producer]} at event {All[edge.From].InvokeEvent} {Words(edge.Kind)}");
+                words.Add(
+                    $"{Context.Transactions.Producers[All[edge.From].Producer]} at event {All[edge.From].InvokeEvent} {Words(edge.Kind)}"
+                );
             }
         }
 
         Report(id, $"a cycle: {string.Join(" ", words)} the first", [.. events], level: level);
     }
 
-    private static string Words(EdgeKinds kind) => kind switch
-    {
-        EdgeKinds.WriteRead => "was read by",
-        EdgeKinds.WriteWrite => "wrote before",
-        _ => "had ended before",
-    };
+    private static string Words(EdgeKinds kind) =>
+        kind switch
+        {
+            EdgeKinds.WriteRead => "was read by",
+            EdgeKinds.WriteWrite => "wrote before",
+            _ => "had ended before",
+        };
 }

@@ -14,7 +14,10 @@ internal sealed class PipelineCheck(CheckContext context) : Check(context)
 
     public override void Observed(HistoryEvent seen)
     {
-        if (seen is { Type: EventType.Ok, Value: QueueStateValue { Stuck: 0 } state } && state.Messages.All(static message => message.State == QueuedState.Acked))
+        if (
+            seen is { Type: EventType.Ok, Value: QueueStateValue { Stuck: 0 } state }
+            && state.Messages.All(static message => message.State == QueuedState.Acked)
+        )
         {
             done.Add((state.Topic, state.Group));
         }
@@ -37,7 +40,10 @@ internal sealed class PipelineCheck(CheckContext context) : Check(context)
     private void CheckPartition(PipelineConfiguration pipeline, int partition)
     {
         PartitionName name = Context.Partitions.Name(partition);
-        bool isKnown = Context.Transactions.FinalOffsets.TryGetValue(TransactionTable.CommitKey(pipeline.Group, name.Topic, name.Index), out long? committed);
+        bool isKnown = Context.Transactions.FinalOffsets.TryGetValue(
+            TransactionTable.CommitKey(pipeline.Group, name.Topic, name.Index),
+            out long? committed
+        );
         foreach ((long offset, int slot) in Context.Partitions[partition].MessageAt.Entries())
         {
             int number = slot - 1;
@@ -47,8 +53,12 @@ internal sealed class PipelineCheck(CheckContext context) : Check(context)
                 continue;
             }
 
-            int outputs = Context.Transactions.OutputsOf.GetValueOrDefault(number)?.Count(output => Context.Messages[output].Has(MessageMarks.Final)) ?? 0;
-            string? wrong = outputs > 1 ? $"has {outputs} outputs"
+            int outputs = Context
+                .Transactions.OutputsOf.GetValueOrDefault(number)
+                ?.Count(output => Context.Messages[output].Has(MessageMarks.Final))
+                ?? 0;
+            string? wrong =
+                outputs > 1 ? $"has {outputs} outputs"
                 : outputs == 0 && done.Contains((name.Topic, pipeline.Group)) ? "was processed by the group and has no output"
                 : !isKnown ? null
                 : offset < (committed ?? 0) && outputs == 0 ? $"lies below the committed offset {committed} and has no output"

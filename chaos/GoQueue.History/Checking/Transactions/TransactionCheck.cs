@@ -34,8 +34,16 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         Table.Completed(outcome);
         switch (outcome.Value)
         {
-            case SendValue send when outcome.Type == EventType.Ok && send.Records.Any(record => record.Message is { } id && Context.Messages[Context.Messages.Number(id)].Has(MessageMarks.Zombie)):
-                Report("T8", $"a send of {send.Producer}, epoch {send.Epoch}, was acknowledged after it had been fenced", [invocation.Index, outcome.Index]);
+            case SendValue send
+                when outcome.Type == EventType.Ok
+                    && send.Records.Any(record =>
+                        record.Message is { } id && Context.Messages[Context.Messages.Number(id)].Has(MessageMarks.Zombie)
+                    ):
+                Report(
+                    "T8",
+                    $"a send of {send.Producer}, epoch {send.Epoch}, was acknowledged after it had been fenced",
+                    [invocation.Index, outcome.Index]
+                );
                 break;
             case PollValue poll when outcome.Type == EventType.Ok:
                 CheckEpochs(outcome, poll.Partitions.SelectMany(static partition => partition.Records));
@@ -68,7 +76,13 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         {
             if (message.Has(MessageMarks.Zombie) && message.Has(MessageMarks.SeenCommitted) && message.Outcome != SendOutcome.Ok)
             {
-                Report("T8", $"{message.Id} was sent under an epoch that had been fenced, and is visible", [message.SentEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "T8",
+                    $"{message.Id} was sent under an epoch that had been fenced, and is visible",
+                    [message.SentEvent, message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
         }
     }
@@ -109,9 +123,17 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
             foreach (int number in transaction.Sent)
             {
                 ref MessageFacts message = ref Context.Messages[number];
-                if (message.SeenOffset >= 0 && firstOfLater.TryGetValue((transaction.Producer, message.SeenPartition), out (long Offset, int Message) later) && message.SeenOffset > later.Offset)
+                if (
+                    message.SeenOffset >= 0
+                    && firstOfLater.TryGetValue((transaction.Producer, message.SeenPartition), out (long Offset, int Message) later)
+                    && message.SeenOffset > later.Offset
+                )
                 {
-                    Contaminates(ref message, $"{message.Id} appears at {message.SeenOffset}, after {Context.Messages[later.Message].Id} of a later transaction of its producer", message.SeenEvent);
+                    Contaminates(
+                        ref message,
+                        $"{message.Id} appears at {message.SeenOffset}, after {Context.Messages[later.Message].Id} of a later transaction of its producer",
+                        message.SeenEvent
+                    );
                 }
             }
 
@@ -119,7 +141,10 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
             {
                 ref readonly MessageFacts message = ref Context.Messages[number];
                 (int, int) key = (transaction.Producer, message.SeenPartition);
-                if (message.SeenOffset >= 0 && (!firstOfLater.TryGetValue(key, out (long Offset, int Message) known) || message.SeenOffset < known.Offset))
+                if (
+                    message.SeenOffset >= 0
+                    && (!firstOfLater.TryGetValue(key, out (long Offset, int Message) known) || message.SeenOffset < known.Offset)
+                )
                 {
                     firstOfLater[key] = (message.SeenOffset, number);
                 }
@@ -132,7 +157,13 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         if (!message.Has(MessageMarks.Contaminates))
         {
             message.Marks |= MessageMarks.Contaminates;
-            Report("T7", text, [message.SentEvent, at], message.SeenPartition < 0 ? message.Partition : message.SeenPartition, message.SeenOffset);
+            Report(
+                "T7",
+                text,
+                [message.SentEvent, at],
+                message.SeenPartition < 0 ? message.Partition : message.SeenPartition,
+                message.SeenOffset
+            );
         }
     }
 
@@ -140,7 +171,11 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
     {
         if (transaction is { IsZombie: true, Outcome: EventType.Ok, EndEvent: >= 0 })
         {
-            Report("T8", $"a transaction of {Table.Producers[transaction.Producer]}, epoch {transaction.Epoch}, was committed after it had been fenced", [transaction.InvokeEvent, transaction.EndEvent]);
+            Report(
+                "T8",
+                $"a transaction of {Table.Producers[transaction.Producer]}, epoch {transaction.Epoch}, was committed after it had been fenced",
+                [transaction.InvokeEvent, transaction.EndEvent]
+            );
             return;
         }
 
@@ -154,11 +189,23 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
 
             if (transaction.IsZombie)
             {
-                Report("T8", $"{message.Id} of a fenced producer is visible", [transaction.InvokeEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "T8",
+                    $"{message.Id} of a fenced producer is visible",
+                    [transaction.InvokeEvent, message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
             else if (!transaction.MayBeCommitted)
             {
-                Report("T2", $"{message.Id} of an aborted transaction was read", [transaction.EndEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "T2",
+                    $"{message.Id} of an aborted transaction was read",
+                    [transaction.EndEvent, message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
         }
     }
@@ -178,8 +225,12 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
             ref readonly MessageFacts message = ref Context.Messages[number];
             int partition = message.SeenPartition >= 0 ? message.SeenPartition : message.Partition;
             long offset = message.SeenOffset >= 0 ? message.SeenOffset : message.AckOffset;
-            if (partition < 0 || !Context.Partitions[partition].WasReadFinally || (offset >= 0 && offset < Context.Partitions[partition].FinalStart)
-                || Context.Findings.IsForgiven(Context.Partitions.Name(partition).Topic))
+            if (
+                partition < 0
+                || !Context.Partitions[partition].WasReadFinally
+                || (offset >= 0 && offset < Context.Partitions[partition].FinalStart)
+                || Context.Findings.IsForgiven(Context.Partitions.Name(partition).Topic)
+            )
             {
                 continue;
             }
@@ -194,15 +245,27 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         long[] events = [transaction.InvokeEvent, .. transaction.EndEvent >= 0 ? [transaction.EndEvent] : Array.Empty<long>()];
         if (isCommitted && judged > 0 && there == 0)
         {
-            Report("T6", $"a transaction of {Table.Producers[transaction.Producer]} was committed, but none of its messages is visible", events);
+            Report(
+                "T6",
+                $"a transaction of {Table.Producers[transaction.Producer]} was committed, but none of its messages is visible",
+                events
+            );
         }
         else if (there > 0 && there < judged)
         {
-            Report("T3", $"{there} of {judged} messages of a transaction of {Table.Producers[transaction.Producer]} are visible; {Context.Messages[lost].Id} is not", events);
+            Report(
+                "T3",
+                $"{there} of {judged} messages of a transaction of {Table.Producers[transaction.Producer]} are visible; {Context.Messages[lost].Id} is not",
+                events
+            );
         }
         else if ((there > 0 && open > 0) || (judged > 0 && there == 0 && committed > 0))
         {
-            Report("T3", $"in a transaction of {Table.Producers[transaction.Producer]}, the messages are {(there > 0 ? "" : "not ")}visible but the offsets are {(there > 0 ? "not " : "")}committed", events);
+            Report(
+                "T3",
+                $"in a transaction of {Table.Producers[transaction.Producer]}, the messages are {(there > 0 ? "" : "not ")}visible but the offsets are {(there > 0 ? "not " : "")}committed",
+                events
+            );
         }
     }
 
@@ -247,7 +310,11 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
         HashSet<int>? own = transaction.Reads.Count > 0 ? [.. transaction.Sent] : null;
         if (own is not null && transaction.Reads.FindIndex(own.Contains) is >= 0 and var read)
         {
-            Report("T5", $"a transaction read its own {Context.Messages[transaction.Reads[read]].Id} before it was committed", [transaction.InvokeEvent, transaction.EndEvent]);
+            Report(
+                "T5",
+                $"a transaction read its own {Context.Messages[transaction.Reads[read]].Id} before it was committed",
+                [transaction.InvokeEvent, transaction.EndEvent]
+            );
         }
 
         if (transaction.CommitSent is not { } asked || !transaction.MayBeCommitted)
@@ -260,7 +327,13 @@ internal sealed class TransactionCheck(CheckContext context) : Check(context)
             ref readonly MessageFacts message = ref Context.Messages[number];
             if (message.SeenTime >= 0 && message.SeenTime < asked && (own is null || !own.Contains(number)))
             {
-                Report("T5", $"{message.Id} was read {(asked - message.SeenTime) / 1_000_000} ms before its transaction asked to commit", [transaction.InvokeEvent, message.SeenEvent], message.SeenPartition, message.SeenOffset);
+                Report(
+                    "T5",
+                    $"{message.Id} was read {(asked - message.SeenTime) / 1_000_000} ms before its transaction asked to commit",
+                    [transaction.InvokeEvent, message.SeenEvent],
+                    message.SeenPartition,
+                    message.SeenOffset
+                );
             }
         }
     }

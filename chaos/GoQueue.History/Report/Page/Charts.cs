@@ -14,7 +14,14 @@ internal sealed class Charts
     private const int Height = 100;
     private const double MinMillis = 0.5;
     private const double MaxMillis = 60_000;
-    private static readonly (double Millis, string Label)[] LatencyLines = [(1, "1 ms"), (10, "10 ms"), (100, "100 ms"), (1_000, "1 s"), (10_000, "10 s")];
+    private static readonly (double Millis, string Label)[] LatencyLines =
+    [
+        (1, "1 ms"),
+        (10, "10 ms"),
+        (100, "100 ms"),
+        (1_000, "1 s"),
+        (10_000, "10 s"),
+    ];
 
     private readonly TrialReport trial;
     private readonly string id;
@@ -69,23 +76,36 @@ internal sealed class Charts
             int row = Math.Max(0, Array.FindIndex(freeFrom, free => free <= left));
             freeFrom[row] = Math.Max(right, left + 2.5);
             rows = Math.Max(rows, row + 1);
-            tags.Tag($"<span class=\"fault-tag\" style=\"left:{HtmlText.Plain(left)}%;width:{HtmlText.Plain(Math.Max(0.4, right - left))}%;top:{row * 18}px\" title=\"")
-                .Text($"{fault.Fault} {string.Join(' ', fault.Targets)}").Tag("\">").Text(fault.Number.ToString(CultureInfo.InvariantCulture)).Tag("</span>");
+            tags.Tag(
+                    $"<span class=\"fault-tag\" style=\"left:{HtmlText.Plain(left)}%;width:{HtmlText.Plain(Math.Max(0.4, right - left))}%;top:{row * 18}px\" title=\""
+                )
+                .Text($"{fault.Fault} {string.Join(' ', fault.Targets)}")
+                .Tag("\">")
+                .Text(fault.Number.ToString(CultureInfo.InvariantCulture))
+                .Tag("</span>");
         }
 
-        page.Tag($"<div class=\"lane\"><div class=\"lane-name\">faults</div><div class=\"plot\" style=\"height:{rows * 18}px\">{tags}</div></div>");
+        page.Tag(
+            $"<div class=\"lane\"><div class=\"lane-name\">faults</div><div class=\"plot\" style=\"height:{rows * 18}px\">{tags}</div></div>"
+        );
     }
 
     private void Latency(HtmlText page)
     {
-        Begin(page, "Latency of acknowledged writes", "<i class=\"key line-p50\"></i>half <i class=\"key line-p99\"></i>99 % <i class=\"key line-max\"></i>longest");
+        Begin(
+            page,
+            "Latency of acknowledged writes",
+            "<i class=\"key line-p50\"></i>half <i class=\"key line-p99\"></i>99 % <i class=\"key line-max\"></i>longest"
+        );
         StringBuilder svg = new();
         foreach ((double millis, _) in LatencyLines)
         {
             svg.Append(CultureInfo.InvariantCulture, $"<path class=\"grid\" d=\"M0 {Y(millis):0.#}H{columns.Length}\"/>");
         }
 
-        svg.Append(Line("line-max", static latency => latency.Max)).Append(Line("line-p99", static latency => latency.P99)).Append(Line("line-p50", static latency => latency.P50));
+        svg.Append(Line("line-max", static latency => latency.Max))
+            .Append(Line("line-p99", static latency => latency.P99))
+            .Append(Line("line-p50", static latency => latency.P50));
         Plot(page, svg.ToString(), LatencyLines.Select(static line => (line.Label, Y(line.Millis))));
     }
 
@@ -93,7 +113,11 @@ internal sealed class Charts
     {
         long most = Math.Max(1, columns.Max(static column => column.WritesOk + column.ReadsOk + column.Errors));
         double second = width.TotalSeconds;
-        Begin(page, "Operations completed per second", "<i class=\"key area-writes\"></i>writes <i class=\"key area-reads\"></i>reads <i class=\"key area-errors\"></i>refused or unknown");
+        Begin(
+            page,
+            "Operations completed per second",
+            "<i class=\"key area-writes\"></i>writes <i class=\"key area-reads\"></i>reads <i class=\"key area-errors\"></i>refused or unknown"
+        );
         StringBuilder svg = new();
         svg.Append(Area("area-errors", column => column.WritesOk + column.ReadsOk + column.Errors, most));
         svg.Append(Area("area-reads", column => column.WritesOk + column.ReadsOk, most));
@@ -103,7 +127,11 @@ internal sealed class Charts
 
     private void Strips(HtmlText page)
     {
-        Begin(page, "Write availability", "<i class=\"key cell-up\"></i>yes <i class=\"key cell-partly\"></i>some <i class=\"key cell-down\"></i>no <i class=\"key cell-idle\"></i>none asked");
+        Begin(
+            page,
+            "Write availability",
+            "<i class=\"key cell-up\"></i>yes <i class=\"key cell-partly\"></i>some <i class=\"key cell-down\"></i>no <i class=\"key cell-idle\"></i>none asked"
+        );
         Strip(page, "all", static column => column.State);
         for (int index = 0; index < trial.Timeline.Partitions.Count; index++)
         {
@@ -118,7 +146,7 @@ internal sealed class Charts
     {
         StringBuilder svg = new();
         svg.Append(FaultShades(10));
-        for (int at = 0; at < columns.Length;)
+        for (int at = 0; at < columns.Length; )
         {
             Availability state = stateOf(columns[at]);
             int end = at + 1;
@@ -129,14 +157,20 @@ internal sealed class Charts
 
             if (state != Availability.Idle)
             {
-                svg.Append(CultureInfo.InvariantCulture, $"<path class=\"cell-{state.ToString().ToLowerInvariant()}\" d=\"M{at} 1H{end}V9H{at}z\"/>");
+                svg.Append(
+                    CultureInfo.InvariantCulture,
+                    $"<path class=\"cell-{state.ToString().ToLowerInvariant()}\" d=\"M{at} 1H{end}V9H{at}z\"/>"
+                );
             }
 
             at = end;
         }
 
-        page.Tag("<div class=\"lane\">").Element("div", name, "class=\"lane-name\"")
-            .Tag($"<div class=\"plot strip\"><svg viewBox=\"0 0 {columns.Length} 10\" preserveAspectRatio=\"none\" aria-hidden=\"true\">{svg}</svg></div></div>");
+        page.Tag("<div class=\"lane\">")
+            .Element("div", name, "class=\"lane-name\"")
+            .Tag(
+                $"<div class=\"plot strip\"><svg viewBox=\"0 0 {columns.Length} 10\" preserveAspectRatio=\"none\" aria-hidden=\"true\">{svg}</svg></div></div>"
+            );
     }
 
     private void TimeAxis(HtmlText page)
@@ -155,7 +189,9 @@ internal sealed class Charts
     }
 
     private static void Begin(HtmlText page, string title, string keys) =>
-        page.Tag("<section class=\"chart\"><header>").Element("h4", title).Tag($"<p class=\"keys\">{keys}</p></header><div class=\"rows\">");
+        page.Tag("<section class=\"chart\"><header>")
+            .Element("h4", title)
+            .Tag($"<p class=\"keys\">{keys}</p></header><div class=\"rows\">");
 
     private void Plot(HtmlText page, string svg, IEnumerable<(string Label, double Y)> labels)
     {
@@ -165,7 +201,9 @@ internal sealed class Charts
             page.Tag($"<span style=\"top:{HtmlText.Plain(y)}%\">").Text(label).Tag("</span>");
         }
 
-        page.Tag($"</div><div class=\"plot tall\"><svg viewBox=\"0 0 {columns.Length} {Height}\" preserveAspectRatio=\"none\" aria-hidden=\"true\">{FaultShades(Height)}{svg}</svg></div></div></div></section>");
+        page.Tag(
+            $"</div><div class=\"plot tall\"><svg viewBox=\"0 0 {columns.Length} {Height}\" preserveAspectRatio=\"none\" aria-hidden=\"true\">{FaultShades(Height)}{svg}</svg></div></div></div></section>"
+        );
     }
 
     private string FaultShades(int height)
@@ -174,7 +212,10 @@ internal sealed class Charts
         foreach (FaultReport fault in trial.Faults)
         {
             (double left, double right) = Extent(fault);
-            svg.Append(CultureInfo.InvariantCulture, $"<path class=\"fault\" d=\"M{left / 100 * columns.Length:0.##} 0H{Math.Max(right, left + 0.2) / 100 * columns.Length:0.##}V{height}H{left / 100 * columns.Length:0.##}z\"/>");
+            svg.Append(
+                CultureInfo.InvariantCulture,
+                $"<path class=\"fault\" d=\"M{left / 100 * columns.Length:0.##} 0H{Math.Max(right, left + 0.2) / 100 * columns.Length:0.##}V{height}H{left / 100 * columns.Length:0.##}z\"/>"
+            );
         }
 
         return svg.ToString();
@@ -274,14 +315,29 @@ internal sealed class Charts
     }
 
     /// <summary>One or several bins, as wide as the picture needs.</summary>
-    private sealed record Column(long WritesOk, long ReadsOk, long Failed, long Unknown, Latencies? Latency, Availability State, Availability[] Partitions)
+    private sealed record Column(
+        long WritesOk,
+        long ReadsOk,
+        long Failed,
+        long Unknown,
+        Latencies? Latency,
+        Availability State,
+        Availability[] Partitions
+    )
     {
         public long Errors => Failed + Unknown;
 
         public static Column Of(TimelineBin[] bins)
         {
             Latencies[] known = [.. bins.Select(static bin => bin.Latency).OfType<Latencies>()];
-            Latencies? together = known.Length == 0 ? null : new Latencies(known.Average(static each => each.P50), known.Max(static each => each.P99), known.Max(static each => each.Max));
+            Latencies? together =
+                known.Length == 0
+                    ? null
+                    : new Latencies(
+                        known.Average(static each => each.P50),
+                        known.Max(static each => each.P99),
+                        known.Max(static each => each.Max)
+                    );
             int partitions = bins.Max(static bin => bin.Partitions.Count);
             return new Column(
                 bins.Sum(static bin => bin.WritesOk),
@@ -290,10 +346,12 @@ internal sealed class Charts
                 bins.Sum(static bin => bin.Unknown),
                 together,
                 Worst(bins.Select(static bin => bin.State)),
-                [.. Enumerable.Range(0, partitions).Select(partition => Worst(bins.Select(bin => bin.Partitions[partition])))]);
+                [.. Enumerable.Range(0, partitions).Select(partition => Worst(bins.Select(bin => bin.Partitions[partition])))]
+            );
         }
 
         /// <summary>Merges bins by their worst state, so that downsampling never hides an outage.</summary>
-        private static Availability Worst(IEnumerable<Availability> states) => states.Where(static state => state != Availability.Idle).DefaultIfEmpty(Availability.Idle).Min();
+        private static Availability Worst(IEnumerable<Availability> states) =>
+            states.Where(static state => state != Availability.Idle).DefaultIfEmpty(Availability.Idle).Min();
     }
 }

@@ -33,14 +33,16 @@ internal sealed class HtmlText
 
     public static string Number(long value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
-    public static string Percent(double share) => share >= 0.9995 && share < 1 ? "99.9 %" : string.Create(CultureInfo.InvariantCulture, $"{share * 100:0.#} %");
+    public static string Percent(double share) =>
+        share >= 0.9995 && share < 1 ? "99.9 %" : string.Create(CultureInfo.InvariantCulture, $"{share * 100:0.#} %");
 
-    public static string Milliseconds(double value) => value switch
-    {
-        < 10 => string.Create(CultureInfo.InvariantCulture, $"{value:0.0} ms"),
-        < 1000 => string.Create(CultureInfo.InvariantCulture, $"{value:0} ms"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{value / 1000:0.0} s"),
-    };
+    public static string Milliseconds(double value) =>
+        value switch
+        {
+            < 10 => string.Create(CultureInfo.InvariantCulture, $"{value:0.0} ms"),
+            < 1000 => string.Create(CultureInfo.InvariantCulture, $"{value:0} ms"),
+            _ => string.Create(CultureInfo.InvariantCulture, $"{value / 1000:0.0} s"),
+        };
 
     public static string Seconds(TimeSpan? span) => span is { } known ? Milliseconds(known.TotalMilliseconds) : "-";
 
@@ -51,9 +53,10 @@ internal sealed class HtmlText
         : string.Create(CultureInfo.InvariantCulture, $"{span.TotalSeconds:0} s");
 
     /// <summary>A moment of a run: <c>1:07</c>.</summary>
-    public static string Clock(TimeSpan span) => span.TotalHours >= 1
-        ? string.Create(CultureInfo.InvariantCulture, $"{(int)span.TotalHours}:{span.Minutes:00}:{span.Seconds:00}")
-        : string.Create(CultureInfo.InvariantCulture, $"{(int)span.TotalMinutes}:{span.Seconds:00}");
+    public static string Clock(TimeSpan span) =>
+        span.TotalHours >= 1
+            ? string.Create(CultureInfo.InvariantCulture, $"{(int)span.TotalHours}:{span.Minutes:00}:{span.Seconds:00}")
+            : string.Create(CultureInfo.InvariantCulture, $"{(int)span.TotalMinutes}:{span.Seconds:00}");
 
     /// <summary>A number in markup.</summary>
     public static string Plain(double value) => value.ToString("0.##", CultureInfo.InvariantCulture);

@@ -13,10 +13,15 @@ public static class ReportPage
     public static string Render(RunReport run)
     {
         HtmlText page = new();
-        page.Tag("<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width,initial-scale=1\"><meta name=\"robots\" content=\"noindex\">");
+        page.Tag(
+            "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width,initial-scale=1\"><meta name=\"robots\" content=\"noindex\">"
+        );
         page.Element("title", $"{Words.Of(run.Valid)}: {run.Title}, GoQueue reliability report");
         page.Tag("<style>").Tag(Resource("report.css")).Tag("</style></head><body><main>");
-        page.Tag("<div class=\"top\">").Element("h1", $"GoQueue reliability report: {run.Title}").Element("p", $"{run.Started:yyyy-MM-dd HH:mm} UTC", "class=\"quiet\"").Tag("</div>");
+        page.Tag("<div class=\"top\">")
+            .Element("h1", $"GoQueue reliability report: {run.Title}")
+            .Element("p", $"{run.Started:yyyy-MM-dd HH:mm} UTC", "class=\"quiet\"")
+            .Tag("</div>");
         Summary(page, run);
         FindingSections.Write(page, run);
         Claims(page, run);
@@ -29,10 +34,18 @@ public static class ReportPage
 
     private static void Summary(HtmlText page, RunReport run)
     {
-        page.Tag($"<section class=\"card verdict {Words.Style(run.Valid)}\"><div class=\"mark\" aria-hidden=\"true\">{Words.Mark(run.Valid)}</div>");
+        page.Tag(
+            $"<section class=\"card verdict {Words.Style(run.Valid)}\"><div class=\"mark\" aria-hidden=\"true\">{Words.Mark(run.Valid)}</div>"
+        );
         page.Element("strong", Words.Headline(run)).Element("p", Words.Explain(run)).Tag("</section>");
         double[] shares = [.. run.Trials.Select(static trial => trial.Timeline.AvailableShare).OfType<double>()];
-        TimeSpan?[] again = [.. run.Trials.SelectMany(static trial => trial.Faults).Select(static fault => fault.WrittenAgainAfter).Where(static span => span is not null)];
+        TimeSpan?[] again =
+        [
+            .. run
+                .Trials.SelectMany(static trial => trial.Faults)
+                .Select(static fault => fault.WrittenAgainAfter)
+                .Where(static span => span is not null),
+        ];
         page.Tag("<section class=\"figures\">");
         Stat(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Operations)), "operations");
         Stat(page, HtmlText.Number(run.Trials.Sum(static trial => trial.Verdict.Broken)), "anomalies");
@@ -54,13 +67,18 @@ public static class ReportPage
 
         if (again.Length > 0)
         {
-            Stat(page, HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)), "median until every partition accepted writes after a fault");
+            Stat(
+                page,
+                HtmlText.Seconds(again.Order().ElementAt(again.Length / 2)),
+                "median until every partition accepted writes after a fault"
+            );
         }
 
         page.Tag("</section>");
     }
 
-    private static void Stat(HtmlText page, string value, string name) => page.Tag("<div>").Element("b", value).Element("span", name).Tag("</div>");
+    private static void Stat(HtmlText page, string value, string name) =>
+        page.Tag("<div>").Element("b", value).Element("span", name).Tag("</div>");
 
     private static void Claims(HtmlText page, RunReport run)
     {
@@ -79,7 +97,9 @@ public static class ReportPage
                 page.Element("p", $"Not claimed: {claim.NotClaimed}", "class=\"not\"");
             }
 
-            page.Tag("</div>").Element("span", word, $"class=\"pill {style}\" title=\"broken by {string.Join(", ", claim.Anomalies)}\"").Tag("</div>");
+            page.Tag("</div>")
+                .Element("span", word, $"class=\"pill {style}\" title=\"broken by {string.Join(", ", claim.Anomalies)}\"")
+                .Tag("</div>");
         }
 
         page.Tag("</section>");
@@ -96,16 +116,30 @@ public static class ReportPage
             page.Element("dt", "again with").Tag("<dd>").Element("code", command).Tag("</dd>");
         }
 
-        Format.RunConfiguration? configuration = run.Trials.Select(static trial => trial.Run?.Configuration).FirstOrDefault(static each => each is not null);
+        Format.RunConfiguration? configuration = run
+            .Trials.Select(static trial => trial.Run?.Configuration)
+            .FirstOrDefault(static each => each is not null);
         if (configuration is not null)
         {
-            Fact(page, "nodes", string.Join(", ", run.Trials.Select(static trial => trial.Run?.Configuration.Nodes).OfType<int>().Distinct().Order()));
+            Fact(
+                page,
+                "nodes",
+                string.Join(", ", run.Trials.Select(static trial => trial.Run?.Configuration.Nodes).OfType<int>().Distinct().Order())
+            );
             foreach (Format.TopicConfiguration topic in configuration.Topics)
             {
-                Fact(page, $"topic {topic.Name}", $"{topic.Partitions} partitions, replication {topic.ReplicationFactor}, at least {topic.MinInSyncReplicas} in sync");
+                Fact(
+                    page,
+                    $"topic {topic.Name}",
+                    $"{topic.Partitions} partitions, replication {topic.ReplicationFactor}, at least {topic.MinInSyncReplicas} in sync"
+                );
             }
 
-            foreach ((string name, string value) in (configuration.Other ?? new Dictionary<string, string>()).Where(pair => run.Trials.Count == 1 || pair.Key != "faults").OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+            foreach (
+                (string name, string value) in (configuration.Other ?? new Dictionary<string, string>())
+                    .Where(pair => run.Trials.Count == 1 || pair.Key != "faults")
+                    .OrderBy(static pair => pair.Key, StringComparer.Ordinal)
+            )
             {
                 Fact(page, name, value);
             }
@@ -143,15 +177,27 @@ public static class ReportPage
 
     private static void ChecksUsed(HtmlText page, RunReport run)
     {
-        Dictionary<string, long> counts = run.Trials.SelectMany(static trial => trial.Verdict.Anomalies)
-            .GroupBy(static anomaly => anomaly.Definition.Id).ToDictionary(static group => group.Key, static group => group.Sum(static anomaly => anomaly.Count));
-        page.Element("h2", "Method").Tag("<section class=\"card\">")
-            .Element("p", "The history records every client request and every fault. An independent checker searches it for the anomalies below and cites the lines of each finding. If too few operations succeeded, a fault had no effect, or the final read failed, the verdict is unknown and the run counts as failed. To check the history again, run goqueue verify check.")
-            .Tag("<details class=\"after\"><summary>All checked anomalies</summary><div class=\"scroll\"><table><thead><tr><th>Id</th><th>Name</th><th>Description</th><th class=\"n\">Found</th></tr></thead><tbody>");
+        Dictionary<string, long> counts = run
+            .Trials.SelectMany(static trial => trial.Verdict.Anomalies)
+            .GroupBy(static anomaly => anomaly.Definition.Id)
+            .ToDictionary(static group => group.Key, static group => group.Sum(static anomaly => anomaly.Count));
+        page.Element("h2", "Method")
+            .Tag("<section class=\"card\">")
+            .Element(
+                "p",
+                "The history records every client request and every fault. An independent checker searches it for the anomalies below and cites the lines of each finding. If too few operations succeeded, a fault had no effect, or the final read failed, the verdict is unknown and the run counts as failed. To check the history again, run goqueue verify check."
+            )
+            .Tag(
+                "<details class=\"after\"><summary>All checked anomalies</summary><div class=\"scroll\"><table><thead><tr><th>Id</th><th>Name</th><th>Description</th><th class=\"n\">Found</th></tr></thead><tbody>"
+            );
         foreach (AnomalyDefinition definition in AnomalyCatalog.All)
         {
-            page.Tag("<tr>").Element("td", definition.Id).Element("td", definition.Name).Element("td", definition.Words)
-                .Element("td", HtmlText.Number(counts.GetValueOrDefault(definition.Id)), "class=\"n\"").Tag("</tr>");
+            page.Tag("<tr>")
+                .Element("td", definition.Id)
+                .Element("td", definition.Name)
+                .Element("td", definition.Words)
+                .Element("td", HtmlText.Number(counts.GetValueOrDefault(definition.Id)), "class=\"n\"")
+                .Tag("</tr>");
         }
 
         page.Tag("</tbody></table></div></details></section>");
@@ -159,7 +205,8 @@ public static class ReportPage
 
     private static string Resource(string name)
     {
-        using Stream stream = typeof(ReportPage).Assembly.GetManifestResourceStream($"GoQueue.History.Report.Page.{name}") ?? throw new InvalidOperationException($"{name} is not built in");
+        using Stream stream = typeof(ReportPage).Assembly.GetManifestResourceStream($"GoQueue.History.Report.Page.{name}")
+            ?? throw new InvalidOperationException($"{name} is not built in");
         using StreamReader reader = new(stream);
         return reader.ReadToEnd();
     }

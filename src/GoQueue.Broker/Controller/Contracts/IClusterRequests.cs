@@ -40,13 +40,20 @@ public interface IClusterRequests
     /// UnknownPartition, UnknownNode, InvalidReplicationFactor, InvalidArgument.
     /// </summary>
     /// <param name="bytesPerSecond">The throttle per broker and direction. 0 is unlimited; null keeps the current value.</param>
-    ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(IReadOnlyList<WantedReplicas> moves, long? bytesPerSecond, CancellationToken cancellationToken);
+    ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(
+        IReadOnlyList<WantedReplicas> moves,
+        long? bytesPerSecond,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Returns the reassignment progress.</summary>
     ReassignmentProgress Reassignment();
 
     /// <summary>Reverts all running reassignments, or those of the given topics. Errors: UnknownTopic.</summary>
-    ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(IReadOnlyCollection<string>? topics, CancellationToken cancellationToken);
+    ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(
+        IReadOnlyCollection<string>? topics,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Sets the reassignment throttle in bytes per second, per broker and direction; 0 is unlimited. Errors: InvalidArgument.
@@ -74,7 +81,13 @@ public interface IClusterRequests
     /// </summary>
     /// <param name="to">Null selects the preferred replica.</param>
     /// <param name="isForced">Allows a replica that may lack acknowledged records. Recorded as a cluster event.</param>
-    ValueTask<Result<PartitionInfo>> TransferLeaderAsync(string topic, int partition, NodeId? to, bool isForced, CancellationToken cancellationToken);
+    ValueTask<Result<PartitionInfo>> TransferLeaderAsync(
+        string topic,
+        int partition,
+        NodeId? to,
+        bool isForced,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Elects the preferred leader wherever possible and returns the number of changes.</summary>
     ValueTask<Result<int>> TransferToPreferredAsync(CancellationToken cancellationToken);

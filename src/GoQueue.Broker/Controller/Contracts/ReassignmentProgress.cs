@@ -18,7 +18,8 @@ public sealed record ReassignmentProgress
     public required IReadOnlyList<MovingPartition> Moving { get; init; }
 
     /// <summary>The estimated remaining bytes of all added replicas; null if any leader's report is missing.</summary>
-    public long? BytesLeft => Moving.All(moving => moving.Arriving is not null) ? Moving.Sum(moving => moving.Arriving!.Sum(replica => replica.BytesLeft)) : null;
+    public long? BytesLeft =>
+        Moving.All(moving => moving.Arriving is not null) ? Moving.Sum(moving => moving.Arriving!.Sum(replica => replica.BytesLeft)) : null;
 
     /// <summary>The estimated remaining time at the average rate so far; null if unknown or stalled.</summary>
     public TimeSpan? TimeLeft
@@ -26,14 +27,24 @@ public sealed record ReassignmentProgress
         get
         {
             long rate = Moving.Sum(moving => moving.Arriving?.Sum(replica => replica.BytesLeft > 0 ? replica.BytesPerSecond : 0) ?? 0);
-            return BytesLeft is not { } left ? null : left == 0 ? TimeSpan.Zero : rate == 0 ? null : TimeSpan.FromSeconds(Math.Ceiling((double)left / rate));
+            return BytesLeft is not { } left ? null
+                : left == 0 ? TimeSpan.Zero
+                : rate == 0 ? null
+                : TimeSpan.FromSeconds(Math.Ceiling((double)left / rate));
         }
     }
 }
 
 /// <summary>A partition being reassigned.</summary>
 /// <param name="CaughtUp">The added replicas that are already in sync.</param>
-public sealed record MovingPartition(TopicPartition Id, string TopicName, NodeList Target, NodeList Adding, NodeList Removing, NodeList CaughtUp)
+public sealed record MovingPartition(
+    TopicPartition Id,
+    string TopicName,
+    NodeList Target,
+    NodeList Adding,
+    NodeList Removing,
+    NodeList CaughtUp
+)
 {
     /// <summary>The leader's report on added replicas that are not yet in sync; null if there is no report.</summary>
     public IReadOnlyList<ArrivingReplica>? Arriving { get; init; }

@@ -34,7 +34,13 @@ public interface IDelayedRequests
     /// Lists a partition's pending messages by due time, starting after due time <paramref name="after"/> and offset
     /// <paramref name="last"/>. Responses are also limited in bytes, so page until one is empty.
     /// </summary>
-    ValueTask<Result<WaitingMessages>> ListAsync(TopicPartition partition, UnixMillis after, Offset last, int maxMessages, CancellationToken cancellationToken);
+    ValueTask<Result<WaitingMessages>> ListAsync(
+        TopicPartition partition,
+        UnixMillis after,
+        Offset last,
+        int maxMessages,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Returns a topic's pending count, delivered count and lateness.</summary>
     ValueTask<Result<DelayStats>> DescribeAsync(TopicImage topic, CancellationToken cancellationToken);
@@ -52,7 +58,12 @@ public interface IDelayedRequests
     /// Cancels or moves the message with a schedule key. Repeats the lookup if the message is replaced concurrently. Errors: those of
     /// <c>FindAsync</c>.
     /// </summary>
-    ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken);
+    ValueTask<Error> ChangeAsync(
+        TopicImage topic,
+        string scheduleKey,
+        Func<TopicPartition, Offset, ValueTask<Error>> change,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Cancels a message, which is never delivered after this succeeds. Idempotent. Errors: AlreadyDelivered.</summary>
     ValueTask<Error> CancelAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken);

@@ -17,7 +17,14 @@ public interface IScheduleRequests
     /// </summary>
     /// <param name="partition">Null chooses the partition by message key, or else by schedule name.</param>
     /// <param name="batch">A record batch with the message.</param>
-    ValueTask<Result<ScheduleDescription>> CreateAsync(TopicImage topic, string name, ScheduleRule rule, PartitionIndex? partition, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken);
+    ValueTask<Result<ScheduleDescription>> CreateAsync(
+        TopicImage topic,
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? partition,
+        ReadOnlyMemory<byte> batch,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Lists a topic's schedules by name, without their messages.</summary>
     ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken);

@@ -6,7 +6,13 @@ namespace GoQueue.Broker.Delayed;
 /// <param name="Partition">Where its messages go.</param>
 /// <param name="NextRun">When the next message is due.</param>
 /// <param name="Batch">A record batch with its message; empty in a list.</param>
-public sealed record ScheduleDescription(string Name, PartitionIndex Partition, ScheduleRule Rule, UnixMillis NextRun, ReadOnlyMemory<byte> Batch)
+public sealed record ScheduleDescription(
+    string Name,
+    PartitionIndex Partition,
+    ScheduleRule Rule,
+    UnixMillis NextRun,
+    ReadOnlyMemory<byte> Batch
+)
 {
     /// <summary>The user or address that created the schedule; null if unknown.</summary>
     public string? Producer { get; init; }

@@ -27,7 +27,11 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
     public static RecurringOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        RecurringOperation operation = new(from.ReadName(Metadata.Topics.ScheduleName.MaxLength), ScheduleRules.Read(from.ReadBlob(int.MaxValue)), from.ReadBlob(int.MaxValue).ToArray())
+        RecurringOperation operation = new(
+            from.ReadName(Metadata.Topics.ScheduleName.MaxLength),
+            ScheduleRules.Read(from.ReadBlob(int.MaxValue)),
+            from.ReadBlob(int.MaxValue).ToArray()
+        )
         {
             Producer = from.ReadBlob(ProducerHeader.MaxBytes).ToArray(),
         };
@@ -80,7 +84,12 @@ internal readonly record struct RecurringQuery(string Name)
         for (int i = 0; i < schedules.Length; i++)
         {
             schedules[i] = new ScheduleDescription(
-                from.ReadName(Metadata.Topics.ScheduleName.MaxLength), partition, ScheduleRules.Read(from.ReadBlob(int.MaxValue)), new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray())
+                from.ReadName(Metadata.Topics.ScheduleName.MaxLength),
+                partition,
+                ScheduleRules.Read(from.ReadBlob(int.MaxValue)),
+                new UnixMillis(from.ReadNumber()),
+                from.ReadBlob(int.MaxValue).ToArray()
+            )
             {
                 Producer = from.ReadBlob(ProducerHeader.MaxBytes) is { IsEmpty: false } producer ? Encoding.UTF8.GetString(producer) : null,
             };

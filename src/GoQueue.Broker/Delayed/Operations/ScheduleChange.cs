@@ -26,7 +26,10 @@ internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
     public static ScheduleChange? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        ScheduleChange change = new(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64())) { By = new ChangeAuthor(Encoding.UTF8.GetString(from.ReadBlob(ProducerHeader.MaxBytes)), from.ReadBoolean()) };
+        ScheduleChange change = new(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()))
+        {
+            By = new ChangeAuthor(Encoding.UTF8.GetString(from.ReadBlob(ProducerHeader.MaxBytes)), from.ReadBoolean()),
+        };
         return from.IsAtEnd && change.DeliverAt >= UnixMillis.None ? change : null;
     }
 }

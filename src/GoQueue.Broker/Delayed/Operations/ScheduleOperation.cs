@@ -18,7 +18,12 @@ internal static class ScheduleOperation
     /// </param>
     /// <param name="producer">The publisher's name in UTF-8; empty if unknown.</param>
     /// <param name="to">An empty buffer that receives the body.</param>
-    public static PartitionOperation Write(PooledBytes to, IReadOnlyList<DelayedMessage> messages, int knownPartitions = 0, ReadOnlySpan<byte> producer = default)
+    public static PartitionOperation Write(
+        PooledBytes to,
+        IReadOnlyList<DelayedMessage> messages,
+        int knownPartitions = 0,
+        ReadOnlySpan<byte> producer = default
+    )
     {
         to.GetSpan((3 * sizeof(int)) + producer.Length + messages.Sum(static message => MessageHead + message.Batch.Length));
         to.WriteInt32(messages.Count);
@@ -52,7 +57,10 @@ internal static class ScheduleOperation
         {
             UnixMillis deliverAt = new(from.ReadNumber());
             ReadOnlySpan<byte> batch = from.ReadBlob(int.MaxValue);
-            messages[i] = new DelayedMessage(deliverAt, body.Span.Overlaps(batch, out int at) ? body.Slice(at, batch.Length) : default) { Id = new IdHash(from.ReadUInt32(), from.ReadInt64()) };
+            messages[i] = new DelayedMessage(deliverAt, body.Span.Overlaps(batch, out int at) ? body.Slice(at, batch.Length) : default)
+            {
+                Id = new IdHash(from.ReadUInt32(), from.ReadInt64()),
+            };
         }
 
         bool hasMore = !from.IsAtEnd;
@@ -86,15 +94,23 @@ internal static class ScheduleOperation
     public static PublishReceipt? ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        PublishReceipt receipt = new(default, new Offset(from.ReadNumber()), new UnixMillis(from.ReadNumber()), from.ReadInt32(), from.ReadBoolean());
+        PublishReceipt receipt = new(
+            default,
+            new Offset(from.ReadNumber()),
+            new UnixMillis(from.ReadNumber()),
+            from.ReadInt32(),
+            from.ReadBoolean()
+        );
         DeduplicatedMessage[] repeats = new DeduplicatedMessage[from.ReadCount(RepeatBytes, int.MaxValue)];
         for (int i = 0; i < repeats.Length; i++)
         {
             repeats[i] = new DeduplicatedMessage(from.ReadInt32(), new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()));
         }
 
-        receipt = receipt.Replicas == Misplaced ? PublishReceipt.Refused(ErrorCode.PreconditionFailed,
-            "the keys of these messages moved to newly added partitions") : receipt;
+        receipt =
+            receipt.Replicas == Misplaced
+                ? PublishReceipt.Refused(ErrorCode.PreconditionFailed, "the keys of these messages moved to newly added partitions")
+                : receipt;
         return from.IsAtEnd ? receipt with { Duplicates = repeats.Length > 0 ? repeats : null } : null;
     }
 }

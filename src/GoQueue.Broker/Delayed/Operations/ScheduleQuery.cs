@@ -30,7 +30,10 @@ internal readonly record struct ScheduleQuery(Offset Id, int MaxMessages, ReadOn
     public static ScheduleQuery? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        ScheduleQuery query = new(new Offset(from.ReadInt64()), from.ReadInt32(), from.ReadBlob(int.MaxValue).ToArray()) { After = new PendingKey(from.ReadInt64(), from.ReadInt64()) };
+        ScheduleQuery query = new(new Offset(from.ReadInt64()), from.ReadInt32(), from.ReadBlob(int.MaxValue).ToArray())
+        {
+            After = new PendingKey(from.ReadInt64(), from.ReadInt64()),
+        };
         return from.IsAtEnd && query.MaxMessages >= 0 && query.Id >= Offset.None ? query : null;
     }
 
@@ -56,7 +59,11 @@ internal readonly record struct ScheduleQuery(Offset Id, int MaxMessages, ReadOn
         ScheduledMessage[] messages = new ScheduledMessage[from.ReadCount(MessageHead, int.MaxValue)];
         for (int i = 0; i < messages.Length; i++)
         {
-            messages[i] = new ScheduledMessage(new Offset(from.ReadNumber()), new UnixMillis(from.ReadNumber()), from.ReadBlob(int.MaxValue).ToArray());
+            messages[i] = new ScheduledMessage(
+                new Offset(from.ReadNumber()),
+                new UnixMillis(from.ReadNumber()),
+                from.ReadBlob(int.MaxValue).ToArray()
+            );
         }
 
         return from.IsAtEnd ? (messages, count) : null;

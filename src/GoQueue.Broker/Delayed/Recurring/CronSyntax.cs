@@ -10,8 +10,8 @@ namespace GoQueue.Broker.Delayed.Recurring;
 internal static class CronSyntax
 {
     private const int MaxLength = 1000;
-    private const string Format = "expected five fields (minute hour day month weekday), or six with seconds first, "
-        + "for example '0 9 * * MON-FRI'";
+    private const string Format =
+        "expected five fields (minute hour day month weekday), or six with seconds first, " + "for example '0 9 * * MON-FRI'";
 
     private static readonly Index Day = ^3;
     private static readonly Index Weekday = ^1;
@@ -29,7 +29,9 @@ internal static class CronSyntax
         if (text.Length > MaxLength || text.Any(static c => c is > '~' or < ' ' and not '\t'))
         {
             return new Error(
-                ErrorCode.InvalidArgument, $"the cron expression must consist of at most {MaxLength} printable ASCII characters");
+                ErrorCode.InvalidArgument,
+                $"the cron expression must consist of at most {MaxLength} printable ASCII characters"
+            );
         }
 
         string[] fields = Fields(text);
@@ -51,9 +53,10 @@ internal static class CronSyntax
 
         try
         {
-            CronExpression[] alternatives = !isMacro && !isLegacy && RestrictsBothDays(fields)
-                ? [Compile(WithWildcard(fields, Day)), Compile(WithWildcard(fields, Weekday))]
-                : [Compile(fields)];
+            CronExpression[] alternatives =
+                !isMacro && !isLegacy && RestrictsBothDays(fields)
+                    ? [Compile(WithWildcard(fields, Day)), Compile(WithWildcard(fields, Weekday))]
+                    : [Compile(fields)];
             return alternatives;
         }
         catch (Exception invalid) when (invalid is CronFormatException or MissingSeedException)

@@ -57,7 +57,11 @@ internal sealed record DueChunk(IReadOnlyList<ScheduledMessage> Messages, IReadO
     }
 
     /// <summary>Returns the run to deliver now and the run after it.</summary>
-    private static (UnixMillis Run, UnixMillis Next) Follow(RecurringSchedule schedule, UnixMillis now, Action<RecurringSchedule> unknownZone)
+    private static (UnixMillis Run, UnixMillis Next) Follow(
+        RecurringSchedule schedule,
+        UnixMillis now,
+        Action<RecurringSchedule> unknownZone
+    )
     {
         Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);
         if (!isZoneKnown)
@@ -65,7 +69,10 @@ internal sealed record DueChunk(IReadOnlyList<ScheduledMessage> Messages, IReadO
             unknownZone(schedule);
         }
 
-        UnixMillis run = now.Value - schedule.DueAt.Value > (long)MissedAfter.TotalMilliseconds ? recurrence.Newest(schedule.DueAt, now) : schedule.DueAt;
+        UnixMillis run =
+            now.Value - schedule.DueAt.Value > (long)MissedAfter.TotalMilliseconds
+                ? recurrence.Newest(schedule.DueAt, now)
+                : schedule.DueAt;
         UnixMillis next = recurrence.Next(run) ?? new UnixMillis(Core.Records.DeliveredMessages.LatestDue - 1);
         return (run, next);
     }

@@ -44,9 +44,10 @@ internal sealed class Recurrence
 
         if (rule.Cron.Length == 0)
         {
-            return rule.EveryMillis is < ShortestMillis or > LongestMillis ? Invalid("the interval is shorter than a second or longer than ten years")
-                : rule.TimeZone.Length > 0 ? Invalid(
-                    "a time zone cannot be combined with an interval; use a cron expression to schedule a time of day")
+            return rule.EveryMillis is < ShortestMillis or > LongestMillis
+                    ? Invalid("the interval is shorter than a second or longer than ten years")
+                : rule.TimeZone.Length > 0
+                    ? Invalid("a time zone cannot be combined with an interval; use a cron expression to schedule a time of day")
                 : rule;
         }
 
@@ -61,8 +62,9 @@ internal sealed class Recurrence
         }
 
         ScheduleRule checkedRule = rule with { Cron = CronSyntax.Normalize(rule.Cron), TimeZone = zone.Id };
-        return new Recurrence(checkedRule, cron, zone).Next(now) is null ? Invalid(
-            $"the cron expression '{rule.Cron}' never matches: the date does not exist") : checkedRule;
+        return new Recurrence(checkedRule, cron, zone).Next(now) is null
+            ? Invalid($"the cron expression '{rule.Cron}' never matches: the date does not exist")
+            : checkedRule;
     }
 
     /// <summary>

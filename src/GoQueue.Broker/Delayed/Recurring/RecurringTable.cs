@@ -18,8 +18,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
-    public static Error Exists(string name) => new(ErrorCode.ScheduleAlreadyExists,
-        $"a different schedule named '{name}' already exists: delete it first, or choose another name");
+    public static Error Exists(string name) =>
+        new(
+            ErrorCode.ScheduleAlreadyExists,
+            $"a different schedule named '{name}' already exists: delete it first, or choose another name"
+        );
 
     public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOperation operation)
     {
@@ -32,8 +35,10 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
 
         if (operation.Batch.Length > MaxMessageBytes)
         {
-            return OperationReply.Refused(ErrorCode.MessageTooLarge,
-                $"the message of the schedule has {operation.Batch.Length} bytes; the limit is {MaxMessageBytes}");
+            return OperationReply.Refused(
+                ErrorCode.MessageTooLarge,
+                $"the message of the schedule has {operation.Batch.Length} bytes; the limit is {MaxMessageBytes}"
+            );
         }
 
         await loop.Begun; // compute the first run only from a verified clock
@@ -99,18 +104,29 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         byte[] rule = ScheduleRules.Write(operation.Rule);
         if (Array.Find(known, schedule => schedule.Name == operation.Name) is { } same)
         {
-            return await CommittedAsync(partition, leadership, same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span) ? RecurringQuery.Reply([same], hasMessages: true) : OperationReply.Refused(Exists(operation.Name)));
+            return await CommittedAsync(
+                partition,
+                leadership,
+                same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span)
+                    ? RecurringQuery.Reply([same], hasMessages: true)
+                    : OperationReply.Refused(Exists(operation.Name))
+            );
         }
 
         if (known.Length >= SchedulePart.MaxRecurring)
         {
-            return OperationReply.Refused(ErrorCode.TooManySchedules,
-                $"partition {partition.Partition.Partition} has reached the limit of {known.Length} schedules; delete unused schedules");
+            return OperationReply.Refused(
+                ErrorCode.TooManySchedules,
+                $"partition {partition.Partition.Partition} has reached the limit of {known.Length} schedules; delete unused schedules"
+            );
         }
 
         UnixMillis first = Recurrence.Of(operation.Rule, out _).Next(now)!.Value;
         ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(operation.Batch, operation.Producer.Span);
-        PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Created(operation.Name, rule, first, batch.Span, now), leadership);
+        PublishReceipt receipt = await partition.AppendStateAsync(
+            ScheduleRecords.Created(operation.Name, rule, first, batch.Span, now),
+            leadership
+        );
         loop.Expect(partition, first); // even if the outcome is unknown, the record may be stored
         RecurringSchedule made = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default);
         return receipt.IsOk ? RecurringQuery.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
@@ -120,14 +136,18 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
     private static async ValueTask<OperationReply> CommittedAsync(PartitionLoop partition, LeaderEpoch leadership, OperationReply reply)
     {
         Error open = await ScheduleTable.CheckCommittedAsync(partition, leadership);
-        return open.Code == ErrorCode.None ? await ScheduleTable.ReplyIfLeaderAsync(partition, leadership, reply)
+        return open.Code == ErrorCode.None
+            ? await ScheduleTable.ReplyIfLeaderAsync(partition, leadership, reply)
             : OperationReply.Refused(open.Code == ErrorCode.OutcomeUnknown ? open with { Code = ErrorCode.NotEnoughReplicas } : open);
     }
 
     private static Task<Result<RecurringSchedule[]>> KnownAsync(PartitionLoop partition, string name) =>
-        partition.InspectAsync(state => state.Schedule.Recurring.Values.Where(schedule => name.Length == 0 || schedule.Name == name).ToArray());
+        partition.InspectAsync(state =>
+            state.Schedule.Recurring.Values.Where(schedule => name.Length == 0 || schedule.Name == name).ToArray()
+        );
 
     /// <summary>Compares two messages, ignoring their timestamps.</summary>
     private static bool IsSameMessage(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
-        new RecordBatchHeader(one).Lane == new RecordBatchHeader(other).Lane && one[RecordBatchLayout.HeaderSize..].SequenceEqual(other[RecordBatchLayout.HeaderSize..]);
+        new RecordBatchHeader(one).Lane == new RecordBatchHeader(other).Lane
+        && one[RecordBatchLayout.HeaderSize..].SequenceEqual(other[RecordBatchLayout.HeaderSize..]);
 }

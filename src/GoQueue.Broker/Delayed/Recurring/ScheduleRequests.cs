@@ -22,7 +22,13 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, formats, time, producer);
 
     public async ValueTask<Result<ScheduleDescription>> CreateAsync(
-        TopicImage topic, string name, ScheduleRule rule, PartitionIndex? partition, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken)
+        TopicImage topic,
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? partition,
+        ReadOnlyMemory<byte> batch,
+        CancellationToken cancellationToken
+    )
     {
         if (ScheduleName.Validate(name) is { } wrongName)
         {
@@ -53,13 +59,23 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         PartitionIndex home = partition ?? ChoosePartition(topic, name, batch.Span);
         if (all.FirstOrDefault(known => known.Name == name) is { } same ? same.Partition != home : all.Length >= SchedulePart.MaxRecurring)
         {
-            return all.Any(known => known.Name == name) ? RecurringTable.Exists(name)
-                : new Error(ErrorCode.TooManySchedules,
+            return all.Any(known => known.Name == name)
+                ? RecurringTable.Exists(name)
+                : new Error(
+                    ErrorCode.TooManySchedules,
                     $"topic {topic.Name} has {all.Length} schedules and the limit is {SchedulePart.MaxRecurring}; delete unused "
-                    + "schedules, or publish individual messages with deliverAt");
+                        + "schedules, or publish individual messages with deliverAt"
+                );
         }
 
-        using OperationReply reply = await routes.OperateAsync(new TopicPartition(topic.Id, home), new RecurringOperation(name, meant, WithScheduleHeader(batch.Span, name)) { Producer = ProducerHeader.Encode(producer) }.ToOperation(), cancellationToken);
+        using OperationReply reply = await routes.OperateAsync(
+            new TopicPartition(topic.Id, home),
+            new RecurringOperation(name, meant, WithScheduleHeader(batch.Span, name))
+            {
+                Producer = ProducerHeader.Encode(producer),
+            }.ToOperation(),
+            cancellationToken
+        );
         return Read(reply, home).TryGet(out ScheduleDescription[]? made, out Error reason) && made.Length == 1 ? made[0] : reason;
     }
 
@@ -79,7 +95,11 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         }
 
         Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
-        return found.TryGet(out ScheduleDescription[]? schedules, out Error error) ? schedules.Length > 0 ? schedules[0] : Unknown(topic, name) : error;
+        return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
+            ? schedules.Length > 0
+                ? schedules[0]
+                : Unknown(topic, name)
+            : error;
     }
 
     public async ValueTask<Error> DeleteAsync(TopicImage topic, string name, CancellationToken cancellationToken)
@@ -90,7 +110,11 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         }
 
         Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.DeleteSchedule, cancellationToken);
-        return found.TryGet(out ScheduleDescription[]? schedules, out Error error) ? schedules.Length > 0 ? default : Unknown(topic, name) : error;
+        return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
+            ? schedules.Length > 0
+                ? default
+                : Unknown(topic, name)
+            : error;
     }
 
     public Result<UnixMillis[]> Preview(ScheduleRule rule, UnixMillis? first, int count)
@@ -134,7 +158,13 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         builder.Reset(lane: reader.Header.Lane);
         foreach (Record record in reader)
         {
-            builder.TryAppendCopy(record.Timestamp, record, Encoding.ASCII.GetBytes(DelayHeaders.Schedule), Encoding.ASCII.GetBytes(name), int.MaxValue);
+            builder.TryAppendCopy(
+                record.Timestamp,
+                record,
+                Encoding.ASCII.GetBytes(DelayHeaders.Schedule),
+                Encoding.ASCII.GetBytes(name),
+                int.MaxValue
+            );
         }
 
         using SharedBuffer named = builder.Build();
@@ -144,9 +174,19 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     /// <summary>
     /// Queries all partitions and merges the results. Ignores a failed partition if another one has the requested schedule.
     /// </summary>
-    private async ValueTask<Result<ScheduleDescription[]>> QueryAsync(TopicImage topic, string name, OperationKind kind, CancellationToken cancellationToken)
+    private async ValueTask<Result<ScheduleDescription[]>> QueryAsync(
+        TopicImage topic,
+        string name,
+        OperationKind kind,
+        CancellationToken cancellationToken
+    )
     {
-        Task<Result<ScheduleDescription[]>>[] asked = [.. topic.Partitions.Select(partition => QueryAsync(new TopicPartition(topic.Id, partition.Index), name, kind, cancellationToken))];
+        Task<Result<ScheduleDescription[]>>[] asked =
+        [
+            .. topic.Partitions.Select(partition =>
+                QueryAsync(new TopicPartition(topic.Id, partition.Index), name, kind, cancellationToken)
+            ),
+        ];
         await TaskWaiting.AllAsync(asked);
         List<ScheduleDescription> schedules = [];
         Error? failed = null;
@@ -165,7 +205,12 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return failed is { } error && (schedules.Count == 0 || name.Length == 0) ? error : schedules.ToArray();
     }
 
-    private async Task<Result<ScheduleDescription[]>> QueryAsync(TopicPartition partition, string name, OperationKind kind, CancellationToken cancellationToken)
+    private async Task<Result<ScheduleDescription[]>> QueryAsync(
+        TopicPartition partition,
+        string name,
+        OperationKind kind,
+        CancellationToken cancellationToken
+    )
     {
         using OperationReply reply = await routes.OperateAsync(partition, new RecurringQuery(name).ToOperation(kind), cancellationToken);
         return Read(reply, partition.Partition);
@@ -176,5 +221,6 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         : RecurringQuery.ReadReply(reply.Body.Span, partition) is { } schedules ? schedules
         : new Error(ErrorCode.Internal, $"the leader of partition {partition} returned an unexpected response to a request for schedules");
 
-    private static Error Unknown(TopicImage topic, string name) => new(ErrorCode.UnknownSchedule, $"topic {topic.Name} has no schedule '{name}'");
+    private static Error Unknown(TopicImage topic, string name) =>
+        new(ErrorCode.UnknownSchedule, $"topic {topic.Name} has no schedule '{name}'");
 }

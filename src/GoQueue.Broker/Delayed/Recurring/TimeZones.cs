@@ -17,8 +17,10 @@ internal static class TimeZones
     {
         if (name.Length > MaxLength)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"a name of {name.Length} characters is not a valid time zone; use an IANA name such as Europe/Berlin, or UTC");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"a name of {name.Length} characters is not a valid time zone; use an IANA name such as Europe/Berlin, or UTC"
+            );
         }
 
         string wanted = name.Trim().Replace(' ', '_');
@@ -35,7 +37,9 @@ internal static class TimeZones
         }
 
         IReadOnlyCollection<TimeZoneInfo> all = TimeZoneInfo.GetSystemTimeZones();
-        return all.FirstOrDefault(known => known.Id.Equals(wanted, StringComparison.OrdinalIgnoreCase)) is { } found ? found : new Error(ErrorCode.InvalidArgument, DescribeUnknownZone(name, wanted, all));
+        return all.FirstOrDefault(known => known.Id.Equals(wanted, StringComparison.OrdinalIgnoreCase)) is { } found
+            ? found
+            : new Error(ErrorCode.InvalidArgument, DescribeUnknownZone(name, wanted, all));
     }
 
     private static string DescribeUnknownZone(string name, string wanted, IReadOnlyCollection<TimeZoneInfo> all)
@@ -48,10 +52,15 @@ internal static class TimeZones
         int most = (wanted.Length - wanted.LastIndexOf('/') - 1) / 3; // maximum edit distance
         string[] near =
         [
-            .. all.Select(zone => (zone.Id, Distance: Distance(wanted, zone.Id))).Where(one => one.Distance <= most).OrderBy(static one => one.Distance)
-                .ThenBy(static one => one.Id, StringComparer.Ordinal).Take(MaxSuggestions).Select(static one => one.Id),
+            .. all.Select(zone => (zone.Id, Distance: Distance(wanted, zone.Id)))
+                .Where(one => one.Distance <= most)
+                .OrderBy(static one => one.Distance)
+                .ThenBy(static one => one.Id, StringComparer.Ordinal)
+                .Take(MaxSuggestions)
+                .Select(static one => one.Id),
         ];
-        return $"unknown time zone '{name}'; " + (near.Length > 0 ? $"did you mean {string.Join(" or ", near)}?" : "use an IANA name such as Europe/Berlin, or UTC");
+        return $"unknown time zone '{name}'; "
+            + (near.Length > 0 ? $"did you mean {string.Join(" or ", near)}?" : "use an IANA name such as Europe/Berlin, or UTC");
     }
 
     /// <summary>Returns the smaller edit distance of the full name and its last segment.</summary>

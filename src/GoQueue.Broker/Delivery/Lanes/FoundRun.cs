@@ -22,7 +22,11 @@ internal readonly record struct FoundRun(MessageRun Run, long Size)
     /// <summary>Merges two runs if they are adjacent and have the same attributes.</summary>
     public bool TryJoin(in FoundRun next, out FoundRun both)
     {
-        both = this with { Run = Run with { Count = Count + next.Count }, Size = ((Size * Count) + (next.Size * next.Count)) / (Count + next.Count) };
+        both = this with
+        {
+            Run = Run with { Count = Count + next.Count },
+            Size = ((Size * Count) + (next.Size * next.Count)) / (Count + next.Count),
+        };
         return Run.End == next.First && Run.History == next.Run.History && IsCharged == next.IsCharged;
     }
 }

@@ -139,7 +139,8 @@ internal sealed class LaneQueues
         }
     }
 
-    private static bool WantsMore(LaneBacklog lane) => lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
+    private static bool WantsMore(LaneBacklog lane) =>
+        lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
 
     private FoundRun TakeNext(int messages, long bytes, in LaneShares shares, TimeSpan now)
     {

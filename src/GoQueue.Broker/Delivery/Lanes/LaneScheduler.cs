@@ -82,7 +82,10 @@ internal sealed class LaneScheduler
         for (int lane = 0; lane < isWaiting.Length; lane++)
         {
             bool waitsTooLong = now - passedOverSince[lane] >= LongestWait;
-            owed[lane] = !isWaiting[lane] ? 0 : waitsTooLong && owed[lane] == 0 ? shares.StarvationBurstOf((PriorityLane)lane) : owed[lane];
+            owed[lane] =
+                !isWaiting[lane] ? 0
+                : waitsTooLong && owed[lane] == 0 ? shares.StarvationBurstOf((PriorityLane)lane)
+                : owed[lane];
         }
     }
 

@@ -7,7 +7,14 @@ namespace GoQueue.Broker.Delivery.Lanes;
 internal readonly record struct LaneShares(LaneWeights Weights, PriorityUnit Unit)
 {
     /// <summary>The lanes, the most urgent first.</summary>
-    public static readonly PriorityLane[] Order = [PriorityLane.Critical, PriorityLane.High, PriorityLane.Normal, PriorityLane.Low, PriorityLane.Background];
+    public static readonly PriorityLane[] Order =
+    [
+        PriorityLane.Critical,
+        PriorityLane.High,
+        PriorityLane.Normal,
+        PriorityLane.Low,
+        PriorityLane.Background,
+    ];
 
     /// <summary>
     /// The cost of a message when shares are counted in messages. Chosen so that a round is about as long as with small messages counted in

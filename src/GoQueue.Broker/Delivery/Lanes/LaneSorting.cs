@@ -20,7 +20,13 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
     /// <summary>Adds the messages within a range.</summary>
     /// <param name="slices">All stored batches of the range.</param>
     /// <param name="firstOf">The first offset to accept, indexed by lane.</param>
-    public void Add(IReadOnlyList<BufferSlice> slices, LanePart map, OffsetRange range, ReadOnlySpan<Offset> firstOf, DeliveryAttempts attempts)
+    public void Add(
+        IReadOnlyList<BufferSlice> slices,
+        LanePart map,
+        OffsetRange range,
+        ReadOnlySpan<Offset> firstOf,
+        DeliveryAttempts attempts
+    )
     {
         Offset passed = range.First;
         foreach (BufferSlice slice in slices)
@@ -101,7 +107,8 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         Offset at = range.First;
         while (at < range.End)
         {
-            OffsetRange done = settled?.SettledFrom(at) is { } next && next.First < range.End ? next : new OffsetRange(range.End, range.End);
+            OffsetRange done =
+                settled?.SettledFrom(at) is { } next && next.First < range.End ? next : new OffsetRange(range.End, range.End);
             if (done.First > at)
             {
                 Join(backlog, key, new FoundRun(new MessageRun(at, (int)(done.First - at), attempts), size));

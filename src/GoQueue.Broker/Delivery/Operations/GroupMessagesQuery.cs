@@ -75,8 +75,19 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
         InFlightMessages[] inWork = new InFlightMessages[from.ReadCount(40, int.MaxValue)];
         for (int i = 0; i < inWork.Length; i++)
         {
-            (OffsetRange range, int attempt, long left, long delivery) = (ReadRange(ref from), from.ReadInt32(), from.ReadInt64(), from.ReadInt64());
-            inWork[i] = new InFlightMessages(range, attempt, System.Text.Encoding.UTF8.GetString(from.ReadBlob(MaxConsumer)), left, delivery);
+            (OffsetRange range, int attempt, long left, long delivery) = (
+                ReadRange(ref from),
+                from.ReadInt32(),
+                from.ReadInt64(),
+                from.ReadInt64()
+            );
+            inWork[i] = new InFlightMessages(
+                range,
+                attempt,
+                System.Text.Encoding.UTF8.GetString(from.ReadBlob(MaxConsumer)),
+                left,
+                delivery
+            );
         }
 
         MessagesToRetry[] toRetry = new MessagesToRetry[from.ReadCount(28, int.MaxValue)];

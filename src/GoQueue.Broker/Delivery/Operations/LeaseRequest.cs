@@ -15,7 +15,16 @@ namespace GoQueue.Broker.Delivery.Operations;
 /// The visibility timeout. Null uses the topic's; <see cref="Forever"/> lasts until the partition is reassigned.
 /// </param>
 /// <param name="Consumer">The consumer name, used for the in-flight limit and shown to operators.</param>
-internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, int MaxMessages, int MaxBytes, int MaxInFlight, TimeSpan? Visibility, string Consumer)
+internal sealed record LeaseRequest(
+    GroupId Group,
+    int Epoch,
+    GroupStart Start,
+    int MaxMessages,
+    int MaxBytes,
+    int MaxInFlight,
+    TimeSpan? Visibility,
+    string Consumer
+)
 {
     /// <summary>The group's ordering mode. Sent because the leader's metadata may not include the group yet.</summary>
     public GroupOrder Order { get; init; }
@@ -35,7 +44,13 @@ internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, 
     private const int MaxConsumerBytes = 1024;
 
     /// <summary>Builds the long-poll operation that returns when this request may find messages.</summary>
-    public PartitionOperation ToWait(TimeSpan maxWait) => ToOperation() with { Kind = OperationKind.AwaitMessages, MaxWait = maxWait, IsIdempotent = true };
+    public PartitionOperation ToWait(TimeSpan maxWait) =>
+        ToOperation() with
+        {
+            Kind = OperationKind.AwaitMessages,
+            MaxWait = maxWait,
+            IsIdempotent = true,
+        };
 
     public PartitionOperation ToOperation()
     {
@@ -46,7 +61,11 @@ internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, 
         to.WriteInt32(MaxMessages);
         to.WriteInt32(MaxBytes);
         to.WriteInt32(MaxInFlight);
-        to.WriteInt64(Visibility is not { } visibility ? -1 : visibility == Forever ? ForeverMillis : (long)visibility.TotalMilliseconds);
+        to.WriteInt64(
+            Visibility is not { } visibility ? -1
+            : visibility == Forever ? ForeverMillis
+            : (long)visibility.TotalMilliseconds
+        );
         to.WriteBlob(Encoding.UTF8.GetBytes(Consumer));
         if (Received is { } received)
         {
@@ -70,9 +89,34 @@ internal sealed record LeaseRequest(GroupId Group, int Epoch, GroupStart Start, 
         long visibility = from.ReadInt64();
         string consumer = Encoding.UTF8.GetString(from.ReadBlob(MaxConsumerBytes));
         long? received = from.IsAtEnd ? null : from.ReadInt64();
-        bool fits = from.IsAtEnd && epoch >= 0 && Enum.IsDefined(order) && maxMessages > 0 && maxBytes > 0 && maxInFlight > 0 && visibility is >= ForeverMillis and <= int.MaxValue;
-        return !fits ? null : new LeaseRequest(
-            group, epoch, start, maxMessages, maxBytes, maxInFlight, visibility switch { -1 => null, ForeverMillis => Forever, _ => TimeSpan.FromMilliseconds(visibility) }, consumer)
-        { Order = order, Received = received };
+        bool fits =
+            from.IsAtEnd
+            && epoch >= 0
+            && Enum.IsDefined(order)
+            && maxMessages > 0
+            && maxBytes > 0
+            && maxInFlight > 0
+            && visibility is >= ForeverMillis and <= int.MaxValue;
+        return !fits
+            ? null
+            : new LeaseRequest(
+                group,
+                epoch,
+                start,
+                maxMessages,
+                maxBytes,
+                maxInFlight,
+                visibility switch
+                {
+                    -1 => null,
+                    ForeverMillis => Forever,
+                    _ => TimeSpan.FromMilliseconds(visibility),
+                },
+                consumer
+            )
+            {
+                Order = order,
+                Received = received,
+            };
     }
 }

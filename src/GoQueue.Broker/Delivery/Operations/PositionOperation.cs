@@ -23,7 +23,12 @@ internal readonly record struct PositionOperation(GroupId Group, int Epoch, Offs
     public static PositionOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        PositionOperation operation = new(new GroupId(from.ReadGuid()), from.ReadInt32(), new Offset(from.ReadNumber()), from.ReadBoolean());
+        PositionOperation operation = new(
+            new GroupId(from.ReadGuid()),
+            from.ReadInt32(),
+            new Offset(from.ReadNumber()),
+            from.ReadBoolean()
+        );
         return from.IsAtEnd && operation.Epoch >= 0 ? operation : null;
     }
 }

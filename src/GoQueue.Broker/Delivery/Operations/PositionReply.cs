@@ -40,7 +40,13 @@ internal readonly record struct PositionReply(Offset Committed, Offset Start, Of
     {
         FieldReader from = new(body);
         PositionReply reply = new(
-            new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), new Offset(from.ReadInt64()), from.ReadInt64(), new UnixMillis(from.ReadInt64()), from.ReadInt32())
+            new Offset(from.ReadInt64()),
+            new Offset(from.ReadInt64()),
+            new Offset(from.ReadInt64()),
+            from.ReadInt64(),
+            new UnixMillis(from.ReadInt64()),
+            from.ReadInt32()
+        )
         {
             DeadLetterError = Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes)),
             IsUndecided = from.ReadBoolean(),

@@ -11,7 +11,14 @@ namespace GoQueue.Broker.Delivery.Operations;
 /// <param name="GroupName">Written into dead letters.</param>
 /// <param name="Delay">Null uses the topic's setting.</param>
 /// <param name="Receipts">The receipts for this partition.</param>
-internal sealed record SettleOperation(GroupId Group, string GroupName, Settlement Settlement, TimeSpan? Delay, string? Reason, IReadOnlyList<Receipt> Receipts)
+internal sealed record SettleOperation(
+    GroupId Group,
+    string GroupName,
+    Settlement Settlement,
+    TimeSpan? Delay,
+    string? Reason,
+    IReadOnlyList<Receipt> Receipts
+)
 {
     private const int ReceiptSize = 8 + 4 + 8;
     private const int MaxNameBytes = 1024;
@@ -55,6 +62,15 @@ internal sealed record SettleOperation(GroupId Group, string GroupName, Settleme
         }
 
         bool fits = from.IsAtEnd && Enum.IsDefined(settlement) && delay is >= -1 and <= int.MaxValue;
-        return fits ? new SettleOperation(group, name, settlement, delay < 0 ? null : TimeSpan.FromMilliseconds(delay), reason.Length > 0 ? reason : null, receipts) : null;
+        return fits
+            ? new SettleOperation(
+                group,
+                name,
+                settlement,
+                delay < 0 ? null : TimeSpan.FromMilliseconds(delay),
+                reason.Length > 0 ? reason : null,
+                receipts
+            )
+            : null;
     }
 }

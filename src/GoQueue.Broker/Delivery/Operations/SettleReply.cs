@@ -38,7 +38,10 @@ internal static class SettleReply
             UnixMillis expiresAt = new(from.ReadInt64());
             ErrorCode code = (ErrorCode)from.ReadInt32();
             string detail = Encoding.UTF8.GetString(from.ReadBlob(MaxDetailBytes));
-            outcomes[i] = new SettleOutcome(code == ErrorCode.None ? default : new Error(Enum.IsDefined(code) ? code : ErrorCode.Internal, detail), expiresAt);
+            outcomes[i] = new SettleOutcome(
+                code == ErrorCode.None ? default : new Error(Enum.IsDefined(code) ? code : ErrorCode.Internal, detail),
+                expiresAt
+            );
         }
 
         return from.IsAtEnd ? outcomes : null;

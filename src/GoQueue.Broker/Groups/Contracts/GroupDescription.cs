@@ -15,4 +15,5 @@ public sealed record GroupDescription(
     string? LastRebalance,
     UnixMillis LastRebalanceAt,
     IReadOnlyList<MemberDescription> Members,
-    IReadOnlyList<GroupPartition> Partitions);
+    IReadOnlyList<GroupPartition> Partitions
+);

@@ -8,7 +8,13 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Start">The committed offset; None if the group has none.</param>
 /// <param name="Known">The end of the range covered. Query again from here for more.</param>
 /// <param name="Settled">The ranges settled out of order, sorted by offset.</param>
-public sealed record GroupMessages(Offset Start, Offset Known, IReadOnlyList<OffsetRange> Settled, IReadOnlyList<InFlightMessages> InWork, IReadOnlyList<MessagesToRetry> ToRetry)
+public sealed record GroupMessages(
+    Offset Start,
+    Offset Known,
+    IReadOnlyList<OffsetRange> Settled,
+    IReadOnlyList<InFlightMessages> InWork,
+    IReadOnlyList<MessagesToRetry> ToRetry
+)
 {
     public bool IsDone(Offset message) => message < Start || Settled.Any(range => message >= range.First && message < range.End);
 }

@@ -10,7 +10,17 @@ namespace GoQueue.Broker.Groups;
 /// <param name="LagMillis">The age of the oldest unsettled message.</param>
 /// <param name="InFlight">The number of leased messages.</param>
 /// <param name="Error">Why the values are unavailable, if they are.</param>
-public sealed record GroupPartition(string Topic, TopicPartition Partition, string? Member, Offset Committed, Offset End, long Lag, long LagMillis, int InFlight, Error Error)
+public sealed record GroupPartition(
+    string Topic,
+    TopicPartition Partition,
+    string? Member,
+    Offset Committed,
+    Offset End,
+    long Lag,
+    long LagMillis,
+    int InFlight,
+    Error Error
+)
 {
     /// <summary>Like <see cref="Committed"/>, but the offset after the last message if the group has nothing left to receive.</summary>
     public Offset Done => Lag == 0 && !Committed.IsNone ? Offset.Max(Committed, End) : Committed;

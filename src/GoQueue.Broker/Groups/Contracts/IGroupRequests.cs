@@ -29,7 +29,12 @@ public interface IGroupRequests
     /// Handles a rebalance step in a group with client-side assignment. Counts as a heartbeat and waits briefly for the other members.
     /// Errors: UnknownGroup, UnknownMember, FencedMember, GroupTypeMismatch, MessageTooLarge.
     /// </summary>
-    ValueTask<Result<AssignmentRoundResponse>> StepAsync(string group, string member, RoundStep roundStep, CancellationToken cancellationToken);
+    ValueTask<Result<AssignmentRoundResponse>> StepAsync(
+        string group,
+        string member,
+        RoundStep roundStep,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Leaves a group; returns None on success. Errors: UnknownGroup, UnknownMember.</summary>
     ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken);
@@ -50,7 +55,11 @@ public interface IGroupRequests
     /// Returns the committed offsets in request order, with None where the group has none. Errors: UnknownGroup, and those of the partition
     /// leaders.
     /// </summary>
-    ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken);
+    ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(
+        string group,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Returns a group's offsets and lag in one topic. An unknown group is treated as being at the start. Errors: InvalidGroupName,
@@ -62,7 +71,13 @@ public interface IGroupRequests
     ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken);
 
     /// <summary>Returns a group's delivery state for an offset range. Errors: UnknownGroup, and those of the partition leader.</summary>
-    ValueTask<Result<GroupMessages>> DescribeMessagesAsync(string group, TopicPartition partition, Offset from, Offset upTo, CancellationToken cancellationToken);
+    ValueTask<Result<GroupMessages>> DescribeMessagesAsync(
+        string group,
+        TopicPartition partition,
+        Offset from,
+        Offset upTo,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>Returns the backlog per priority, by partition and group. Errors: UnknownTopic, UnknownGroup.</summary>
     /// <param name="topic">Null selects all topics except dead-letter topics.</param>

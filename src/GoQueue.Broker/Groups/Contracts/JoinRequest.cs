@@ -7,7 +7,14 @@ namespace GoQueue.Broker.Groups;
 /// <param name="SessionTimeout">Time without a heartbeat after which the member is evicted, from 1 s to 30 min. Null means 30 s.</param>
 /// <param name="InstanceId">The id of a static member, which keeps its partitions if it rejoins in time; otherwise null.</param>
 /// <param name="ClientHost">Shown to operators.</param>
-public sealed record JoinRequest(string Group, IReadOnlyList<string> Topics, GroupType Type, TimeSpan? SessionTimeout, string? InstanceId, string ClientHost)
+public sealed record JoinRequest(
+    string Group,
+    IReadOnlyList<string> Topics,
+    GroupType Type,
+    TimeSpan? SessionTimeout,
+    string? InstanceId,
+    string ClientHost
+)
 {
     /// <summary>
     /// An idempotency key of 1 to 249 characters. A retry with the same key, through any node, returns the same member. Null if the request

@@ -8,7 +8,14 @@ namespace GoQueue.Broker.Groups;
 /// <param name="MaxBytes">The size limit for the returned batches. The first message is always returned.</param>
 /// <param name="MaxWait">The long-poll time; zero returns immediately.</param>
 /// <param name="Visibility">The lease duration; null uses the topic's setting.</param>
-public sealed record PollRequest(string Group, IReadOnlyList<string>? Topics, int MaxMessages, int MaxBytes, TimeSpan MaxWait, TimeSpan? Visibility)
+public sealed record PollRequest(
+    string Group,
+    IReadOnlyList<string>? Topics,
+    int MaxMessages,
+    int MaxBytes,
+    TimeSpan MaxWait,
+    TimeSpan? Visibility
+)
 {
     /// <summary>The start position to use if this poll creates the group.</summary>
     public GroupStart Start { get; init; } = GroupStart.Earliest;

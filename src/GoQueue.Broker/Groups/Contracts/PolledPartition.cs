@@ -5,4 +5,10 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Slices">Whole record batches as stored; they may hold more than what is leased, which the reader drops.</param>
 /// <param name="Leases">What is leased, in offset order.</param>
 /// <param name="ExpiresAt">The lease expiry, by the server's clock.</param>
-public sealed record PolledPartition(string Topic, TopicPartition Partition, IReadOnlyList<BufferSlice> Slices, IReadOnlyList<LeasedRange> Leases, UnixMillis ExpiresAt);
+public sealed record PolledPartition(
+    string Topic,
+    TopicPartition Partition,
+    IReadOnlyList<BufferSlice> Slices,
+    IReadOnlyList<LeasedRange> Leases,
+    UnixMillis ExpiresAt
+);

@@ -29,16 +29,25 @@ public readonly record struct Receipt(TopicPartition Partition, Offset First, in
     {
         receipt = default;
         Span<byte> bytes = stackalloc byte[Size];
-        if (text.Length != Base64Url.GetEncodedLength(Size) || !Base64Url.TryDecodeFromChars(text, bytes, out int written) || written != Size || bytes[0] != Version)
+        if (
+            text.Length != Base64Url.GetEncodedLength(Size)
+            || !Base64Url.TryDecodeFromChars(text, bytes, out int written)
+            || written != Size
+            || bytes[0] != Version
+        )
         {
             return false;
         }
 
         receipt = new Receipt(
-            new TopicPartition(new TopicId(new Guid(bytes[1..17], bigEndian: true)), new PartitionIndex(BinaryPrimitives.ReadInt32BigEndian(bytes[17..]))),
+            new TopicPartition(
+                new TopicId(new Guid(bytes[1..17], bigEndian: true)),
+                new PartitionIndex(BinaryPrimitives.ReadInt32BigEndian(bytes[17..]))
+            ),
             new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes[21..])),
             BinaryPrimitives.ReadInt32BigEndian(bytes[29..]),
-            BinaryPrimitives.ReadInt64BigEndian(bytes[33..]));
+            BinaryPrimitives.ReadInt64BigEndian(bytes[33..])
+        );
         return receipt is { Partition.Partition.Value: >= 0, First.Value: >= 0, Count: > 0 };
     }
 }

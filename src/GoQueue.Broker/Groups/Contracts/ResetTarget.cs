@@ -5,9 +5,7 @@ namespace GoQueue.Broker.Groups;
 /// <summary>The target of an offset reset.</summary>
 public abstract record ResetTarget
 {
-    private ResetTarget()
-    {
-    }
+    private ResetTarget() { }
 
     public sealed record Earliest : ResetTarget;
 

@@ -7,7 +7,13 @@ namespace GoQueue.Broker.Groups;
 /// For Return, the redelivery delay; null uses the topic's backoff. For Extend, the new lease duration; zero releases the messages.
 /// </param>
 /// <param name="Reason">For Return and Reject, the reason stored with the dead-lettered message, truncated to 1,000 characters.</param>
-public sealed record SettleRequest(string Group, Settlement Settlement, IReadOnlyList<Receipt?> Receipts, TimeSpan? Delay = null, string? Reason = null)
+public sealed record SettleRequest(
+    string Group,
+    Settlement Settlement,
+    IReadOnlyList<Receipt?> Receipts,
+    TimeSpan? Delay = null,
+    string? Reason = null
+)
 {
     /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }

@@ -15,7 +15,13 @@ public interface IRedriveRequests
     /// <param name="topic">The dead-letter topic.</param>
     /// <param name="user">The requesting user, recorded for display.</param>
     /// <param name="mayPublish">Returns whether a target topic is permitted. Messages for other topics are skipped.</param>
-    ValueTask<Result<Redrive>> PlanAsync(string topic, RedriveChoice choice, string user, Func<string, bool> mayPublish, CancellationToken cancellationToken);
+    ValueTask<Result<Redrive>> PlanAsync(
+        string topic,
+        RedriveChoice choice,
+        string user,
+        Func<string, bool> mayPublish,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Starts or resumes a redrive. Errors: UnknownJob, PreconditionFailed (it has finished, or the matching messages have changed), and

@@ -61,7 +61,13 @@ public sealed record Redrive
     {
         try
         {
-            return JsonSerializer.Deserialize(job.Document, RedriveJson.Default.Redrive) is { } read ? read with { Id = job.Id, Version = job.Version } : null;
+            return JsonSerializer.Deserialize(job.Document, RedriveJson.Default.Redrive) is { } read
+                ? read with
+                {
+                    Id = job.Id,
+                    Version = job.Version,
+                }
+                : null;
         }
         catch (JsonException)
         {

@@ -35,7 +35,7 @@ internal sealed class FetchedRun : IDisposable
         Offset next = Offset.Zero;
         LeaderEpoch epoch = LeaderEpoch.Zero;
         HashedIds? ids = null; // left to the GC if validation fails
-        for (int at = 0; at < length;)
+        for (int at = 0; at < length; )
         {
             if (length - at < RecordBatchLayout.HeaderSize)
             {
@@ -55,7 +55,9 @@ internal sealed class FetchedRun : IDisposable
 
             if (header.BaseOffset < next || header.LeaderEpoch < epoch || header.LeaderEpoch > partitionFetchResponse.LeaderEpoch)
             {
-                return Corrupt($"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {partitionFetchResponse.LeaderEpoch}");
+                return Corrupt(
+                    $"batch {header.BaseOffset} of epoch {header.LeaderEpoch} follows {next} of epoch {epoch} in leader epoch {partitionFetchResponse.LeaderEpoch}"
+                );
             }
 
             if (HashedIds.AreIn(header))

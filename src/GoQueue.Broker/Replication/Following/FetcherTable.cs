@@ -5,7 +5,12 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Broker.Replication.Following;
 
 /// <summary>Holds one replica fetcher per leader and maps each followed partition to its fetcher. Thread-safe.</summary>
-internal sealed class FetcherTable(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle)
+internal sealed class FetcherTable(
+    ReplicationOptions options,
+    BrokerEnvironment environment,
+    IPeerTransport peers,
+    ReassignmentThrottle throttle
+)
 {
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, LeaderFetcher> fetchers = [];

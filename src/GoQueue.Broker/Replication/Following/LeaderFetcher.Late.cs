@@ -43,8 +43,17 @@ internal sealed partial class LeaderFetcher
         bool isLost = false;
         try
         {
-            SharedBuffer query = ReplicaFetchCodec.Encode(new ReplicaFetchRequest(NoSession, 0, environment.Registration.Value, 0, MaxBytes: 1, [], []));
-            Result<SharedBuffer> response = await peers.CallAsync(leader, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, query, Lateness, stopped);
+            SharedBuffer query = ReplicaFetchCodec.Encode(
+                new ReplicaFetchRequest(NoSession, 0, environment.Registration.Value, 0, MaxBytes: 1, [], [])
+            );
+            Result<SharedBuffer> response = await peers.CallAsync(
+                leader,
+                PeerMessageKind.ReplicaFetch,
+                PeerChannel.Bulk,
+                query,
+                Lateness,
+                stopped
+            );
             isLost = response.IsOk;
             if (isLost)
             {

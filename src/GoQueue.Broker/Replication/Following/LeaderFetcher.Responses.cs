@@ -19,7 +19,14 @@ internal sealed partial class LeaderFetcher
         {
             SharedBuffer payload = ReplicaFetchCodec.Encode(request);
             TimeSpan timeout = TimeSpan.FromMilliseconds(request.MaxWaitMillis) + options.FetchTimeout;
-            Result<SharedBuffer> reply = await peers.CallAsync(leader, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, payload, timeout, stopped);
+            Result<SharedBuffer> reply = await peers.CallAsync(
+                leader,
+                PeerMessageKind.ReplicaFetch,
+                PeerChannel.Bulk,
+                payload,
+                timeout,
+                stopped
+            );
             if (reply.TryGet(out SharedBuffer? response, out Error error))
             {
                 isFine = Take(response, exchange, out fed);

@@ -49,7 +49,13 @@ internal sealed partial class LeaderFetcher
     private bool isPumping;
     private bool mustPumpAgain;
 
-    public LeaderFetcher(NodeId leader, ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle)
+    public LeaderFetcher(
+        NodeId leader,
+        ReplicationOptions options,
+        BrokerEnvironment environment,
+        IPeerTransport peers,
+        ReassignmentThrottle throttle
+    )
     {
         this.throttle = throttle;
         this.leader = leader;
@@ -242,7 +248,9 @@ internal sealed partial class LeaderFetcher
         lock (gate)
         {
             bool isNew = session == 0;
-            bool isDue = partitions.Count > 0 && (inFlight.Count == 0 || (!isNew && inFlight.Count < MaxInFlight && (dirty.Count > 0 || forgotten.Count > 0)));
+            bool isDue =
+                partitions.Count > 0
+                && (inFlight.Count == 0 || (!isNew && inFlight.Count < MaxInFlight && (dirty.Count > 0 || forgotten.Count > 0)));
             if (!isDue || isPaused || isStopped || brokerEpoch.IsNone)
             {
                 return null;
@@ -278,7 +286,21 @@ internal sealed partial class LeaderFetcher
         }
 
         // Use the session for which the positions were chosen, even if it has ended. In another session the list would be incomplete.
-        return (new ReplicaFetchRequest(of.Session, of.Sequence, brokerEpoch, (int)options.FetchMaxWait.TotalMilliseconds, options.FetchMaxBytes, positions, gone) { TakesOffers = true }, exchange);
+        return (
+            new ReplicaFetchRequest(
+                of.Session,
+                of.Sequence,
+                brokerEpoch,
+                (int)options.FetchMaxWait.TotalMilliseconds,
+                options.FetchMaxBytes,
+                positions,
+                gone
+            )
+            {
+                TakesOffers = true,
+            },
+            exchange
+        );
     }
 
     /// <summary>Defers replicas being added while the reassignment throttle is exhausted. The caller holds <c>gate</c>.</summary>
@@ -299,7 +321,8 @@ internal sealed partial class LeaderFetcher
         }
     }
 
-    private void Begin((ReplicaFetchRequest Request, Exchange Exchange) drafted) => Remember(ExchangeAsync(drafted.Request, drafted.Exchange));
+    private void Begin((ReplicaFetchRequest Request, Exchange Exchange) drafted) =>
+        Remember(ExchangeAsync(drafted.Request, drafted.Exchange));
 
     private void Remember(Task exchange)
     {

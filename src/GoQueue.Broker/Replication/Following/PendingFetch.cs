@@ -15,12 +15,24 @@ namespace GoQueue.Broker.Replication.Following;
 /// Copies the pending files that a snapshot needs from the leader into a staging directory, which becomes the new log's directory. Skips
 /// what earlier attempts copied.
 /// </summary>
-internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle)
+internal sealed class PendingFetch(
+    ReplicationOptions options,
+    BrokerEnvironment environment,
+    IPeerTransport peers,
+    ReassignmentThrottle throttle
+)
 {
     private const int PartBytes = 1 << 20;
 
     /// <summary>Copies the files. Returns None on success or if none is needed.</summary>
-    public async ValueTask<Error> RunAsync(PartitionLoop loop, NodeId leader, LeaderEpoch epoch, PartitionState snapshot, Func<ILogDirectory> openAside, CancellationToken cancellationToken)
+    public async ValueTask<Error> RunAsync(
+        PartitionLoop loop,
+        NodeId leader,
+        LeaderEpoch epoch,
+        PartitionState snapshot,
+        Func<ILogDirectory> openAside,
+        CancellationToken cancellationToken
+    )
     {
         SegmentRequester requester = new(loop.Partition, epoch, environment.Registration.Value);
         LogIdentity identity = LogIdentity.Of(loop.Partition);
@@ -28,7 +40,11 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
         {
             foreach ((short part, PendingSeals entries) in snapshot.Pending.Where(static part => !part.Entries.IsInMemory))
             {
-                Result<SharedBuffer> response = await CallAsync(leader, PendingFetchCodec.EncodeListRequest(requester, part, entries.SealCount), cancellationToken);
+                Result<SharedBuffer> response = await CallAsync(
+                    leader,
+                    PendingFetchCodec.EncodeListRequest(requester, part, entries.SealCount),
+                    cancellationToken
+                );
                 if (!response.TryGet(out SharedBuffer? bytes, out Error error))
                 {
                     return error;
@@ -46,7 +62,10 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
                 ILogDirectory aside = await environment.Readers.RunAsync(openAside);
                 foreach (PendingManifest file in files)
                 {
-                    if (await TakeAsync(loop, leader, requester, identity, aside, file, cancellationToken) is { Code: not ErrorCode.None } failed)
+                    if (
+                        await TakeAsync(loop, leader, requester, identity, aside, file, cancellationToken) is
+                        { Code: not ErrorCode.None } failed
+                    )
                     {
                         return failed;
                     }
@@ -61,7 +80,15 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
         }
     }
 
-    private async ValueTask<Error> TakeAsync(PartitionLoop loop, NodeId leader, SegmentRequester requester, LogIdentity identity, ILogDirectory aside, PendingManifest file, CancellationToken cancellationToken)
+    private async ValueTask<Error> TakeAsync(
+        PartitionLoop loop,
+        NodeId leader,
+        SegmentRequester requester,
+        LogIdentity identity,
+        ILogDirectory aside,
+        PendingManifest file,
+        CancellationToken cancellationToken
+    )
     {
         PendingFileDescription described = new(file.Part, file.First, file.Last, file.SizeBytes, file.Checksum);
         if (await environment.Readers.RunAsync(() => IncomingPendingFile.Exists(aside, identity, described)))
@@ -78,7 +105,11 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
                 await throttle.AdmitInAsync(length, cancellationToken);
             }
 
-            Result<SharedBuffer> response = await CallAsync(leader, PendingFetchCodec.EncodePartRequest(requester, file, incoming.Position, length), cancellationToken);
+            Result<SharedBuffer> response = await CallAsync(
+                leader,
+                PendingFetchCodec.EncodePartRequest(requester, file, incoming.Position, length),
+                cancellationToken
+            );
             if (!response.TryGet(out SharedBuffer? bytes, out Error error))
             {
                 return error;
@@ -100,7 +131,9 @@ internal sealed class PendingFetch(ReplicationOptions options, BrokerEnvironment
             }
         }
 
-        return await environment.Readers.RunAsync(incoming.TryComplete) ? default : new Error(ErrorCode.CorruptLog, $"a pending-state file of {loop.Partition} does not match the description from {leader}");
+        return await environment.Readers.RunAsync(incoming.TryComplete)
+            ? default
+            : new Error(ErrorCode.CorruptLog, $"a pending-state file of {loop.Partition} does not match the description from {leader}");
     }
 
     private ValueTask<Result<SharedBuffer>> CallAsync(NodeId leader, SharedBuffer request, CancellationToken cancellationToken) =>

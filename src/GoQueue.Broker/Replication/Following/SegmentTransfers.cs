@@ -26,7 +26,13 @@ internal sealed class SegmentTransfers
     private readonly BrokerReplication replication;
     private readonly PartitionJobs jobs;
 
-    public SegmentTransfers(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, ReassignmentThrottle throttle, BrokerReplication replication)
+    public SegmentTransfers(
+        ReplicationOptions options,
+        BrokerEnvironment environment,
+        IPeerTransport peers,
+        ReassignmentThrottle throttle,
+        BrokerReplication replication
+    )
     {
         this.options = options;
         this.environment = environment;
@@ -74,7 +80,11 @@ internal sealed class SegmentTransfers
 
         SegmentRequester requester = new(loop.Partition, epoch, environment.Registration.Value);
         Offset from = loop.EndOffset;
-        Result<SharedBuffer> response = await CallAsync(leader, SegmentFetchCodec.EncodeManifestRequest(requester, from), cancellationToken);
+        Result<SharedBuffer> response = await CallAsync(
+            leader,
+            SegmentFetchCodec.EncodeManifestRequest(requester, from),
+            cancellationToken
+        );
         if (!response.TryGet(out SharedBuffer? bytes, out Error error))
         {
             return error;
@@ -105,7 +115,14 @@ internal sealed class SegmentTransfers
     }
 
     /// <summary>Downloads the segment in order. Awaits outstanding requests even after a failure.</summary>
-    private async Task<Error?> PullAsync(PartitionLoop loop, NodeId leader, SegmentRequester requester, SegmentManifest manifest, IncomingSegment incoming, CancellationToken cancellationToken)
+    private async Task<Error?> PullAsync(
+        PartitionLoop loop,
+        NodeId leader,
+        SegmentRequester requester,
+        SegmentManifest manifest,
+        IncomingSegment incoming,
+        CancellationToken cancellationToken
+    )
     {
         Queue<Task<Result<SharedBuffer>>> inFlight = new();
         Error? failed = null;
@@ -159,7 +176,15 @@ internal sealed class SegmentTransfers
     }
 
     /// <summary>Fetches one chunk, retrying transient errors so that completed chunks need not be fetched again.</summary>
-    private async Task<Result<SharedBuffer>> FetchPartAsync(PartitionLoop loop, NodeId leader, SegmentRequester requester, SegmentManifest manifest, long position, int length, CancellationToken cancellationToken)
+    private async Task<Result<SharedBuffer>> FetchPartAsync(
+        PartitionLoop loop,
+        NodeId leader,
+        SegmentRequester requester,
+        SegmentManifest manifest,
+        long position,
+        int length,
+        CancellationToken cancellationToken
+    )
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -173,7 +198,11 @@ internal sealed class SegmentTransfers
                 await throttle.AdmitInAsync(length, cancellationToken);
             }
 
-            Result<SharedBuffer> response = await CallAsync(leader, SegmentFetchCodec.EncodePartRequest(requester, manifest, position, length), cancellationToken);
+            Result<SharedBuffer> response = await CallAsync(
+                leader,
+                SegmentFetchCodec.EncodePartRequest(requester, manifest, position, length),
+                cancellationToken
+            );
             if (response.TryGet(out SharedBuffer? bytes, out Error error))
             {
                 if (SegmentFetchCodec.CheckPart(bytes.Span, length) is not { } damaged)
@@ -185,7 +214,13 @@ internal sealed class SegmentTransfers
                 error = damaged;
             }
 
-            bool mayPass = error.Code is ErrorCode.Unreachable or ErrorCode.Overloaded or ErrorCode.OutcomeUnknown or ErrorCode.Timeout or ErrorCode.MalformedRequest;
+            bool mayPass =
+                error.Code
+                is ErrorCode.Unreachable
+                    or ErrorCode.Overloaded
+                    or ErrorCode.OutcomeUnknown
+                    or ErrorCode.Timeout
+                    or ErrorCode.MalformedRequest;
             if (!mayPass || attempt == MaxAttempts)
             {
                 return error;

@@ -26,7 +26,14 @@ internal sealed class SnapshotTransfers
     private readonly BrokerReplication replication;
     private readonly PartitionJobs jobs;
 
-    public SnapshotTransfers(ReplicationOptions options, BrokerEnvironment environment, IPeerTransport peers, PartitionTable table, PendingFetch pending, BrokerReplication replication)
+    public SnapshotTransfers(
+        ReplicationOptions options,
+        BrokerEnvironment environment,
+        IPeerTransport peers,
+        PartitionTable table,
+        PendingFetch pending,
+        BrokerReplication replication
+    )
     {
         this.options = options;
         this.environment = environment;
@@ -72,7 +79,14 @@ internal sealed class SnapshotTransfers
             do
             {
                 StateFetchRequest request = new(loop.Partition, epoch, environment.Registration.Value, at, position, PartBytes);
-                Result<SharedBuffer> response = await peers.CallAsync(leader, PeerMessageKind.SegmentFetch, PeerChannel.Bulk, StateFetchCodec.Encode(request), options.FetchTimeout, cancellationToken);
+                Result<SharedBuffer> response = await peers.CallAsync(
+                    leader,
+                    PeerMessageKind.SegmentFetch,
+                    PeerChannel.Bulk,
+                    StateFetchCodec.Encode(request),
+                    options.FetchTimeout,
+                    cancellationToken
+                );
                 if (!response.TryGet(out SharedBuffer? bytes, out Error error))
                 {
                     return error;
@@ -86,7 +100,11 @@ internal sealed class SnapshotTransfers
                     }
 
                     int length = bytes.Length - StateFetchCodec.ResponseHead;
-                    bool fits = part.TotalBytes <= MaxStateBytes && (position == 0 || (part.At == at && part.TotalBytes == state.Length)) && position + length <= part.TotalBytes && (length > 0 || part.TotalBytes == position);
+                    bool fits =
+                        part.TotalBytes <= MaxStateBytes
+                        && (position == 0 || (part.At == at && part.TotalBytes == state.Length))
+                        && position + length <= part.TotalBytes
+                        && (length > 0 || part.TotalBytes == position);
                     if (!fits)
                     {
                         return new Error(ErrorCode.CorruptLog, $"the snapshot chunks of {loop.Partition} are inconsistent");
@@ -97,8 +115,7 @@ internal sealed class SnapshotTransfers
                     bytes.Span[StateFetchCodec.ResponseHead..].CopyTo(state.AsSpan((int)position));
                     position += length;
                 }
-            }
-            while (position < state.Length);
+            } while (position < state.Length);
         }
         catch (OperationCanceledException)
         {

@@ -17,7 +17,13 @@ internal sealed class FetchServer : IDisposable
     private long opened;
     private bool isStopped;
 
-    public FetchServer(ReplicationOptions options, BrokerEnvironment environment, PartitionTable table, IPeerTransport peers, ReassignmentThrottle throttle)
+    public FetchServer(
+        ReplicationOptions options,
+        BrokerEnvironment environment,
+        PartitionTable table,
+        IPeerTransport peers,
+        ReassignmentThrottle throttle
+    )
     {
         this.throttle = throttle;
         this.options = options;
@@ -61,7 +67,12 @@ internal sealed class FetchServer : IDisposable
         FollowerSession? session = FindOrOpen(message, request);
         if (session is null || !session.Take(request))
         {
-            ReplicaFetchResponse refused = new(isStopped ? ErrorCode.ShuttingDown : ErrorCode.PreconditionFailed, request.Session, request.Sequence, []);
+            ReplicaFetchResponse refused = new(
+                isStopped ? ErrorCode.ShuttingDown : ErrorCode.PreconditionFailed,
+                request.Session,
+                request.Sequence,
+                []
+            );
             return new((Result<PeerReply>)new PeerReply(ReplicaFetchCodec.Encode(refused)));
         }
 
@@ -69,7 +80,8 @@ internal sealed class FetchServer : IDisposable
     }
 
     /// <summary>Completes the request within its long-poll time, even if the follower has disconnected.</summary>
-    private static async ValueTask<Result<PeerReply>> FinishAsync(FollowerSession session, ReplicaFetchRequest request) => await session.RespondAsync(request);
+    private static async ValueTask<Result<PeerReply>> FinishAsync(FollowerSession session, ReplicaFetchRequest request) =>
+        await session.RespondAsync(request);
 
     private FollowerSession? FindOrOpen(in PeerMessage message, ReplicaFetchRequest request)
     {

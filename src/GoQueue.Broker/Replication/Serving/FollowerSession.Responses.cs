@@ -55,16 +55,30 @@ internal sealed partial class FollowerSession
     /// <summary>
     /// Adds the partition's data or a segment offer, or re-arms the partition if there is neither. Returns the byte count.
     /// </summary>
-    private async ValueTask<int> ReadAsync(SessionPartition partition, FetchPosition position, int maxBytes, bool takesOffers, List<PartitionFetched> entries, List<BufferSlice> body)
+    private async ValueTask<int> ReadAsync(
+        SessionPartition partition,
+        FetchPosition position,
+        int maxBytes,
+        bool takesOffers,
+        List<PartitionFetched> entries,
+        List<BufferSlice> body
+    )
     {
         if (MustHold(partition))
         {
             return 0;
         }
 
-        if (takesOffers && !position.IsStuck && partition.Loop.OffersSegmentAt(position.FetchOffset) && partition.Loop.Status.LeadingEpoch == position.LeaderEpoch)
+        if (
+            takesOffers
+            && !position.IsStuck
+            && partition.Loop.OffersSegmentAt(position.FetchOffset)
+            && partition.Loop.Status.LeadingEpoch == position.LeaderEpoch
+        )
         {
-            entries.Add(new PartitionFetched(partition.Loop.Partition, ResponseFor(position, partition.Loop.Marks) with { OffersSegment = true }, 0));
+            entries.Add(
+                new PartitionFetched(partition.Loop.Partition, ResponseFor(position, partition.Loop.Marks) with { OffersSegment = true }, 0)
+            );
             return 0;
         }
 
@@ -78,11 +92,22 @@ internal sealed partial class FollowerSession
         LogRead read = await partition.Loop.Reader.ReadForFollowerAsync(position.FetchOffset, most);
         LeaderMarks marks = partition.Loop.Marks;
         // discard the read if the leader epoch changed
-        ErrorCode error = partition.Loop.Status.LeadingEpoch != position.LeaderEpoch ? ErrorCode.NotLeader : read.Error?.Code ?? ErrorCode.None;
+        ErrorCode error =
+            partition.Loop.Status.LeadingEpoch != position.LeaderEpoch ? ErrorCode.NotLeader : read.Error?.Code ?? ErrorCode.None;
         if (error != ErrorCode.None)
         {
             Release(read.Slices);
-            entries.Add(new PartitionFetched(partition.Loop.Partition, ResponseFor(position, marks) with { Error = error, HighWatermark = Offset.Zero }, 0));
+            entries.Add(
+                new PartitionFetched(
+                    partition.Loop.Partition,
+                    ResponseFor(position, marks) with
+                    {
+                        Error = error,
+                        HighWatermark = Offset.Zero,
+                    },
+                    0
+                )
+            );
             return 0;
         }
 

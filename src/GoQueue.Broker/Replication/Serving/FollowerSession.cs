@@ -33,13 +33,22 @@ internal sealed partial class FollowerSession : IDisposable
     private readonly ITimer heldTimer;
     private readonly ITimer markUpdateTimer;
     private readonly ITimer waitTimer;
+
     // The parked request, which a newer one replaces. Complete it only outside the lock, because its continuation runs inline.
     private TaskCompletionSource? waiting;
     private int nextSequence;
     private bool isTimed;
     private bool isClosed;
 
-    public FollowerSession(long id, NodeId follower, Guid incarnation, ReplicationOptions options, BrokerEnvironment environment, PartitionTable table, ReassignmentThrottle throttle)
+    public FollowerSession(
+        long id,
+        NodeId follower,
+        Guid incarnation,
+        ReplicationOptions options,
+        BrokerEnvironment environment,
+        PartitionTable table,
+        ReassignmentThrottle throttle
+    )
     {
         Id = id;
         this.follower = follower;
@@ -49,7 +58,12 @@ internal sealed partial class FollowerSession : IDisposable
         this.table = table;
         this.throttle = throttle;
         heldTimer = environment.Time.CreateTimer(_ => ReleaseHeld(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        markUpdateTimer = environment.Time.CreateTimer(_ => EndWait(ofNews: true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        markUpdateTimer = environment.Time.CreateTimer(
+            _ => EndWait(ofNews: true),
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         waitTimer = environment.Time.CreateTimer(_ => EndWait(ofNews: false), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -134,7 +148,17 @@ internal sealed partial class FollowerSession : IDisposable
         {
             if (partition.IsArmed && !isClosed)
             {
-                woken = QueueEntry(partition, new PartitionFetchResponse(partition.Position.LeaderEpoch, partition.Position.Round, ErrorCode.NotLeader, EpochEnd.Undefined, Offset.Zero, Offset.Zero));
+                woken = QueueEntry(
+                    partition,
+                    new PartitionFetchResponse(
+                        partition.Position.LeaderEpoch,
+                        partition.Position.Round,
+                        ErrorCode.NotLeader,
+                        EpochEnd.Undefined,
+                        Offset.Zero,
+                        Offset.Zero
+                    )
+                );
             }
         }
 
@@ -186,7 +210,20 @@ internal sealed partial class FollowerSession : IDisposable
             lock (gate)
             {
                 ErrorCode code = error.Code == ErrorCode.NotLeader ? ErrorCode.UnknownLeaderEpoch : error.Code;
-                pendingEntries.Add(new PartitionFetched(asked.Partition, new PartitionFetchResponse(position.LeaderEpoch, position.Round, code, EpochEnd.Undefined, Offset.Zero, Offset.Zero), 0));
+                pendingEntries.Add(
+                    new PartitionFetched(
+                        asked.Partition,
+                        new PartitionFetchResponse(
+                            position.LeaderEpoch,
+                            position.Round,
+                            code,
+                            EpochEnd.Undefined,
+                            Offset.Zero,
+                            Offset.Zero
+                        ),
+                        0
+                    )
+                );
             }
 
             return;
@@ -245,7 +282,11 @@ internal sealed partial class FollowerSession : IDisposable
     }
 
     private static PartitionFetchResponse ResponseFor(in FetchPosition position, in LeaderMarks marks) =>
-        new(position.LeaderEpoch, position.Round, ErrorCode.None, EpochEnd.Undefined, marks.HighWatermark, marks.FirstKept) { PromisedStart = marks.PromisedStart, LogStart = marks.LogStart };
+        new(position.LeaderEpoch, position.Round, ErrorCode.None, EpochEnd.Undefined, marks.HighWatermark, marks.FirstKept)
+        {
+            PromisedStart = marks.PromisedStart,
+            LogStart = marks.LogStart,
+        };
 
     /// <summary>Queues a response entry. Call with <c>gate</c> held, and complete the returned source after releasing it.</summary>
     private TaskCompletionSource? QueueEntry(SessionPartition partition, in PartitionFetchResponse response)

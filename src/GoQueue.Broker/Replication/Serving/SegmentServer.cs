@@ -13,22 +13,34 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
 
     public async ValueTask<Result<PeerReply>> HandleManifestAsync(PeerMessage message)
     {
-        if (!SegmentFetchCodec.DecodeManifestRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, Offset BaseOffset) request, out Error error)
-            || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error))
+        if (
+            !SegmentFetchCodec
+                .DecodeManifestRequest(message.Payload.Span)
+                .TryGet(out (SegmentRequester Asker, Offset BaseOffset) request, out Error error)
+            || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error)
+        )
         {
             return error;
         }
 
         Result<SealedSegment> described = await loop.Reader.DescribeSealedAsync(request.BaseOffset);
         return described.TryGet(out SealedSegment segment, out error)
-            ? new PeerReply(SegmentFetchCodec.EncodeManifest(new SegmentManifest(segment.BaseOffset, segment.EndOffset, segment.SizeBytes, segment.Checksum)))
+            ? new PeerReply(
+                SegmentFetchCodec.EncodeManifest(
+                    new SegmentManifest(segment.BaseOffset, segment.EndOffset, segment.SizeBytes, segment.Checksum)
+                )
+            )
             : error;
     }
 
     public async ValueTask<Result<PeerReply>> HandlePartAsync(PeerMessage message, CancellationToken cancellationToken)
     {
-        if (!SegmentFetchCodec.DecodePartRequest(message.Payload.Span).TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) request, out Error error)
-            || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error))
+        if (
+            !SegmentFetchCodec
+                .DecodePartRequest(message.Payload.Span)
+                .TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) request, out Error error)
+            || !Find(request.Asker).TryGet(out PartitionLoop? loop, out error)
+        )
         {
             return error;
         }
@@ -39,7 +51,12 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
             await throttle.AdmitOutAsync(length, cancellationToken);
         }
 
-        SealedSegment segment = new(request.Segment.BaseOffset, request.Segment.EndOffset, request.Segment.SizeBytes, request.Segment.Checksum);
+        SealedSegment segment = new(
+            request.Segment.BaseOffset,
+            request.Segment.EndOffset,
+            request.Segment.SizeBytes,
+            request.Segment.Checksum
+        );
         Result<SharedBuffer> read = await loop.Reader.ReadSealedAsync(segment, request.Position, length);
         if (!read.TryGet(out SharedBuffer? bytes, out error))
         {
@@ -57,7 +74,11 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
             return error;
         }
 
-        return loop.Status.LeadingEpoch == requester.LeaderEpoch ? loop : new Error(ErrorCode.NotLeader,
-            $"this node is not the leader of partition {requester.Partition} in epoch {requester.LeaderEpoch}");
+        return loop.Status.LeadingEpoch == requester.LeaderEpoch
+            ? loop
+            : new Error(
+                ErrorCode.NotLeader,
+                $"this node is not the leader of partition {requester.Partition} in epoch {requester.LeaderEpoch}"
+            );
     }
 }

@@ -33,7 +33,10 @@ internal sealed class StateServer
 
     private async ValueTask<Result<PeerReply>> HandleStateAsync(PeerMessage message)
     {
-        if (!StateFetchCodec.DecodeRequest(message.Payload.Span).TryGet(out StateFetchRequest request, out Error error) || !table.TryGet(request.Partition, out PartitionLoop? loop, out error))
+        if (
+            !StateFetchCodec.DecodeRequest(message.Payload.Span).TryGet(out StateFetchRequest request, out Error error)
+            || !table.TryGet(request.Partition, out PartitionLoop? loop, out error)
+        )
         {
             return error;
         }
@@ -50,7 +53,11 @@ internal sealed class StateServer
         }
 
         int length = (int)Math.Min(Math.Min(request.MaxBytes, MaxPartBytes), snapshot.State.Length - request.Position);
-        StateFetchResponse head = new(snapshot.LogStart, snapshot.At, snapshot.State.Length, Checksum: 0) { EpochBefore = snapshot.Before.Epoch, EpochBeganAt = snapshot.Before.StartOffset };
+        StateFetchResponse head = new(snapshot.LogStart, snapshot.At, snapshot.State.Length, Checksum: 0)
+        {
+            EpochBefore = snapshot.Before.Epoch,
+            EpochBeganAt = snapshot.Before.StartOffset,
+        };
         return new PeerReply(StateFetchCodec.Encode(head, snapshot.State.AsSpan((int)request.Position, length)));
     }
 }

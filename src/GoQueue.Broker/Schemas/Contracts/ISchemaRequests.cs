@@ -20,13 +20,23 @@ public interface ISchemaRequests
 
     /// <summary>The version of the subject that has this schema. Errors: UnknownSubject, UnknownSchema, InvalidSchema.</summary>
     /// <param name="includesDeleted">Whether to include soft-deleted versions.</param>
-    ValueTask<Result<RegisteredSchema>> LookUpAsync(string subject, SchemaDraft draft, bool includesDeleted, CancellationToken cancellationToken);
+    ValueTask<Result<RegisteredSchema>> LookUpAsync(
+        string subject,
+        SchemaDraft draft,
+        bool includesDeleted,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Returns the schema's incompatibilities with the subject; empty if it is compatible. Errors: UnknownSchemaVersion, InvalidSchema.
     /// </summary>
     /// <param name="version">The only version to compare with. Null follows the subject's compatibility level.</param>
-    ValueTask<Result<IReadOnlyList<string>>> CheckAsync(string subject, int? version, SchemaDraft draft, CancellationToken cancellationToken);
+    ValueTask<Result<IReadOnlyList<string>>> CheckAsync(
+        string subject,
+        int? version,
+        SchemaDraft draft,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Deletes versions and returns their numbers. Errors: UnknownSubject, UnknownSchemaVersion, SchemaDeleted, SchemaNotDeleted,

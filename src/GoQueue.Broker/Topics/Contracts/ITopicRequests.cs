@@ -33,7 +33,12 @@ public interface ITopicRequests
     /// Errors: UnknownTopic, InvalidConfiguration, PreconditionFailed (only with a version), Overloaded (without one, when others keep
     /// changing the topic), MetadataUnavailable.
     /// </summary>
-    ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken);
+    ValueTask<Result<TopicImage>> AlterAsync(
+        string name,
+        TopicSettingsPatch patch,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Adds partitions by halving the widest key ranges. Keys of a moved half change their partition: see

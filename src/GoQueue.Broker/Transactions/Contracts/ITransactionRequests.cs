@@ -24,7 +24,11 @@ public interface ITransactionRequests
     /// Adds partitions to the transaction with one metadata commit. Optional, since the first write to a partition also registers it.
     /// Returns None on success. Errors: those of <c>EndAsync</c>.
     /// </summary>
-    ValueTask<Error> RegisterAsync(TransactionReference transaction, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken);
+    ValueTask<Error> RegisterAsync(
+        TransactionReference transaction,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    );
 
     /// <summary>
     /// Checks that the transactional id, producer id and epoch match and are usable. Advisory: the partitions make the final check. Errors:

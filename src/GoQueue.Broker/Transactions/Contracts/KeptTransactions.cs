@@ -21,7 +21,12 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     public async ValueTask<Result<ProducerIdentity>> BeginAsync(BeginRequest request, CancellationToken cancellationToken)
     {
         clients.Remove(request.TransactionalId);
-        if (!(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(out TransactionImage? begun, out Error error))
+        if (
+            !(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(
+                out TransactionImage? begun,
+                out Error error
+            )
+        )
         {
             return error;
         }
@@ -35,7 +40,12 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// Registers upcoming writes or offset commits, opening the transaction if needed. Errors: UnknownProducer (abort and reinitialize),
     /// InvalidProducerEpoch (fenced), ConcurrentTransactions.
     /// </summary>
-    public async ValueTask<Error> RegisterAsync(string transactionalId, ProducerIdentity identity, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken)
+    public async ValueTask<Error> RegisterAsync(
+        string transactionalId,
+        ProducerIdentity identity,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await FindAsync(transactionalId, identity, cancellationToken)).TryGet(out Client client, out Error refused))
         {
@@ -58,14 +68,23 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     }
 
     /// <summary>Commits or aborts. Errors: those of <c>RegisterAsync</c>, and OutcomeUnknown.</summary>
-    public async ValueTask<Error> EndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
+    public async ValueTask<Error> EndAsync(
+        string transactionalId,
+        ProducerIdentity identity,
+        bool isCommit,
+        CancellationToken cancellationToken
+    )
     {
         if (!clients.TryGetValue(transactionalId, out Client client) || client.Identity != identity || !client.IsOpen)
         {
             return await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken);
         }
 
-        Result<ProducerIdentity> ended = await transactions.EndAsync(new TransactionReference(transactionalId, client.Transaction) { KeepsIdentity = true }, isCommit, cancellationToken);
+        Result<ProducerIdentity> ended = await transactions.EndAsync(
+            new TransactionReference(transactionalId, client.Transaction) { KeepsIdentity = true },
+            isCommit,
+            cancellationToken
+        );
         if (ended.IsOk)
         {
             Remember(transactionalId, new Client(identity, ended.Value, IsOpen: false));
@@ -80,8 +99,12 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// </summary>
     /// <param name="here">The local registry. A quorum read precedes any rejection.</param>
     public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
-        ITransactionRequests transactions, TransactionRegistry here, TransactionReference client, TopicPartition? partition,
-        CancellationToken cancellationToken)
+        ITransactionRequests transactions,
+        TransactionRegistry here,
+        TransactionReference client,
+        TopicPartition? partition,
+        CancellationToken cancellationToken
+    )
     {
         if (FindOpen(here, client, partition) is { } known)
         {
@@ -96,10 +119,10 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// <summary>Resolves the open transaction from the given registry only, or returns null.</summary>
     public static ProducerIdentity? FindOpen(TransactionRegistry here, TransactionReference client, TopicPartition? partition) =>
         here.TryGet(client.Producer.Id, out TransactionImage? known)
-            && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
-            && known.State == TransactionState.Ongoing
-            && known.Resolve(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
-            && (partition is not { } one || known.IsRegistered(one))
+        && known.Name == client.TransactionalId // the caller was authorized for this name, not for the producer id
+        && known.State == TransactionState.Ongoing
+        && known.Resolve(new TransactionId(client.Producer.Id, client.Producer.Epoch)) == known.Current
+        && (partition is not { } one || known.IsRegistered(one))
             ? IdentityOf(known.Current)
             : null;
 
@@ -107,7 +130,12 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     /// Handles a retried or delayed end request when no transaction is open on this connection. Aborts one that is open on another
     /// connection before telling the client to abort, so that an in-flight copy of the request cannot still commit it.
     /// </summary>
-    private async ValueTask<Error> HandleRetriedEndAsync(string transactionalId, ProducerIdentity identity, bool isCommit, CancellationToken cancellationToken)
+    private async ValueTask<Error> HandleRetriedEndAsync(
+        string transactionalId,
+        ProducerIdentity identity,
+        bool isCommit,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error))
         {
@@ -117,7 +145,9 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         if (known.State == TransactionState.Ongoing)
         {
             Error failed = (await transactions.CancelAsync(transactionalId, cancellationToken)).Error;
-            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded ? await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken) : failed;
+            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded
+                ? await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken)
+                : failed;
         }
 
         if (!isCommit)
@@ -125,25 +155,37 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             return default;
         }
 
-        return known.EndedAs != TransactionEnd.Committed ? MustExchange(transactionalId)
+        return known.EndedAs != TransactionEnd.Committed
+            ? MustExchange(transactionalId)
             // waits for the markers, as the original request did
-            : (await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)).Error;
+            : (
+                await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)
+            ).Error;
     }
 
-    private async ValueTask<Result<Client>> FindAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
+    private async ValueTask<Result<Client>> FindAsync(
+        string transactionalId,
+        ProducerIdentity identity,
+        CancellationToken cancellationToken
+    )
     {
         if (clients.TryGetValue(transactionalId, out Client client) && client.Identity == identity)
         {
             return client;
         }
 
-        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error) ? error
+        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error)
+                ? error
             : known.State == TransactionState.Ongoing ? MustExchange(transactionalId)
             : new Client(identity, IdentityOf(known.Current), IsOpen: false);
     }
 
     /// <summary>Looks up a client that is unknown on this connection.</summary>
-    private async ValueTask<Result<TransactionImage>> LookUpAsync(string transactionalId, ProducerIdentity identity, CancellationToken cancellationToken)
+    private async ValueTask<Result<TransactionImage>> LookUpAsync(
+        string transactionalId,
+        ProducerIdentity identity,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
         {
@@ -152,9 +194,12 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
 
         TransactionId client = new(identity.Id, identity.Epoch);
         return !all.TryGet(transactionalId, out TransactionImage? known) ? MustExchange(transactionalId)
-            : !known.MayExchange(client) ? new Error(ErrorCode.InvalidProducerEpoch,
-                $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
-                + "own id")
+            : !known.MayExchange(client)
+                ? new Error(
+                    ErrorCode.InvalidProducerEpoch,
+                    $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
+                        + "own id"
+                )
             : known.Resolve(client) != known.Current ? MustExchange(transactionalId)
             : known;
     }
@@ -181,9 +226,11 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
     }
 
     private static Error MustExchange(string transactionalId) =>
-        new(ErrorCode.UnknownProducer,
+        new(
+            ErrorCode.UnknownProducer,
             $"the transaction of {transactionalId} has ended or was opened on another connection; abort it and initialize the producer "
-            + "again");
+                + "again"
+        );
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
 

@@ -43,7 +43,11 @@ internal readonly record struct EndOperation(ProducerIdentity Producer, bool IsC
         bool isFine = orders.Length > 0;
         for (int i = 0; isFine && i < orders.Length; i++)
         {
-            orders[i] = new EndOperation(new ProducerIdentity(new ProducerId(from.ReadNumber()), from.ReadInt16()), from.ReadBoolean(), from.ReadBoolean());
+            orders[i] = new EndOperation(
+                new ProducerIdentity(new ProducerId(from.ReadNumber()), from.ReadInt16()),
+                from.ReadBoolean(),
+                from.ReadBoolean()
+            );
             isFine = orders[i].Producer.Epoch > 0;
         }
 

@@ -24,6 +24,8 @@ internal readonly record struct Enlistment(ProducerIdentity Transaction, Partiti
         ProducerIdentity transaction = new(new ProducerId(from.ReadNumber()), from.ReadInt16());
         OperationKind kind = (OperationKind)from.ReadInt32();
         int length = from.ReadRest().Length;
-        return from.IsBroken || transaction.Epoch < 0 ? null : new Enlistment(transaction, operation with { Kind = kind, Body = operation.Body[^length..] });
+        return from.IsBroken || transaction.Epoch < 0
+            ? null
+            : new Enlistment(transaction, operation with { Kind = kind, Body = operation.Body[^length..] });
     }
 }

@@ -14,8 +14,13 @@ internal readonly record struct FrameHeader(int Length, FrameType Type, FrameFla
     /// <summary>The ACK flag of SETTINGS and PING frames, which is the same bit as END_STREAM.</summary>
     public const FrameFlags Ack = FrameFlags.EndOfCall;
 
-    public static FrameHeader Read(ReadOnlySpan<byte> from) => new(
-        (from[0] << 16) | (from[1] << 8) | from[2], (FrameType)from[3], (FrameFlags)from[4], BinaryPrimitives.ReadInt32BigEndian(from[5..]) & int.MaxValue);
+    public static FrameHeader Read(ReadOnlySpan<byte> from) =>
+        new(
+            (from[0] << 16) | (from[1] << 8) | from[2],
+            (FrameType)from[3],
+            (FrameFlags)from[4],
+            BinaryPrimitives.ReadInt32BigEndian(from[5..]) & int.MaxValue
+        );
 
     public void Write(Span<byte> to)
     {

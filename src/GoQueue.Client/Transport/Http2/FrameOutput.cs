@@ -41,7 +41,10 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
             int needed = queuedBytes + frames.Length;
             if (needed > MaxQueuedBytes)
             {
-                throw new Http2Violation(Http2Error.EnhanceYourCalm, $"{queuedBytes} bytes of replies are unread, and the server requests more");
+                throw new Http2Violation(
+                    Http2Error.EnhanceYourCalm,
+                    $"{queuedBytes} bytes of replies are unread, and the server requests more"
+                );
             }
 
             if (needed > queued.Length)
@@ -200,11 +203,11 @@ internal sealed class FrameOutput(Stream stream, Socket? socket)
                 await stream.FlushAsync().ConfigureAwait(false);
                 filled = 0;
             }
-        }
-        while (!data.IsEmpty);
+        } while (!data.IsEmpty);
     }
 
-    private static FrameHeader HeadOf(int call, int bytes, bool isLast) => new(bytes, FrameType.Data, isLast ? FrameFlags.EndOfCall : FrameFlags.None, call);
+    private static FrameHeader HeadOf(int call, int bytes, bool isLast) =>
+        new(bytes, FrameType.Data, isLast ? FrameFlags.EndOfCall : FrameFlags.None, call);
 
     /// <summary>Dequeues the queued frames. The caller holds the write semaphore and must send them before releasing it.</summary>
     private ReadOnlyMemory<byte> TakeQueued()

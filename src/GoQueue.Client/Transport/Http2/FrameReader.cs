@@ -189,7 +189,9 @@ internal sealed class FrameReader(IFrameHandler handler)
         padding = 1 + padLeft;
         dataLeft = frame.Length - 1 - padLeft;
         needsPadLength = false;
-        return dataLeft >= 0 ? true : throw new Http2Violation(Http2Error.Protocol, $"a frame of {frame.Length} bytes has {padLeft} bytes of padding");
+        return dataLeft >= 0
+            ? true
+            : throw new Http2Violation(Http2Error.Protocol, $"a frame of {frame.Length} bytes has {padLeft} bytes of padding");
     }
 
     /// <summary>Ensures buffer space for at least one more byte and for the current control frame or frame header.</summary>

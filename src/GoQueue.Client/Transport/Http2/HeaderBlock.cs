@@ -23,7 +23,10 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
             else if ((first & 0xe0) == 0x20)
             {
                 int size = reader.Number(5);
-                Require(size == 0 && headers.Count == 0, $"a dynamic table size update of {size} bytes follows {headers.Count} headers; it must be 0 and come first");
+                Require(
+                    size == 0 && headers.Count == 0,
+                    $"a dynamic table size update of {size} bytes follows {headers.Count} headers; it must be 0 and come first"
+                );
             }
             else
             {
@@ -37,7 +40,10 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
 
     private static (string Name, string Value) Known(int index)
     {
-        Require(index > 0 && index <= StaticHeaders.All.Length, $"header index {index} is outside the table of {StaticHeaders.All.Length} entries");
+        Require(
+            index > 0 && index <= StaticHeaders.All.Length,
+            $"header index {index} is outside the table of {StaticHeaders.All.Length} entries"
+        );
         return StaticHeaders.All[index - 1];
     }
 
@@ -71,7 +77,9 @@ internal ref struct HeaderBlock(ReadOnlySpan<byte> block)
         Require(length <= rest.Length, $"a string has a length of {length} bytes, but only {rest.Length} remain");
         ReadOnlySpan<byte> text = rest[..length];
         rest = rest[length..];
-        return isCoded ? HuffmanCode.Decode(text) ?? throw Malformed("a string has invalid Huffman encoding") : Encoding.Latin1.GetString(text);
+        return isCoded
+            ? HuffmanCode.Decode(text) ?? throw Malformed("a string has invalid Huffman encoding")
+            : Encoding.Latin1.GetString(text);
     }
 
     private byte Byte()

@@ -44,8 +44,7 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
 
             await connection.SendAsync(this, data[..count], isLast && count == data.Length).ConfigureAwait(false);
             data = data[count..];
-        }
-        while (!data.IsEmpty);
+        } while (!data.IsEmpty);
     }
 
     /// <summary>Cancels the call and sends RST_STREAM, unless the server has already ended the stream.</summary>
@@ -79,7 +78,12 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
             return;
         }
 
-        if (headers.Count == 0 || headers[0].Name != ":status" || !int.TryParse(headers[0].Value, out int status) || status is < 100 or > 999)
+        if (
+            headers.Count == 0
+            || headers[0].Name != ":status"
+            || !int.TryParse(headers[0].Value, out int status)
+            || status is < 100 or > 999
+        )
         {
             throw new Http2Violation(Http2Error.Protocol, "the headers of a response do not begin with its status");
         }
@@ -92,7 +96,10 @@ internal sealed class Http2Call(Http2Connection connection, IResponseBody body)
         HttpResponseMessage came = new((HttpStatusCode)status) { Content = new ByteArrayContent([]) };
         foreach ((string name, string value) in headers)
         {
-            _ = name[0] == ':' || came.Headers.TryAddWithoutValidation(name, value) || came.Content.Headers.TryAddWithoutValidation(name, value);
+            _ =
+                name[0] == ':'
+                || came.Headers.TryAddWithoutValidation(name, value)
+                || came.Content.Headers.TryAddWithoutValidation(name, value);
         }
 
         response = came;

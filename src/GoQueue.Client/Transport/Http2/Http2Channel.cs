@@ -17,7 +17,12 @@ internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : 
 
     /// <exception cref="IOException">The call did not get through.</exception>
     /// <exception cref="HttpRequestException">There is no connection.</exception>
-    public async Task<Http2ResponseStream> OpenAsync(string path, ReadOnlyMemory<byte> request, int maxMessageBytes, CancellationToken cancellationToken)
+    public async Task<Http2ResponseStream> OpenAsync(
+        string path,
+        ReadOnlyMemory<byte> request,
+        int maxMessageBytes,
+        CancellationToken cancellationToken
+    )
     {
         byte[] head = RequestHead.Write(address, path, options.ClientId, options.Credential?.ToHeader());
         for (bool isRetry = false; ; isRetry = true)

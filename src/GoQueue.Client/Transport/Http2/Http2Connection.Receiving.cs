@@ -112,7 +112,10 @@ internal sealed partial class Http2Connection : IFrameHandler
 
         if (isInHeaders ? frame.Type != FrameType.Continuation || frame.Call != headersOf.Call : frame.Type == FrameType.Continuation)
         {
-            throw new Http2Violation(Http2Error.Protocol, $"a frame of type {frame.Type} of call {frame.Call} {(isInHeaders ? $"interrupts the headers of call {headersOf.Call}" : "has no headers to continue")}");
+            throw new Http2Violation(
+                Http2Error.Protocol,
+                $"a frame of type {frame.Type} of call {frame.Call} {(isInHeaders ? $"interrupts the headers of call {headersOf.Call}" : "has no headers to continue")}"
+            );
         }
     }
 
@@ -138,7 +141,10 @@ internal sealed partial class Http2Connection : IFrameHandler
     {
         if (headers.Length + part.Length > FrameReader.MaxControlBytes)
         {
-            throw new Http2Violation(Http2Error.EnhanceYourCalm, $"a response has more than {FrameReader.MaxControlBytes} bytes of headers");
+            throw new Http2Violation(
+                Http2Error.EnhanceYourCalm,
+                $"a response has more than {FrameReader.MaxControlBytes} bytes of headers"
+            );
         }
 
         headers.Write(part);
@@ -233,7 +239,10 @@ internal sealed partial class Http2Connection : IFrameHandler
     }
 
     private void TakeReset(FrameHeader frame, uint code) =>
-        EndCall(frame.Call, new HttpProtocolException(code, $"the server reset the call with HTTP/2 error {(Http2Error)code} ({code})", null));
+        EndCall(
+            frame.Call,
+            new HttpProtocolException(code, $"the server reset the call with HTTP/2 error {(Http2Error)code} ({code})", null)
+        );
 
     /// <summary>
     /// Handles GOAWAY: fails the streams that the server has not processed. The others continue, and new calls use another connection.
@@ -249,7 +258,10 @@ internal sealed partial class Http2Connection : IFrameHandler
 
         foreach (Http2Call call in unseen)
         {
-            EndCall(call.Id, new HttpProtocolException(code, $"the server is closing the connection with HTTP/2 error {(Http2Error)code} ({code})", null));
+            EndCall(
+                call.Id,
+                new HttpProtocolException(code, $"the server is closing the connection with HTTP/2 error {(Http2Error)code} ({code})", null)
+            );
         }
     }
 
@@ -318,7 +330,10 @@ internal sealed partial class Http2Connection : IFrameHandler
     {
         if (!isSo)
         {
-            throw new Http2Violation(code, $"a frame of type {frame.Type} has {frame.Length} bytes, flags {(int)frame.Flags} and call {frame.Call}");
+            throw new Http2Violation(
+                code,
+                $"a frame of type {frame.Type} has {frame.Length} bytes, flags {(int)frame.Flags} and call {frame.Call}"
+            );
         }
     }
 }

@@ -27,7 +27,17 @@ internal sealed partial class Http2Connection : IDisposable
     private static readonly byte[] Preface =
     [
         .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
-        .. Frame(FrameType.Settings, 0, [.. Setting(1, 0), .. Setting(2, 0), .. Setting(4, CallWindowBytes), .. Setting(5, FrameReader.MaxFrameBytes), .. Setting(6, FrameReader.MaxControlBytes)]),
+        .. Frame(
+            FrameType.Settings,
+            0,
+            [
+                .. Setting(1, 0),
+                .. Setting(2, 0),
+                .. Setting(4, CallWindowBytes),
+                .. Setting(5, FrameReader.MaxFrameBytes),
+                .. Setting(6, FrameReader.MaxControlBytes),
+            ]
+        ),
         .. Frame(FrameType.WindowUpdate, 0, Number(ConnectionWindowBytes - InitialWindowBytes)),
     ];
 
@@ -118,7 +128,8 @@ internal sealed partial class Http2Connection : IDisposable
     }
 
     /// <summary>Sends data for which send window has been reserved.</summary>
-    public ValueTask SendAsync(Http2Call call, ReadOnlyMemory<byte> data, bool isLast) => output.SendAsync(call.Id, data, maxFrameBytes, isLast);
+    public ValueTask SendAsync(Http2Call call, ReadOnlyMemory<byte> data, bool isLast) =>
+        output.SendAsync(call.Id, data, maxFrameBytes, isLast);
 
     /// <summary>Grants the server more flow-control credit on a stream.</summary>
     public void GiveWindow(Http2Call call, int bytes)

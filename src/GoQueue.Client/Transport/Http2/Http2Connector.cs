@@ -31,7 +31,9 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
         }
         catch (SocketException refused)
         {
-            HttpRequestError error = refused.SocketErrorCode is SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData ? HttpRequestError.NameResolutionError : HttpRequestError.ConnectionError;
+            HttpRequestError error = refused.SocketErrorCode is SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData
+                ? HttpRequestError.NameResolutionError
+                : HttpRequestError.ConnectionError;
             throw new HttpRequestException(error, refused.Message, refused);
         }
     }
@@ -69,7 +71,9 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
         SslStream encrypted = new(stream);
         try
         {
-            await encrypted.AuthenticateAsClientAsync(TlsOptions.ForHttp2(options.Tls, address.IdnHost), cancellationToken).ConfigureAwait(false);
+            await encrypted
+                .AuthenticateAsClientAsync(TlsOptions.ForHttp2(options.Tls, address.IdnHost), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (Exception refused) when (refused is not OperationCanceledException)
         {

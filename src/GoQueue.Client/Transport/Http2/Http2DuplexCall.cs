@@ -8,7 +8,13 @@ namespace GoQueue.Client.Transport.Http2;
 /// <param name="maxAnswerBytes">The size limit of a response; a larger one fails the call.</param>
 /// <param name="take">Processes a response in place. Runs on the receive loop and must return quickly.</param>
 /// <param name="wake">Invoked when the call opens, and once after each burst of responses.</param>
-internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int maxAnswerBytes, Action<ReadOnlyMemory<byte>> take, Action wake) : IDuplexCall
+internal sealed class Http2DuplexCall(
+    Http2Connector connector,
+    byte[] head,
+    int maxAnswerBytes,
+    Action<ReadOnlyMemory<byte>> take,
+    Action wake
+) : IDuplexCall
 {
     private volatile Http2Call? call;
 
@@ -17,7 +23,10 @@ internal sealed class Http2DuplexCall(Http2Connector connector, byte[] head, int
     public async Task<HttpResponseMessage> RunAsync(CancellationToken cancellationToken)
     {
         using Http2Connection connection = await connector.OpenAsync(cancellationToken).ConfigureAwait(false);
-        CancellationTokenRegistration ending = cancellationToken.UnsafeRegister(static connection => ((Http2Connection)connection!).Dispose(), connection);
+        CancellationTokenRegistration ending = cancellationToken.UnsafeRegister(
+            static connection => ((Http2Connection)connection!).Dispose(),
+            connection
+        );
         await using (ending.ConfigureAwait(false))
         {
             CallbackResponseBody responses = new(maxAnswerBytes, take, wake);

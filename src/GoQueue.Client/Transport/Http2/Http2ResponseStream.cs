@@ -19,7 +19,12 @@ internal sealed class Http2ResponseStream : IResponseStream
     public HttpResponseMessage Response { get; private set; } = null!;
 
     /// <summary>Sends the request of a call that was begun, and waits for the headers of its response.</summary>
-    public static async Task<Http2ResponseStream> OpenAsync(Http2Call call, MessageQueue messages, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    public static async Task<Http2ResponseStream> OpenAsync(
+        Http2Call call,
+        MessageQueue messages,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
     {
         Http2ResponseStream stream = new(call, messages, cancellationToken);
         try
@@ -35,8 +40,11 @@ internal sealed class Http2ResponseStream : IResponseStream
         }
     }
 
-    public ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask> admit, Action<int> dismiss, CancellationToken cancellationToken) =>
-        messages.ReadAsync(admit, dismiss, cancellationToken);
+    public ValueTask<SharedBuffer?> ReadAsync(
+        Func<int, CancellationToken, ValueTask> admit,
+        Action<int> dismiss,
+        CancellationToken cancellationToken
+    ) => messages.ReadAsync(admit, dismiss, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

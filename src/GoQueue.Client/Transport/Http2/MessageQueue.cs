@@ -11,6 +11,7 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
 {
     private readonly Lock gate = new();
     private readonly Queue<Message> messages = new();
+
     // The reader continues on the receiving thread, where the data is in the CPU cache.
     private readonly AsyncSignal changed = new(runsInline: true);
     private readonly byte[] prefix = new byte[GrpcFrame.PrefixBytes];
@@ -36,7 +37,11 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
     /// <param name="admit">Awaited once the size is known, before more than one window of the message is received.</param>
     /// <param name="dismiss">Invoked with the same size if the admitted message cannot be read.</param>
     /// <param name="cancellationToken">Cancels the wait for <paramref name="admit"/>; <see cref="Abandon"/> ends all other waits.</param>
-    public async ValueTask<SharedBuffer?> ReadAsync(Func<int, CancellationToken, ValueTask> admit, Action<int> dismiss, CancellationToken cancellationToken)
+    public async ValueTask<SharedBuffer?> ReadAsync(
+        Func<int, CancellationToken, ValueTask> admit,
+        Action<int> dismiss,
+        CancellationToken cancellationToken
+    )
     {
         Message? next;
         while ((next = Next()) is null)
@@ -115,7 +120,10 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
             held += count;
             if (held > Http2Connection.CallWindowBytes)
             {
-                throw new Http2Violation(Http2Error.FlowControl, $"a call received {held} bytes; its flow control window is {Http2Connection.CallWindowBytes}");
+                throw new Http2Violation(
+                    Http2Error.FlowControl,
+                    $"a call received {held} bytes; its flow control window is {Http2Connection.CallWindowBytes}"
+                );
             }
 
             if (last is null)
@@ -204,7 +212,9 @@ internal sealed class MessageQueue(int maxMessageBytes) : IResponseBody
                 return first.Buffer;
             }
 
-            return failure is not null ? throw Broken() : hasEnded ? throw MessageStream.Cut(null) : null;
+            return failure is not null ? throw Broken()
+                : hasEnded ? throw MessageStream.Cut(null)
+                : null;
         }
     }
 

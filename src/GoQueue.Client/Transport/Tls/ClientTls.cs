@@ -26,7 +26,9 @@ internal static class ClientTls
         }
         else if (files.Key is not null || files.Password is not null)
         {
-            throw new CertificateException($"{files.Key ?? files.Password} was given without a certificate: also specify the certificate file");
+            throw new CertificateException(
+                $"{files.Key ?? files.Password} was given without a certificate: also specify the certificate file"
+            );
         }
 
         return options;
@@ -40,9 +42,12 @@ internal static class ClientTls
         if (errors != SslPolicyErrors.None)
         {
             string host = (sender as SslStream)?.TargetHostName ?? "the node";
-            throw new CertificateRefusedException(shown is not X509Certificate2 certificate ? $"{host} presented no certificate"
-                : (errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && chain is not null ? Authorities.Describe(certificate, chain.ChainStatus)
-                : $"the certificate of {host} is for {NamesOf(certificate)}: connect with one of these names, or issue a certificate for this host name");
+            throw new CertificateRefusedException(
+                shown is not X509Certificate2 certificate ? $"{host} presented no certificate"
+                : (errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && chain is not null
+                    ? Authorities.Describe(certificate, chain.ChainStatus)
+                : $"the certificate of {host} is for {NamesOf(certificate)}: connect with one of these names, or issue a certificate for this host name"
+            );
         }
 
         return errors == SslPolicyErrors.None;
@@ -51,7 +56,11 @@ internal static class ClientTls
     private static string NamesOf(X509Certificate2 certificate)
     {
         X509SubjectAlternativeNameExtension? names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        string[] all = [.. names?.EnumerateDnsNames() ?? [], .. names?.EnumerateIPAddresses().Select(static (IPAddress address) => address.ToString()) ?? []];
+        string[] all =
+        [
+            .. names?.EnumerateDnsNames() ?? [],
+            .. names?.EnumerateIPAddresses().Select(static (IPAddress address) => address.ToString()) ?? [],
+        ];
         return all.Length > 0 ? string.Join(", ", all) : "no host name";
     }
 }

@@ -33,12 +33,19 @@ internal static class BatchCompression
         return codec switch
         {
             CompressionCodec.Snappy => SnappyCodec.Inflate(compressed, cap, out inflated),
-            CompressionCodec.Gzip or CompressionCodec.Lz4 or CompressionCodec.Zstd => StreamCodec.Inflate(codec, compressed, cap, out inflated),
+            CompressionCodec.Gzip or CompressionCodec.Lz4 or CompressionCodec.Zstd => StreamCodec.Inflate(
+                codec,
+                compressed,
+                cap,
+                out inflated
+            ),
             _ => throw new InvariantViolationException($"codec {(int)codec} was refused before inflating"),
         };
     }
 
-    public static Error TooLarge(CompressionCodec codec, int compressedBytes, int maxBytes) => new(
-        ErrorCode.DecompressionTooLarge,
-        $"{compressedBytes} bytes of {codec} records decompress to more than the limit of {maxBytes} bytes");
+    public static Error TooLarge(CompressionCodec codec, int compressedBytes, int maxBytes) =>
+        new(
+            ErrorCode.DecompressionTooLarge,
+            $"{compressedBytes} bytes of {codec} records decompress to more than the limit of {maxBytes} bytes"
+        );
 }

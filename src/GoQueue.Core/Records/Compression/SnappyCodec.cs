@@ -18,7 +18,8 @@ internal static class SnappyCodec
     private const int MaxExpansion = 22;
 
     /// <summary>Magic, version 1, lowest compatible version 1.</summary>
-    private static ReadOnlySpan<byte> FramingHeader => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
+    private static ReadOnlySpan<byte> FramingHeader =>
+        [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
 
     private static ReadOnlySpan<byte> FramingMagic => FramingHeader[..8];
 
@@ -49,7 +50,7 @@ internal static class SnappyCodec
         // The first pass sums the declared sizes and rejects oversized input without allocating. The second pass decompresses.
         ReadOnlySpan<byte> blocks = isFramed ? compressed[FramingHeader.Length..] : compressed;
         long total = 0;
-        for (ReadOnlySpan<byte> rest = blocks; !rest.IsEmpty;)
+        for (ReadOnlySpan<byte> rest = blocks; !rest.IsEmpty; )
         {
             if (!TryCutBlock(ref rest, isFramed, out ReadOnlySpan<byte> block) || !TryReadLength(block, out int length))
             {
@@ -65,7 +66,7 @@ internal static class SnappyCodec
 
         byte[] output = ArrayPool<byte>.Shared.Rent(Math.Max((int)total, 1));
         int written = 0;
-        for (ReadOnlySpan<byte> rest = blocks; !rest.IsEmpty;)
+        for (ReadOnlySpan<byte> rest = blocks; !rest.IsEmpty; )
         {
             TryCutBlock(ref rest, isFramed, out ReadOnlySpan<byte> block);
             TryReadLength(block, out int length);

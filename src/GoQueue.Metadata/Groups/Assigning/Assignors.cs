@@ -10,14 +10,15 @@ internal static class Assignors
 {
     /// <param name="holdings">The current owners, by topic and partition.</param>
     /// <returns>Member indexes by topic and partition. A partition is unassigned if no member subscribes to its topic.</returns>
-    public static int[][] Assign(Assignor assignor, Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings) => assignor switch
-    {
-        Assignor.Sticky => new StickyAssignment(subscriptions, holdings).Run(),
-        Assignor.Range => AssignRanges(subscriptions, holdings),
-        Assignor.RoundRobin => AssignRoundRobin(subscriptions, holdings),
-        Assignor.Single => AssignToOne(subscriptions, holdings),
-        _ => throw new InvariantViolationException($"assignor {assignor} has no rule"),
-    };
+    public static int[][] Assign(Assignor assignor, Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings) =>
+        assignor switch
+        {
+            Assignor.Sticky => new StickyAssignment(subscriptions, holdings).Run(),
+            Assignor.Range => AssignRanges(subscriptions, holdings),
+            Assignor.RoundRobin => AssignRoundRobin(subscriptions, holdings),
+            Assignor.Single => AssignToOne(subscriptions, holdings),
+            _ => throw new InvariantViolationException($"assignor {assignor} has no rule"),
+        };
 
     /// <summary>Assigns contiguous ranges per topic. If the partitions do not divide evenly, the first members get one extra.</summary>
     private static int[][] AssignRanges(Subscriptions subscriptions, IReadOnlyList<Holding[]> holdings)
@@ -58,13 +59,21 @@ internal static class Assignors
         int[][] target = new int[holdings.Count][];
         for (int topic = 0; topic < target.Length; topic++)
         {
-            int reader = ReadersOf(holdings[topic]).Concat(active).Where(member => subscriptions.Reads(member, topic)).DefaultIfEmpty(Subscriptions.Unassigned).First();
+            int reader = ReadersOf(holdings[topic])
+                .Concat(active)
+                .Where(member => subscriptions.Reads(member, topic))
+                .DefaultIfEmpty(Subscriptions.Unassigned)
+                .First();
             target[topic] = [.. Enumerable.Repeat(reader, holdings[topic].Length)];
         }
 
         return target;
 
-        static IEnumerable<int> ReadersOf(Holding[] topic) => topic.Where(holding => holding.Member != Subscriptions.Unassigned).OrderBy(holding => holding.IsLeaving).Select(holding => holding.Member);
+        static IEnumerable<int> ReadersOf(Holding[] topic) =>
+            topic
+                .Where(holding => holding.Member != Subscriptions.Unassigned)
+                .OrderBy(holding => holding.IsLeaving)
+                .Select(holding => holding.Member);
     }
 
     /// <summary>Assigns round-robin across all topics, skipping members that do not subscribe to the topic.</summary>

@@ -21,7 +21,9 @@ public sealed class RebalancePlan
         this.group = group;
         this.change = change;
         List<MemberImage> members = [.. group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)), .. change.Joined];
-        foreach (TopicImage topic in MemberImage.SubscriptionsOf(members).SelectMany(subscription => TopicPattern.Find(image, subscription)))
+        foreach (
+            TopicImage topic in MemberImage.SubscriptionsOf(members).SelectMany(subscription => TopicPattern.Find(image, subscription))
+        )
         {
             topics.TryAdd(topic.Id, topic);
         }
@@ -33,7 +35,10 @@ public sealed class RebalancePlan
     /// <param name="at">The time to record for the rebalance.</param>
     public static RebalanceGroupCommand? Next(MetadataImage image, GroupImage group, MembershipChange change, UnixMillis at)
     {
-        if (group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is { IsAssignedByMembers: true })
+        if (
+            group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is
+            { IsAssignedByMembers: true }
+        )
         {
             return ClientAssignmentPlan.Next(image, group, change, at);
         }
@@ -57,7 +62,10 @@ public sealed class RebalancePlan
         }
 
         int[][]? target = group.Type == GroupType.Shared ? null : Target();
-        List<TopicAssignment> assignments = [.. group.Topics.Where(topic => !topics.ContainsKey(topic.Id)).Select(topic => new TopicAssignment(topic.Id, topic.Name, 0, []))];
+        List<TopicAssignment> assignments =
+        [
+            .. group.Topics.Where(topic => !topics.ContainsKey(topic.Id)).Select(topic => new TopicAssignment(topic.Id, topic.Name, 0, [])),
+        ];
         int room = RebalanceGroupCommand.MaxItems; // Changes that do not fit are included in the next plan.
         int place = 0;
         foreach (TopicImage topic in topics.Values)
@@ -84,7 +92,15 @@ public sealed class RebalancePlan
             places.Add(subscriptions.Members[i].Id.Number, i);
         }
 
-        Holding[][] holdings = [.. topics.Values.Select(topic => Enumerable.Range(0, topic.Partitions.Count).Select(i => HoldingOf(new TopicPartition(topic.Id, new PartitionIndex(i)), places)).ToArray())];
+        Holding[][] holdings =
+        [
+            .. topics.Values.Select(topic =>
+                Enumerable
+                    .Range(0, topic.Partitions.Count)
+                    .Select(i => HoldingOf(new TopicPartition(topic.Id, new PartitionIndex(i)), places))
+                    .ToArray()
+            ),
+        ];
         return Assignors.Assign(group.Assignor, subscriptions, holdings);
     }
 

@@ -13,13 +13,33 @@ internal static class RebalanceReason
         int[] gone = [.. change.Left.Keys.Where(number => !change.Successors.ContainsKey(number)).Order()];
         int returned = change.Successors.Count;
         int joined = change.Joined.Count - returned;
-        Add(reasons, joined, () => $"member {change.Joined.First(member => !change.Successors.Values.Contains(member.Id.Number)).Id} joined", "members joined");
-        Add(reasons, returned, () => $"static member {change.Joined.First(member => change.Successors.Values.Contains(member.Id.Number)).InstanceId} returned", "static members returned");
-        Add(reasons, gone.Length, () => $"member {new MemberId(group.Id, gone[0])} {change.Left[gone[0]]}", "members left or their sessions timed out");
+        Add(
+            reasons,
+            joined,
+            () => $"member {change.Joined.First(member => !change.Successors.Values.Contains(member.Id.Number)).Id} joined",
+            "members joined"
+        );
+        Add(
+            reasons,
+            returned,
+            () => $"static member {change.Joined.First(member => change.Successors.Values.Contains(member.Id.Number)).InstanceId} returned",
+            "static members returned"
+        );
+        Add(
+            reasons,
+            gone.Length,
+            () => $"member {new MemberId(group.Id, gone[0])} {change.Left[gone[0]]}",
+            "members left or their sessions timed out"
+        );
         if (reasons.Count == 0)
         {
             reasons.AddRange(topics.Select(topic => OfTopic(group, topic)).OfType<string>().Take(1));
-            reasons.AddRange(group.Topics.Where(known => topics.All(topic => topic.Id != known.Id)).Select(topic => $"topic {topic.Name} was deleted").Take(1));
+            reasons.AddRange(
+                group
+                    .Topics.Where(known => topics.All(topic => topic.Id != known.Id))
+                    .Select(topic => $"topic {topic.Name} was deleted")
+                    .Take(1)
+            );
         }
 
         string sentence = string.Join(", ", reasons);

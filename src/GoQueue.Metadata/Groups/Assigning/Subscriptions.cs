@@ -16,7 +16,13 @@ internal sealed class Subscriptions
     public Subscriptions(IReadOnlyList<MemberImage> members, IReadOnlyList<string> topicNames)
     {
         // Sort static members first, by instance id, so that a returning member keeps its index despite its new number (G7).
-        Members = [.. members.OrderBy(member => member.InstanceId is null).ThenBy(member => member.InstanceId, StringComparer.Ordinal).ThenBy(member => member.Id.Number)];
+        Members =
+        [
+            .. members
+                .OrderBy(member => member.InstanceId is null)
+                .ThenBy(member => member.InstanceId, StringComparer.Ordinal)
+                .ThenBy(member => member.Id.Number),
+        ];
         classOf = new int[Members.Count];
         Dictionary<string, int> classes = [];
         List<bool[]> reads = [];

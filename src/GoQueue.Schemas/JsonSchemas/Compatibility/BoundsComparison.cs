@@ -7,7 +7,8 @@ internal static class BoundsComparison
 {
     private static readonly (JsonTypes Type, string Min, string Max)[] Sizes =
     [
-        (JsonTypes.String, "minLength", "maxLength"), (JsonTypes.Array, "minItems", "maxItems"),
+        (JsonTypes.String, "minLength", "maxLength"),
+        (JsonTypes.Array, "minItems", "maxItems"),
         (JsonTypes.Object, "minProperties", "maxProperties"),
     ];
 
@@ -20,7 +21,10 @@ internal static class BoundsComparison
 
         foreach ((_, string min, string max) in Sizes.Where(size => writer.Types.HasFlag(size.Type)))
         {
-            if (JsonBounds.Count(reader, min) is { } minimum and > 0 && !writer.Having(min).Any(subschema => JsonBounds.Count(subschema, min) >= minimum))
+            if (
+                JsonBounds.Count(reader, min) is { } minimum and > 0
+                && !writer.Having(min).Any(subschema => JsonBounds.Count(subschema, min) >= minimum)
+            )
             {
                 yield return $"/{min}: the writer allows fewer than {minimum}";
             }
@@ -31,8 +35,11 @@ internal static class BoundsComparison
             }
         }
 
-        if (writer.Types.HasFlag(JsonTypes.String) && JsonBounds.Pattern(reader) is { } pattern
-            && writer.Having("pattern").All(jsonSubschema => JsonBounds.Pattern(jsonSubschema) != pattern))
+        if (
+            writer.Types.HasFlag(JsonTypes.String)
+            && JsonBounds.Pattern(reader) is { } pattern
+            && writer.Having("pattern").All(jsonSubschema => JsonBounds.Pattern(jsonSubschema) != pattern)
+        )
         {
             yield return $"/pattern: the writer allows values beyond {pattern}";
         }

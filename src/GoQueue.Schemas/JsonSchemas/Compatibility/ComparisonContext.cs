@@ -10,10 +10,39 @@ internal sealed class ComparisonContext(CompatibilityFindings findings)
 {
     private static readonly HashSet<string> Constraints =
     [
-        "type", "enum", "const", "anyOf", "oneOf", "not", "if", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf",
-        "minLength", "maxLength", "pattern", "items", "prefixItems", "contains", "minItems", "maxItems", "uniqueItems", "unevaluatedItems",
-        "properties", "patternProperties", "additionalProperties", "unevaluatedProperties", "propertyNames", "required", "minProperties",
-        "maxProperties", "dependencies", "dependentRequired", "dependentSchemas",
+        "type",
+        "enum",
+        "const",
+        "anyOf",
+        "oneOf",
+        "not",
+        "if",
+        "minimum",
+        "maximum",
+        "exclusiveMinimum",
+        "exclusiveMaximum",
+        "multipleOf",
+        "minLength",
+        "maxLength",
+        "pattern",
+        "items",
+        "prefixItems",
+        "contains",
+        "minItems",
+        "maxItems",
+        "uniqueItems",
+        "unevaluatedItems",
+        "properties",
+        "patternProperties",
+        "additionalProperties",
+        "unevaluatedProperties",
+        "propertyNames",
+        "required",
+        "minProperties",
+        "maxProperties",
+        "dependencies",
+        "dependentRequired",
+        "dependentSchemas",
     ];
 
     private readonly JsonRuleCompiler compiler = new();
@@ -25,8 +54,15 @@ internal sealed class ComparisonContext(CompatibilityFindings findings)
     public CompatibilityFindings Findings { get; } = findings;
 
     /// <summary>False for a schema that has only annotations and <see cref="JsonSubschema.Parts"/>.</summary>
-    public static bool HasOwnConstraints(JsonSubschema subschema) => subschema.IsFalse || (!subschema.IsOnlyReference
-        && (subschema.Node.Members.Count > Constraints.Count || subschema.Node.Members.Any(static keyword => Constraints.Contains(keyword.Name))));
+    public static bool HasOwnConstraints(JsonSubschema subschema) =>
+        subschema.IsFalse
+        || (
+            !subschema.IsOnlyReference
+            && (
+                subschema.Node.Members.Count > Constraints.Count
+                || subschema.Node.Members.Any(static keyword => Constraints.Contains(keyword.Name))
+            )
+        );
 
     public Conjunction AllOf(params IEnumerable<JsonSubschema> schemas) => AllOf(schemas, [], JsonTypes.All);
 

@@ -21,7 +21,8 @@ internal sealed class Coverage
         Add(owner, []);
         bool isArray = keyword == "unevaluatedItems";
         string[] general = isArray ? [keyword, "items", "prefixItems"] : [keyword, "patternProperties", "additionalProperties"];
-        byPropertyName = findings.Metered(all.SelectMany(static entry => entry.Schema.Map("properties").Select(property => (property.Name, entry))))
+        byPropertyName = findings
+            .Metered(all.SelectMany(static entry => entry.Schema.Map("properties").Select(property => (property.Name, entry))))
             .ToLookup(static pair => pair.Name, static pair => pair.entry);
         withoutNames = [.. all.Where(entry => Array.Exists(general, name => entry.Schema[name] is not null))];
         WithContains = [.. all.Where(entry => isArray && entry.Schema.Child("contains") is not null)];
@@ -32,8 +33,14 @@ internal sealed class Coverage
     /// <summary>The entries that evaluate items by their value instead of their index.</summary>
     public IReadOnlyList<Entry> WithContains { get; }
 
-    public IEnumerable<Entry> Covering(JsonMember member) => findings.Metered(member.Name is { } name ? byPropertyName[name] : []).Concat(
-        withoutNames.Where(entry => member.SchemasIn(entry.Schema, findings).Count > 0 || (entry.Schema != owner && entry.Schema[keyword] is not null)));
+    public IEnumerable<Entry> Covering(JsonMember member) =>
+        findings
+            .Metered(member.Name is { } name ? byPropertyName[name] : [])
+            .Concat(
+                withoutNames.Where(entry =>
+                    member.SchemasIn(entry.Schema, findings).Count > 0 || (entry.Schema != owner && entry.Schema[keyword] is not null)
+                )
+            );
 
     private void Add(JsonSubschema? schema, ImmutableStack<Condition> conditions)
     {

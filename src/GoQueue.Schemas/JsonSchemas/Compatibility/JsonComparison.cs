@@ -63,28 +63,37 @@ internal sealed class JsonComparison
     /// <summary>Rejects an unrelated candidate by its direct members, before its references lead through the whole schema.</summary>
     private bool AcceptsCandidate(JsonSubschema reader, Conjunction writer) => shallower.Accepts(reader, writer) && Accepts(reader, writer);
 
-    private static bool IsUnsatisfiable(Conjunction values) => values.IsEmpty
-        || (values.Types == JsonTypes.Object && values.Required.Any(name => values.ValuesOf(new JsonMember(name)).IsEmpty));
+    private static bool IsUnsatisfiable(Conjunction values) =>
+        values.IsEmpty || (values.Types == JsonTypes.Object && values.Required.Any(name => values.ValuesOf(new JsonMember(name)).IsEmpty));
 
     /// <summary>Each reason starts with a path relative to the reader, so a cached result is valid wherever the pair occurs.</summary>
     private IReadOnlyList<string> RelativeConflicts(JsonSubschema reader, Conjunction writer) =>
         writer.IsEmpty ? [] : Context.Findings.Pair((this, reader, writer), () =>
-        {
-            bool hasConstraints = ComparisonContext.HasOwnConstraints(reader);
-            if (hasConstraints && !reader.IsFalse && writer.Values is { } values)
             {
-                return [.. values.Where(value => !Context.IsValid(reader, value)).Take(1)
-                    .Select(static value => $": the writer allows {value.GetRawText()}, but the reader does not")];
-            }
+                bool hasConstraints = ComparisonContext.HasOwnConstraints(reader);
+                if (hasConstraints && !reader.IsFalse && writer.Values is { } values)
+                {
+                    return
+                    [
+                        .. values
+                            .Where(value => !Context.IsValid(reader, value))
+                            .Take(1)
+                            .Select(static value => $": the writer allows {value.GetRawText()}, but the reader does not"),
+                    ];
+                }
 
-            string[] own = hasConstraints ? [.. CompareKeywords(reader, writer).Take(CompatibilityFindings.MaxCount)] : [];
-            bool isAcceptedByBranch = own.Length > 0 && writer.SplitByBranch()?.All(subset => Accepts(reader, subset)) == true;
-            return isAcceptedByBranch ? [] : [.. reader.Parts.SelectMany(part => ComparePart(part, writer)).Concat(own).Take(CompatibilityFindings.MaxCount)];
-        });
+                string[] own = hasConstraints ? [.. CompareKeywords(reader, writer).Take(CompatibilityFindings.MaxCount)] : [];
+                bool isAcceptedByBranch = own.Length > 0 && writer.SplitByBranch()?.All(subset => Accepts(reader, subset)) == true;
+                return isAcceptedByBranch
+                    ? []
+                    : [.. reader.Parts.SelectMany(part => ComparePart(part, writer)).Concat(own).Take(CompatibilityFindings.MaxCount)];
+            });
 
     /// <summary>One similar part of the writer usually implies a part of the reader on its own.</summary>
     private IReadOnlyList<string> ComparePart(JsonSubschema part, Conjunction writer) =>
-        writer.Places.Count > 1 && writer.Similar.Find(part).Take(2).Any(similar => AcceptsCandidate(part, Context.AllOf(similar))) ? [] : RelativeConflicts(part, writer);
+        writer.Places.Count > 1 && writer.Similar.Find(part).Take(2).Any(similar => AcceptsCandidate(part, Context.AllOf(similar)))
+            ? []
+            : RelativeConflicts(part, writer);
 
     private IEnumerable<string> CompareKeywords(JsonSubschema reader, Conjunction writer)
     {
@@ -92,7 +101,10 @@ internal sealed class JsonComparison
         JsonComparison members = mode == Mode.DirectMembersOnly ? shallower : this;
         return reader.IsFalse ? [": the writer allows a value, but the reader allows none"]
             : (writer.Types & ~expected) != JsonTypes.None
-                ? [$": the writer may write {JsonTypeNames.Describe(writer.Types)}, but the reader expects {JsonTypeNames.Describe(expected)}"]
+                ?
+                [
+                    $": the writer may write {JsonTypeNames.Describe(writer.Types)}, but the reader expects {JsonTypeNames.Describe(expected)}",
+                ]
             : mode == Mode.BoundsOnly ? BoundsComparison.Compare(reader, writer, Context.Findings)
             : (mode == Mode.DirectMembersOnly ? [] : CompareCombinations(reader, writer))
                 .Concat(BoundsComparison.Compare(reader, writer, Context.Findings))
@@ -115,7 +127,11 @@ internal sealed class JsonComparison
             yield return "/not: the writer allows a value that the reader excludes";
         }
 
-        foreach (string reason in reader.Child("if") is { } test ? CompareThen(reader, test, writer).Concat(CompareElse(reader, test, writer)) : [])
+        foreach (
+            string reason in reader.Child("if") is { } test
+                ? CompareThen(reader, test, writer).Concat(CompareElse(reader, test, writer))
+                : []
+        )
         {
             yield return reason;
         }
@@ -130,10 +146,18 @@ internal sealed class JsonComparison
         }
 
         // With a single open choice, splitting first is cheap and lets each writer branch look up its counterpart.
-        if (writer.OpenChoices.Take(2).Count() != 1
-            && writer.ChosenBranches.SelectMany(Context.BranchesOf(reader, keyword).Find).Concat(reader.List(keyword)).Any(branch => AcceptsCandidate(branch, writer)))
+        if (
+            writer.OpenChoices.Take(2).Count() != 1
+            && writer
+                .ChosenBranches.SelectMany(Context.BranchesOf(reader, keyword).Find)
+                .Concat(reader.List(keyword))
+                .Any(branch => AcceptsCandidate(branch, writer))
+        )
         {
-            return keyword == "oneOf" && reader.CountOf(keyword) <= MaxOverlapBranches && (writer.SplitByType() ?? [writer]).Any(subset => Overlaps(reader, subset))
+            return
+                keyword == "oneOf"
+                && reader.CountOf(keyword) <= MaxOverlapBranches
+                && (writer.SplitByType() ?? [writer]).Any(subset => Overlaps(reader, subset))
                 ? "/oneOf: the writer allows a value that matches more than one alternative"
                 : null;
         }
@@ -147,25 +171,32 @@ internal sealed class JsonComparison
     /// If <c>anyOf</c> becomes <c>oneOf</c>, the branches must be disjoint. Otherwise only a branch that matches all values of another is
     /// a conflict, because Confluent's registry lets users add open object types to a union.
     /// </summary>
-    private bool Overlaps(JsonSubschema reader, Conjunction writer) => !writer.IsEmpty
-        && (writer.ChosenBranches.Count > 0 && !writer.Having("oneOf").Any()
-            ? reader.List("oneOf").Where(branch => !Excludes(writer, branch)).Skip(1).Any()
-            : MatchesTwice(reader, writer) && !writer.Having("oneOf").Any(owner => MatchesTwice(owner, writer)));
+    private bool Overlaps(JsonSubschema reader, Conjunction writer) =>
+        !writer.IsEmpty
+        && (
+            writer.ChosenBranches.Count > 0 && !writer.Having("oneOf").Any()
+                ? reader.List("oneOf").Where(branch => !Excludes(writer, branch)).Skip(1).Any()
+                : MatchesTwice(reader, writer) && !writer.Having("oneOf").Any(owner => MatchesTwice(owner, writer))
+        );
 
     private bool MatchesTwice(JsonSubschema owner, Conjunction values) =>
         owner.List("oneOf").Where(branch => shallower.Accepts(branch, values)).Skip(1).Any()
         && owner.List("oneOf").Where(branch => Strict.AcceptsCandidate(branch, values)).Skip(1).Any();
 
     private IReadOnlyList<string> CompareThen(JsonSubschema reader, JsonSubschema test, Conjunction writer) =>
-        reader.Child("then") is not { } then || Excludes(writer, test) ? []
+        reader.Child("then") is not { } then || Excludes(writer, test)
+            ? []
             : Conflicts(then, writer.And(Consequences(writer, "then", other => Strict.Accepts(other, test)).Append(test)), "/then");
 
     private IReadOnlyList<string> CompareElse(JsonSubschema reader, JsonSubschema test, Conjunction writer) =>
-        reader.Child("else") is not { } otherwise || Strict.Accepts(test, writer) ? []
+        reader.Child("else") is not { } otherwise || Strict.Accepts(test, writer)
+            ? []
             : Conflicts(otherwise, writer.And(Consequences(writer, "else", other => Strict.Accepts(test, other))), "/else");
 
-    private static IEnumerable<JsonSubschema> Consequences(Conjunction writer, string keyword, Func<JsonSubschema, bool> applies) => writer.Having(keyword)
-        .Where(owner => owner.Child("if") is { } test && applies(test))
-        .Select(owner => owner.Child(keyword))
-        .OfType<JsonSubschema>();
+    private static IEnumerable<JsonSubschema> Consequences(Conjunction writer, string keyword, Func<JsonSubschema, bool> applies) =>
+        writer
+            .Having(keyword)
+            .Where(owner => owner.Child("if") is { } test && applies(test))
+            .Select(owner => owner.Child(keyword))
+            .OfType<JsonSubschema>();
 }

@@ -31,13 +31,16 @@ internal sealed record JsonMember(string? Name = null, string? Pattern = null, i
         JsonSubschema? additional = owner.Child("additionalProperties");
         if (Pattern is not null)
         {
-            return Optional(owner.Child("patternProperties", Pattern) ?? (patterns.Any(entry => MayOverlap(entry.Name, Pattern)) ? null : additional));
+            return Optional(
+                owner.Child("patternProperties", Pattern) ?? (patterns.Any(entry => MayOverlap(entry.Name, Pattern)) ? null : additional)
+            );
         }
 
         return Name is null ? Optional(additional) : owner.SchemasOfProperty(Name, findings.Budget);
     }
 
-    public override string ToString() => Name is not null ? $"the property '{Name}'"
+    public override string ToString() =>
+        Name is not null ? $"the property '{Name}'"
         : Pattern is not null ? $"properties that match {Pattern}"
         : Index is not null ? $"item {Index}"
         : "additional properties";
@@ -48,8 +51,11 @@ internal sealed record JsonMember(string? Name = null, string? Pattern = null, i
     {
         ReadOnlySpan<char> text = pattern.StartsWith('^') && !pattern.Contains('|') ? pattern.AsSpan(1) : [];
         int length = 0;
-        while (length < text.Length && (char.IsLetterOrDigit(text[length]) || text[length] is '_' or '-' or '/' or ':' or '@')
-            && text[(length + 1)..] is not ['?' or '*' or '{', ..])
+        while (
+            length < text.Length
+            && (char.IsLetterOrDigit(text[length]) || text[length] is '_' or '-' or '/' or ':' or '@')
+            && text[(length + 1)..] is not ['?' or '*' or '{', ..]
+        )
         {
             length++;
         }

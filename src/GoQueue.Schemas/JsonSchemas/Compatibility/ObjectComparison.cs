@@ -14,13 +14,19 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonSubschema 
     public IEnumerable<string> Compare()
     {
         IEnumerable<string> names = reader.Map("properties").Select(static property => property.Name);
-        IEnumerable<JsonMember> members = WriterKeys("properties").Select(static name => new JsonMember(name))
+        IEnumerable<JsonMember> members = WriterKeys("properties")
+            .Select(static name => new JsonMember(name))
             .Concat(WriterKeys(Patterns).Select(static pattern => new JsonMember(Pattern: pattern)))
             .Append(JsonMember.OtherProperties);
-        return Findings.Metered(JsonBounds.Names(reader["required"]))
+        return Findings
+            .Metered(JsonBounds.Names(reader["required"]))
             .Where(name => !writer.Required.Contains(name) && !HasDefault(name))
             .Select(static name => $"/required: the property '{name}' may be missing, and has no default")
-            .Concat(((reader[Additional] ?? reader[Patterns]) is null ? names : WriterKeys("properties").Union(names)).SelectMany(CompareProperty))
+            .Concat(
+                ((reader[Additional] ?? reader[Patterns]) is null ? names : WriterKeys("properties").Union(names)).SelectMany(
+                    CompareProperty
+                )
+            )
             .Concat(reader.Map(Patterns).SelectMany(entry => ComparePattern(entry.Name, entry.Place)))
             .Concat(reader.Child(Additional) is { } additional ? CompareAdditional(additional) : [])
             .Concat(new UnevaluatedComparison(comparison, reader, writer, Unevaluated).Compare(members))
@@ -29,28 +35,38 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonSubschema 
     }
 
     private IEnumerable<string> WriterKeys(string keyword) =>
-        Findings.Metered(writer.Declarations(Unevaluated).SelectMany(subschema => subschema.Map(keyword))).Select(static entry => entry.Name).Distinct();
+        Findings
+            .Metered(writer.Declarations(Unevaluated).SelectMany(subschema => subschema.Map(keyword)))
+            .Select(static entry => entry.Name)
+            .Distinct();
 
     /// <summary>A consumer fills in the default of a missing property (S4).</summary>
-    private bool HasDefault(string name) => comparison.AppliesDefaults
-        && reader.Child("properties", name) is { } property && (property["default"] ?? property.Target?["default"]) is not null;
+    private bool HasDefault(string name) =>
+        comparison.AppliesDefaults
+        && reader.Child("properties", name) is { } property
+        && (property["default"] ?? property.Target?["default"]) is not null;
 
     private IEnumerable<string> CompareProperty(string name)
     {
         JsonMember property = new(name);
         Conjunction values = writer.ValuesOf(property);
-        return property.SchemasIn(reader, Findings).Where(schema => !comparison.Accepts(schema, values)).SelectMany(schema =>
-            schema.IsFalse ? [$"/properties/{name}: the writer allows the property, but the reader does not"]
-            : values.Places.Count == 0 && writer.Having("properties").All(subschema => subschema.Child("properties", name) is null)
-                ? [$"/properties/{name}: the writer allows any value, because it allows additional properties"]
-            : comparison.Conflicts(schema, values, $"/properties/{name}"));
+        return property
+            .SchemasIn(reader, Findings)
+            .Where(schema => !comparison.Accepts(schema, values))
+            .SelectMany(schema =>
+                schema.IsFalse ? [$"/properties/{name}: the writer allows the property, but the reader does not"]
+                : values.Places.Count == 0 && writer.Having("properties").All(subschema => subschema.Child("properties", name) is null)
+                    ? [$"/properties/{name}: the writer allows any value, because it allows additional properties"]
+                : comparison.Conflicts(schema, values, $"/properties/{name}")
+            );
     }
 
     private IEnumerable<string> ComparePattern(string pattern, JsonSubschema schema)
     {
         IEnumerable<JsonMember> matching = writer.Having(Patterns).Any(subschema => subschema.Child(Patterns, pattern) is not null)
             ? [new JsonMember(Pattern: pattern)]
-            : WriterKeys(Patterns).Where(other => JsonMember.MayOverlap(pattern, other))
+            : WriterKeys(Patterns)
+                .Where(other => JsonMember.MayOverlap(pattern, other))
                 .Select(static other => new JsonMember(Pattern: other))
                 .Append(JsonMember.OtherProperties);
         return matching.SelectMany(member => comparison.Conflicts(schema, writer.ValuesOf(member), $"/{Patterns}/{pattern}"));
@@ -58,11 +74,24 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonSubschema 
 
     private IEnumerable<string> CompareAdditional(JsonSubschema schema)
     {
-        bool isImplied = writer.Having(Additional).Any(subschema => subschema.Child(Additional) is { } other && comparison.Accepts(schema, other)
-            && Findings.Metered(subschema.Map(Patterns)).All(entry => reader.Child(Patterns, entry.Name) is not null));
-        return isImplied ? [] : comparison.Conflicts(schema, writer.ValuesOf(JsonMember.OtherProperties), $"/{Additional}").Concat(
-            WriterKeys(Patterns).Where(pattern => reader.Child(Patterns, pattern) is null).SelectMany(pattern =>
-                comparison.Conflicts(schema, writer.ValuesOf(new JsonMember(Pattern: pattern)), $"/{Patterns}/{pattern}")));
+        bool isImplied = writer
+            .Having(Additional)
+            .Any(subschema =>
+                subschema.Child(Additional) is { } other
+                && comparison.Accepts(schema, other)
+                && Findings.Metered(subschema.Map(Patterns)).All(entry => reader.Child(Patterns, entry.Name) is not null)
+            );
+        return isImplied
+            ? []
+            : comparison
+                .Conflicts(schema, writer.ValuesOf(JsonMember.OtherProperties), $"/{Additional}")
+                .Concat(
+                    WriterKeys(Patterns)
+                        .Where(pattern => reader.Child(Patterns, pattern) is null)
+                        .SelectMany(pattern =>
+                            comparison.Conflicts(schema, writer.ValuesOf(new JsonMember(Pattern: pattern)), $"/{Patterns}/{pattern}")
+                        )
+                );
     }
 
     private IReadOnlyList<string> ComparePropertyNames(JsonSubschema schema) =>
@@ -84,8 +113,13 @@ internal sealed class ObjectComparison(JsonComparison comparison, JsonSubschema 
             return comparison.Accepts(dependency, implied) ? [] : comparison.Conflicts(dependency, implied.And(writer.Places), path);
         }
 
-        HashSet<string> present = [name, .. Findings.Metered(known.SelectMany(static jsonSubschema => JsonBounds.Names(jsonSubschema.Schema)))];
-        return Findings.Metered(JsonBounds.Names(dependency.Schema))
+        HashSet<string> present =
+        [
+            name,
+            .. Findings.Metered(known.SelectMany(static jsonSubschema => JsonBounds.Names(jsonSubschema.Schema))),
+        ];
+        return Findings
+            .Metered(JsonBounds.Names(dependency.Schema))
             .All(other => present.Contains(other) || writer.Required.Contains(other) || implied.Required.Contains(other))
             ? []
             : [$"{path}: the dependency is new or stricter"];

@@ -59,8 +59,13 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
     /// <summary>Descends to the innermost failure, but not into alternatives and conditions, whose failure alone is no error.</summary>
     private bool Report(EvaluationResults failure)
     {
-        while (failure.Details?.Find(static inner => !inner.IsValid
-            && inner.EvaluationPath.ToString().Split('/') is not [_, "anyOf" or "oneOf" or "not" or "if" or "contains", ..]) is { } cause)
+        while (
+            failure.Details?.Find(static inner =>
+                !inner.IsValid
+                && inner.EvaluationPath.ToString().Split('/') is not [_, "anyOf" or "oneOf" or "not" or "if" or "contains", ..]
+            )
+                is { } cause
+        )
         {
             failure = cause;
         }
@@ -89,8 +94,11 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         }
 
         (JsonSubschema target, string? anchor) = path[^1].Links[link];
-        return anchor is null ? target.Node
-            : path.Select(outer => outer.Place.Node.Resource.DynamicAnchors.GetValueOrDefault(anchor)).OfType<SchemaNode>().FirstOrDefault(target.Node);
+        return anchor is null
+            ? target.Node
+            : path.Select(outer => outer.Place.Node.Resource.DynamicAnchors.GetValueOrDefault(anchor))
+                .OfType<SchemaNode>()
+                .FirstOrDefault(target.Node);
     }
 
     private EvaluationResults Evaluate(SchemaNode node, EvaluationContext context)
@@ -110,7 +118,12 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         value.Read();
         if (!path[^1].Assertions.Check(ref value, check))
         {
-            return new KeywordEvaluation { Keyword = BoundedKeyword, IsValid = false, Error = check.TakeReason() };
+            return new KeywordEvaluation
+            {
+                Keyword = BoundedKeyword,
+                IsValid = false,
+                Error = check.TakeReason(),
+            };
         }
 
         if (context.Instance.ValueKind != JsonValueKind.Object)
@@ -127,7 +140,12 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
                 EvaluationResults results = Evaluate(schema.Node, context with { Instance = property.Value, InstanceLocation = location });
                 if (!results.IsValid)
                 {
-                    return new KeywordEvaluation { Keyword = BoundedKeyword, IsValid = false, Details = [results] };
+                    return new KeywordEvaluation
+                    {
+                        Keyword = BoundedKeyword,
+                        IsValid = false,
+                        Details = [results],
+                    };
                 }
 
                 evaluated.Add(property.Name);
@@ -137,7 +155,12 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         }
 
         // The library's unevaluatedProperties looks for the evaluated names under this keyword.
-        return new KeywordEvaluation { Keyword = "properties", IsValid = true, Annotation = JsonSerializer.SerializeToElement(evaluated) };
+        return new KeywordEvaluation
+        {
+            Keyword = "properties",
+            IsValid = true,
+            Annotation = JsonSerializer.SerializeToElement(evaluated),
+        };
     }
 
     private sealed class LinkHandler : IKeywordHandler
@@ -151,7 +174,12 @@ internal sealed class LibraryEvaluation(LibraryValidator validator, PayloadCheck
         public KeywordEvaluation Evaluate(KeywordData keyword, EvaluationContext context)
         {
             EvaluationResults results = current!.Evaluate(current.TargetOf((int)keyword.Value!), context);
-            return new KeywordEvaluation { Keyword = Name, IsValid = results.IsValid, Details = [results] };
+            return new KeywordEvaluation
+            {
+                Keyword = Name,
+                IsValid = results.IsValid,
+                Details = [results],
+            };
         }
     }
 

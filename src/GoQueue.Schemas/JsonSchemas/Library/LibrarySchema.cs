@@ -42,10 +42,14 @@ internal sealed class LibrarySchema
 
     private Dictionary<string, JsonNode?> Translate(JsonSubschema subschema)
     {
-        IEnumerable<JsonNode?> references = JsonSubschema.ReferenceKeywords.Select(name => Link(subschema.Follow(name), subschema.DynamicAnchorOf(name)));
-        IEnumerable<JsonNode> dependencies = subschema.Dependencies.Select(entry => entry.Place.Schema.ValueKind == JsonValueKind.Array
-            ? new JsonObject { ["dependentRequired"] = new JsonObject { [entry.Name] = JsonArray.Create(entry.Place.Schema) } }
-            : new JsonObject { ["dependentSchemas"] = new JsonObject { [entry.Name] = Link(entry.Place) } });
+        IEnumerable<JsonNode?> references = JsonSubschema.ReferenceKeywords.Select(name =>
+            Link(subschema.Follow(name), subschema.DynamicAnchorOf(name))
+        );
+        IEnumerable<JsonNode> dependencies = subschema.Dependencies.Select(entry =>
+            entry.Place.Schema.ValueKind == JsonValueKind.Array
+                ? new JsonObject { ["dependentRequired"] = new JsonObject { [entry.Name] = JsonArray.Create(entry.Place.Schema) } }
+                : new JsonObject { ["dependentSchemas"] = new JsonObject { [entry.Name] = Link(entry.Place) } }
+        );
         Dictionary<string, JsonNode?> keywords = new()
         {
             ["allOf"] = new JsonArray([.. references.OfType<JsonNode>(), .. LinkAll(subschema, "allOf"), .. dependencies]),
@@ -57,7 +61,10 @@ internal sealed class LibrarySchema
             ["maxContains"] = Count(subschema, "maxContains"),
             [LibraryEvaluation.BoundedKeyword] = true,
         };
-        foreach (string keyword in (string[])["not", "if", "then", "else", "contains", "propertyNames", "unevaluatedProperties", "unevaluatedItems"])
+        foreach (
+            string keyword in (string[])
+                ["not", "if", "then", "else", "contains", "propertyNames", "unevaluatedProperties", "unevaluatedItems"]
+        )
         {
             keywords[keyword] = Link(subschema.Child(keyword));
         }

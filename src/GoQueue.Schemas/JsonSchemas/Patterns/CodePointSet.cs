@@ -32,12 +32,20 @@ internal sealed class CodePointSet
     public static CodePointSet Of(int codePoint) => new((codePoint, codePoint));
 
     /// <summary>Parses hexadecimal code points and ranges, such as <c>30-39 5F</c>.</summary>
-    public static CodePointSet Parse(string text) => new(text.Split(' ')
-        .Select(static range => range.Split('-'))
-        .Select(static ends => (Convert.ToInt32(ends[0], 16), Convert.ToInt32(ends[^1], 16))));
+    public static CodePointSet Parse(string text) =>
+        new(
+            text.Split(' ')
+                .Select(static range => range.Split('-'))
+                .Select(static ends => (Convert.ToInt32(ends[0], 16), Convert.ToInt32(ends[^1], 16)))
+        );
 
     public CodePointSet Complement() =>
-        new(ranges.Select(static range => range.Last + 1).Prepend(0).Zip(ranges.Select(static range => range.First - 1).Append(MaxCodePoint)));
+        new(
+            ranges
+                .Select(static range => range.Last + 1)
+                .Prepend(0)
+                .Zip(ranges.Select(static range => range.First - 1).Append(MaxCodePoint))
+        );
 
     /// <summary>Returns a .NET pattern that matches one member of the set in UTF-16 text.</summary>
     /// <param name="hasSurrogatePairs">False if the text contains no code points above U+FFFF.</param>
@@ -49,7 +57,8 @@ internal sealed class CodePointSet
             return basic;
         }
 
-        IEnumerable<string> pairs = Between(0x10000, MaxCodePoint).SelectMany(ToSurrogates)
+        IEnumerable<string> pairs = Between(0x10000, MaxCodePoint)
+            .SelectMany(ToSurrogates)
             .GroupBy(static pair => pair.High, static pair => pair.Low)
             .Select(static group => ToClass([group.Key]) + ToClass(group));
         return $"(?:{basic}|{string.Join('|', pairs)})";
@@ -85,7 +94,8 @@ internal sealed class CodePointSet
         static string Escape(int unit) => unit < 0x80 ? $@"\x{unit:X2}" : ((char)unit).ToString();
     }
 
-    private IEnumerable<(int First, int Last)> Between(int first, int last) => ranges
-        .Where(range => range.Last >= first && range.First <= last)
-        .Select(range => (Math.Max(range.First, first), Math.Min(range.Last, last)));
+    private IEnumerable<(int First, int Last)> Between(int first, int last) =>
+        ranges
+            .Where(range => range.Last >= first && range.First <= last)
+            .Select(range => (Math.Max(range.First, first), Math.Min(range.Last, last)));
 }

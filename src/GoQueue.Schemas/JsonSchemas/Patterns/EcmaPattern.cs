@@ -52,19 +52,20 @@ internal sealed class EcmaPattern
         return translation.ToString();
     }
 
-    private string ReadToken() => Rest switch
-    {
-        ['$', ..] => Replace(1, @"\z"),
-        ['.', ..] => Replace(1, Dot.ToPattern(isGeneral)),
-        ['[', ..] => ReadClass().ToPattern(isGeneral),
-        [']', ..] when hasEmptyClass => throw new FormatException("a ']' in a character class must be escaped"),
-        ['(', '?', not (':' or '=' or '!' or '<'), ..] => throw new FormatException("the group has an unknown type"),
-        ['\\', 'b', ..] when isGeneral => Replace(2, $"(?:(?<={Word})(?!{Word})|(?<!{Word})(?={Word}))"),
-        ['\\', 'B', ..] when isGeneral => Replace(2, $@"(?:(?<={Word})(?={Word})|(?<!{Word})(?!{Word}|[\uDC00-\uDFFF]))"),
-        ['\\', 'b' or 'B' or 'k' or (>= '1' and <= '9'), ..] => Read(2),
-        ['\\' or (>= '\uD800' and <= '\uDBFF'), ..] => ReadAtom().ToPattern(isGeneral),
-        _ => Read(1),
-    };
+    private string ReadToken() =>
+        Rest switch
+        {
+            ['$', ..] => Replace(1, @"\z"),
+            ['.', ..] => Replace(1, Dot.ToPattern(isGeneral)),
+            ['[', ..] => ReadClass().ToPattern(isGeneral),
+            [']', ..] when hasEmptyClass => throw new FormatException("a ']' in a character class must be escaped"),
+            ['(', '?', not (':' or '=' or '!' or '<'), ..] => throw new FormatException("the group has an unknown type"),
+            ['\\', 'b', ..] when isGeneral => Replace(2, $"(?:(?<={Word})(?!{Word})|(?<!{Word})(?={Word}))"),
+            ['\\', 'B', ..] when isGeneral => Replace(2, $@"(?:(?<={Word})(?={Word})|(?<!{Word})(?!{Word}|[\uDC00-\uDFFF]))"),
+            ['\\', 'b' or 'B' or 'k' or (>= '1' and <= '9'), ..] => Read(2),
+            ['\\' or (>= '\uD800' and <= '\uDBFF'), ..] => ReadAtom().ToPattern(isGeneral),
+            _ => Read(1),
+        };
 
     private CodePointSet ReadClass()
     {
@@ -84,9 +85,11 @@ internal sealed class EcmaPattern
             {
                 position++;
                 CodePointSet end = ReadAtom();
-                ranges.AddRange(end.OnlyMember is not { } last ? end.Ranges.Append(('-', '-'))
+                ranges.AddRange(
+                    end.OnlyMember is not { } last ? end.Ranges.Append(('-', '-'))
                     : first <= last ? [(first, last)]
-                    : throw new FormatException("a character range is in reverse order"));
+                    : throw new FormatException("a character range is in reverse order")
+                );
             }
         }
 
@@ -110,23 +113,26 @@ internal sealed class EcmaPattern
             'p' or 'P' => ReadProperty(),
             _ => null,
         };
-        return set is null ? CodePointSet.Of(ReadEscapedCharacter(escape)) : char.IsUpper(escape) ? set.Complement() : set;
+        return set is null ? CodePointSet.Of(ReadEscapedCharacter(escape))
+            : char.IsUpper(escape) ? set.Complement()
+            : set;
     }
 
-    private int ReadEscapedCharacter(char escape) => escape switch
-    {
-        'b' => '\b',
-        'f' => '\f',
-        'n' => '\n',
-        'r' => '\r',
-        't' => '\t',
-        'v' => '\v',
-        '0' when Rest is not [>= '0' and <= '9', ..] => 0,
-        'c' => Read(1)[0] % 32,
-        'x' => ParseHex(Read(2)),
-        'u' => ReadUnicodeEscape(),
-        _ => char.IsAsciiLetterOrDigit(escape) ? throw new FormatException($@"\{escape} is not a known escape") : escape,
-    };
+    private int ReadEscapedCharacter(char escape) =>
+        escape switch
+        {
+            'b' => '\b',
+            'f' => '\f',
+            'n' => '\n',
+            'r' => '\r',
+            't' => '\t',
+            'v' => '\v',
+            '0' when Rest is not [>= '0' and <= '9', ..] => 0,
+            'c' => Read(1)[0] % 32,
+            'x' => ParseHex(Read(2)),
+            'u' => ReadUnicodeEscape(),
+            _ => char.IsAsciiLetterOrDigit(escape) ? throw new FormatException($@"\{escape} is not a known escape") : escape,
+        };
 
     private int ReadUnicodeEscape()
     {
@@ -147,12 +153,15 @@ internal sealed class EcmaPattern
             : UnicodeProperties.Find(name) ?? throw new FormatException($"the Unicode property '{name}' is not supported");
     }
 
-    private static int ParseHex(string digits) => int.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out int value)
-        ? value
-        : throw new FormatException($"'{digits}' is not a hexadecimal number");
+    private static int ParseHex(string digits) =>
+        int.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out int value)
+            ? value
+            : throw new FormatException($"'{digits}' is not a hexadecimal number");
 
     private string ReadBraces() =>
-        TrySkip("{") && Rest.IndexOf('}') is >= 0 and var end ? Read(end + 1)[..^1] : throw new FormatException("an escape lacks its braces");
+        TrySkip("{") && Rest.IndexOf('}') is >= 0 and var end
+            ? Read(end + 1)[..^1]
+            : throw new FormatException("an escape lacks its braces");
 
     private string Read(int length) =>
         length <= Rest.Length ? Replace(length, Rest[..length].ToString()) : throw new FormatException("the pattern ends unexpectedly");

@@ -34,7 +34,16 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
 
         UnixMillis now = UnixMillis.From(time);
         ApiKey key = ApiKey.Generate();
-        AccessKey stored = key.ToStored(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, now, request.HasLifetimeMs ? new UnixMillis(now.Value + request.LifetimeMs) : UnixMillis.None) with { Certificate = request.Certificate };
+        AccessKey stored = key.ToStored(
+            request.User,
+            request.Roles,
+            request.HasTenant ? request.Tenant : TenantName.Default,
+            now,
+            request.HasLifetimeMs ? new UnixMillis(now.Value + request.LifetimeMs) : UnixMillis.None
+        ) with
+        {
+            Certificate = request.Certificate,
+        };
         return (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored))).TryGet(out _, out Error error)
             ? new V1.CreateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = request.HasCertificate ? string.Empty : key.Reveal() }
             : error;
@@ -57,7 +66,10 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
 
         if (old.Certificate.Length > 0)
         {
-            return new Error(ErrorCode.InvalidArgument, $"key {old.Id} has no secret to rotate; renew the certificate of {old.Certificate} instead");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"key {old.Id} has no secret to rotate; renew the certificate of {old.Certificate} instead"
+            );
         }
 
         // The new key gets the same total lifetime as the old key.
@@ -68,14 +80,28 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
         Result<V1.Plan?> ran = await PlanRunner.RunAsync(
             request,
             () => new(PlanRotation(old, overlap)),
-            async () => (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored), new AccessChange.ExpireKey(old.Id, new UnixMillis(now.Value + overlap)))).Error);
+            async () =>
+                (
+                    await ChangeAsync(
+                        false,
+                        cancellationToken,
+                        new AccessChange.AddKey(stored),
+                        new AccessChange.ExpireKey(old.Id, new UnixMillis(now.Value + overlap))
+                    )
+                ).Error
+        );
         return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
             : plan is not null ? new V1.RotateKeyResponse { Plan = plan }
             : new V1.RotateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = key.Reveal() };
     }
 
     public async ValueTask<Result<V1.RevokeKeyResponse>> RevokeKeyAsync(V1.RevokeKeyRequest request, CancellationToken cancellationToken) =>
-        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveKey(request.Id))).TryGet(out Planned<AccessRegistry> ran, out Error error) ? new V1.RevokeKeyResponse { Plan = ran.Plan } : error;
+        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveKey(request.Id))).TryGet(
+            out Planned<AccessRegistry> ran,
+            out Error error
+        )
+            ? new V1.RevokeKeyResponse { Plan = ran.Plan }
+            : error;
 
     public async ValueTask<Result<V1.AddRulesResponse>> AddRulesAsync(V1.AddRulesRequest request, CancellationToken cancellationToken)
     {
@@ -90,20 +116,37 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
             rules.Add(rule);
         }
 
-        return (await ChangeAsync(request, false, cancellationToken, [.. rules.Select(static rule => new AccessChange.AddRule(rule))])).TryGet(out Planned<AccessRegistry> ran, out Error error)
-            ? new V1.AddRulesResponse { Plan = ran.Plan, Rules = { (ran.Applied?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) } }
+        return (
+            await ChangeAsync(request, false, cancellationToken, [.. rules.Select(static rule => new AccessChange.AddRule(rule))])
+        ).TryGet(out Planned<AccessRegistry> ran, out Error error)
+            ? new V1.AddRulesResponse
+            {
+                Plan = ran.Plan,
+                Rules = { (ran.Applied?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) },
+            }
             : error;
     }
 
     public V1.ListRulesResponse ListRules() => new() { Rules = { broker.Image.Access.Rules.Select(AccessMapping.ToWire) } };
 
-    public async ValueTask<Result<V1.RemoveRuleResponse>> RemoveRuleAsync(V1.RemoveRuleRequest request, CancellationToken cancellationToken) =>
-        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveRule(request.Id))).TryGet(out Planned<AccessRegistry> ran, out Error error) ? new V1.RemoveRuleResponse { Plan = ran.Plan } : error;
+    public async ValueTask<Result<V1.RemoveRuleResponse>> RemoveRuleAsync(
+        V1.RemoveRuleRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (await ChangeAsync(request, request.Force, cancellationToken, new AccessChange.RemoveRule(request.Id))).TryGet(
+            out Planned<AccessRegistry> ran,
+            out Error error
+        )
+            ? new V1.RemoveRuleResponse { Plan = ran.Plan }
+            : error;
 
     /// <summary>Evaluates the ACLs, even when authentication is off.</summary>
     public Result<V1.TestRulesResponse> Test(V1.TestRulesRequest request)
     {
-        if (!AccessMapping.ActionsOf([request.Action]).TryGet(out AccessActions action, out Error error) || !AccessMapping.KindOf(request.Resource).TryGet(out ResourceKind kind, out error))
+        if (
+            !AccessMapping.ActionsOf([request.Action]).TryGet(out AccessActions action, out Error error)
+            || !AccessMapping.KindOf(request.Resource).TryGet(out ResourceKind kind, out error)
+        )
         {
             return error;
         }
@@ -113,7 +156,14 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
             return new Error(ErrorCode.InvalidArgument, "an ACL test needs exactly one action and one resource type");
         }
 
-        AccessDecision decision = authorizer.Policy.Decide(request.User, request.Roles, request.HasTenant ? request.Tenant : TenantName.Default, action, kind, request.Name);
+        AccessDecision decision = authorizer.Policy.Decide(
+            request.User,
+            request.Roles,
+            request.HasTenant ? request.Tenant : TenantName.Default,
+            action,
+            kind,
+            request.Name
+        );
         V1.TestRulesResponse response = new() { Allowed = decision.IsAllowed, Reason = decision.ToString() };
         if (decision.Rule is { } rule)
         {
@@ -124,16 +174,34 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
     }
 
     /// <summary>Plans a key rotation. Omits the current time and the new key ID, which would differ on every dry run.</summary>
-    private static Result<IReadOnlyList<PlannedChange>> PlanRotation(AccessKey old, long overlap) => (PlannedChange[])
-    [
-        new PlannedChange($"key {old.Id} of {old.User}", old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}", overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"),
-        new PlannedChange($"new key of {old.User}", null, old.Roles.Count == 0 ? "no role" : string.Join(", ", old.Roles)),
-    ];
+    private static Result<IReadOnlyList<PlannedChange>> PlanRotation(AccessKey old, long overlap) =>
+        (PlannedChange[])
+            [
+                new PlannedChange(
+                    $"key {old.Id} of {old.User}",
+                    old.Expires.IsNone ? "valid" : $"valid until {DateTimeOffset.FromUnixTimeMilliseconds(old.Expires.Value):u}",
+                    overlap == 0 ? "expires immediately" : $"expires after {TimeSpan.FromMilliseconds(overlap)}"
+                ),
+                new PlannedChange($"new key of {old.User}", null, old.Roles.Count == 0 ? "no role" : string.Join(", ", old.Roles)),
+            ];
 
-    private ValueTask<Result<Planned<AccessRegistry>>> ChangeAsync(V1.IPlannedRequest request, bool mayLeaveNoAdmin, CancellationToken cancellationToken, params AccessChange[] changes) =>
-        plans.RunAsync(request, acts => acts.Cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken), cancellationToken);
+    private ValueTask<Result<Planned<AccessRegistry>>> ChangeAsync(
+        V1.IPlannedRequest request,
+        bool mayLeaveNoAdmin,
+        CancellationToken cancellationToken,
+        params AccessChange[] changes
+    ) =>
+        plans.RunAsync(
+            request,
+            acts => acts.Cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken),
+            cancellationToken
+        );
 
-    private async ValueTask<Result<AccessRegistry>> ChangeAsync(bool mayLeaveNoAdmin, CancellationToken cancellationToken, params AccessChange[] changes) =>
+    private async ValueTask<Result<AccessRegistry>> ChangeAsync(
+        bool mayLeaveNoAdmin,
+        CancellationToken cancellationToken,
+        params AccessChange[] changes
+    ) =>
         broker.IfOpen?.Cluster is { } cluster
             ? await cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken)
             : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry later");

@@ -9,7 +9,14 @@ internal static class AccessMapping
 {
     public static V1.ApiKey ToWire(AccessKey key)
     {
-        V1.ApiKey wire = new() { Id = key.Id, User = key.User, Roles = { key.Roles }, Tenant = key.Tenant, CreatedMs = key.Created.Value };
+        V1.ApiKey wire = new()
+        {
+            Id = key.Id,
+            User = key.User,
+            Roles = { key.Roles },
+            Tenant = key.Tenant,
+            CreatedMs = key.Created.Value,
+        };
         if (!key.Expires.IsNone)
         {
             wire.ExpiresMs = key.Expires.Value;
@@ -43,7 +50,10 @@ internal static class AccessMapping
 
         wire.Actions.Add(AccessRule.NameOf(rule.Actions).Split(','));
         wire.Resource = AccessRule.NameOf(rule.Resource);
-        wire.Name = rule.Resource is ResourceKind.Any or ResourceKind.Cluster ? string.Empty : rule.IsPrefix ? rule.Name + "*" : rule.Name;
+        wire.Name =
+            rule.Resource is ResourceKind.Any or ResourceKind.Cluster ? string.Empty
+            : rule.IsPrefix ? rule.Name + "*"
+            : rule.Name;
         return wire;
     }
 
@@ -55,22 +65,39 @@ internal static class AccessMapping
             return new Error(ErrorCode.InvalidArgument, "an ACL applies to either a user or a role, not both");
         }
 
-        AccessSubject subject = wire.HasUser ? AccessSubject.User(wire.User) : wire.HasRole ? AccessSubject.Role(wire.Role) : AccessSubject.Everyone;
+        AccessSubject subject =
+            wire.HasUser ? AccessSubject.User(wire.User)
+            : wire.HasRole ? AccessSubject.Role(wire.Role)
+            : AccessSubject.Everyone;
         AccessRule rule = new() { Subject = subject, IsDenied = wire.Deny };
         if (wire.HasGrantedRole)
         {
-            rule = rule with { GrantedRole = wire.GrantedRole, Name = wire.Name, Actions = wire.Actions.Count > 0 ? AccessActions.All : AccessActions.None };
+            rule = rule with
+            {
+                GrantedRole = wire.GrantedRole,
+                Name = wire.Name,
+                Actions = wire.Actions.Count > 0 ? AccessActions.All : AccessActions.None,
+            };
         }
         else
         {
-            if (!ActionsOf(wire.Actions).TryGet(out AccessActions actions, out Error error) || !KindOf(wire.Resource).TryGet(out ResourceKind kind, out error))
+            if (
+                !ActionsOf(wire.Actions).TryGet(out AccessActions actions, out Error error)
+                || !KindOf(wire.Resource).TryGet(out ResourceKind kind, out error)
+            )
             {
                 return error;
             }
 
             bool isNameless = kind is ResourceKind.Any or ResourceKind.Cluster;
             bool isPrefix = wire.Name.EndsWith('*') || (isNameless && wire.Name.Length == 0);
-            rule = rule with { Actions = actions, Resource = kind, IsPrefix = isPrefix, Name = wire.Name.EndsWith('*') ? wire.Name[..^1] : wire.Name };
+            rule = rule with
+            {
+                Actions = actions,
+                Resource = kind,
+                IsPrefix = isPrefix,
+                Name = wire.Name.EndsWith('*') ? wire.Name[..^1] : wire.Name,
+            };
         }
 
         return rule.Validate() is { } wrong ? wrong : rule;
@@ -84,7 +111,10 @@ internal static class AccessMapping
         {
             if (!TryParse(name, out AccessActions one) || one == AccessActions.None)
             {
-                return new Error(ErrorCode.InvalidArgument, $"'{name}' is not a valid action; use describe, publish, consume, create, alter, delete or all");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"'{name}' is not a valid action; use describe, publish, consume, create, alter, delete or all"
+                );
             }
 
             all |= one;
@@ -94,11 +124,16 @@ internal static class AccessMapping
     }
 
     /// <summary>Codes: InvalidArgument.</summary>
-    public static Result<ResourceKind> KindOf(string name) => TryParse(name, out ResourceKind kind)
-        ? kind
-        : new Error(ErrorCode.InvalidArgument, $"'{name}' is not a valid resource type; use topic, group, transaction, schema, cluster or any");
+    public static Result<ResourceKind> KindOf(string name) =>
+        TryParse(name, out ResourceKind kind)
+            ? kind
+            : new Error(
+                ErrorCode.InvalidArgument,
+                $"'{name}' is not a valid resource type; use topic, group, transaction, schema, cluster or any"
+            );
 
     /// <summary>Parses an enum name, ignoring case. Unlike <see cref="Enum.TryParse{T}(string, out T)"/>, rejects numbers.</summary>
     private static bool TryParse<T>(string name, out T value)
-        where T : struct, Enum => Enum.TryParse(name, ignoreCase: true, out value) && string.Equals(name, value.ToString(), StringComparison.OrdinalIgnoreCase);
+        where T : struct, Enum =>
+        Enum.TryParse(name, ignoreCase: true, out value) && string.Equals(name, value.ToString(), StringComparison.OrdinalIgnoreCase);
 }

@@ -25,11 +25,18 @@ internal sealed class SessionEndpoint(Authorizer authorizer, ServerOptions optio
             Tenant = caller.Tenant == TenantName.Default ? null : caller.Tenant,
             Roles = caller.Roles,
             Admin = !authorizer.IsOn || authorizer.Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant),
-            Cluster = [.. new[] { AccessActions.Describe, AccessActions.Alter }.Where(action => authorizer.Decide(caller, action, ResourceKind.Cluster, string.Empty).IsAllowed).Select(AccessRule.NameOf)],
+            Cluster =
+            [
+                .. new[] { AccessActions.Describe, AccessActions.Alter }
+                    .Where(action => authorizer.Decide(caller, action, ResourceKind.Cluster, string.Empty).IsAllowed)
+                    .Select(AccessRule.NameOf),
+            ],
             Console = EnumText.Of(options.Console.Mode),
         };
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, AccessJson.Strict.SessionAnswer));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) =>
+            JsonSerializer.Serialize(json, given, AccessJson.Strict.SessionAnswer)
+        );
     }
 }
 

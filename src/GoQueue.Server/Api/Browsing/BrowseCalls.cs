@@ -10,7 +10,8 @@ internal sealed class BrowseCalls(
     BrowseEndpoint browse,
     RawValueEndpoint raw,
     StateEndpoint state,
-    DecodedEndpoint decoded) : IFeature
+    DecodedEndpoint decoded
+) : IFeature
 {
     public static void AddServices(IServiceCollection services)
     {
@@ -24,17 +25,21 @@ internal sealed class BrowseCalls(
 
     public void Declare(CallTable calls)
     {
-        calls.Unary<V1.SearchMessagesRequest, V1.SearchMessagesResponse>(search.HandleAsync)
+        calls
+            .Unary<V1.SearchMessagesRequest, V1.SearchMessagesResponse>(search.HandleAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic)
             .Rest("GET /v1/topics/{topic}/messages", BrowseDocs.Browse, browse.HandleAsync);
 
-        calls.Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/raw", BrowseDocs.Raw, raw.HandleAsync)
+        calls
+            .Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/raw", BrowseDocs.Raw, raw.HandleAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic);
 
-        calls.Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/state", BrowseDocs.State, state.HandleAsync)
+        calls
+            .Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/state", BrowseDocs.State, state.HandleAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic);
 
-        calls.Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/decoded", BrowseDocs.Decoded, decoded.HandleAsync)
+        calls
+            .Rest("GET /v1/topics/{topic}/partitions/{partition}/messages/{offset}/decoded", BrowseDocs.Decoded, decoded.HandleAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic);
     }
 }

@@ -32,15 +32,21 @@ internal static class BrowseCursor
     /// </summary>
     public static Result<Offset[]> Read(string text, TopicId topic, bool isNewestFirst, int partitions)
     {
-        Error other = new(ErrorCode.InvalidArgument,
-            "the cursor does not match the current topic, order or partition: start again without a cursor");
+        Error other = new(
+            ErrorCode.InvalidArgument,
+            "the cursor does not match the current topic, order or partition: start again without a cursor"
+        );
         if (!Base64Url.IsValid(text, out int size) || size < HeadSize)
         {
             return other;
         }
 
         ReadOnlySpan<byte> bytes = Base64Url.DecodeFromChars(text);
-        if (bytes[0] != Version || new Guid(bytes.Slice(1, 16), bigEndian: true) != topic.Value || bytes[HeadSize - 1] != (isNewestFirst ? 1 : 0))
+        if (
+            bytes[0] != Version
+            || new Guid(bytes.Slice(1, 16), bigEndian: true) != topic.Value
+            || bytes[HeadSize - 1] != (isNewestFirst ? 1 : 0)
+        )
         {
             return other;
         }

@@ -14,7 +14,10 @@ internal sealed class BrowseEndpoint(RestContext rest, TopicBrowser browser)
 {
     public async Task HandleAsync(HttpContext context)
     {
-        if (!rest.TopicOf(context).TryGet(out TopicImage? topic, out Error error) || !BrowseQuery.Read(context.Request.Query).TryGet(out BrowseQuery? query, out error))
+        if (
+            !rest.TopicOf(context).TryGet(out TopicImage? topic, out Error error)
+            || !BrowseQuery.Read(context.Request.Query).TryGet(out BrowseQuery? query, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;

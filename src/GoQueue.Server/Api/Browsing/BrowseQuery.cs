@@ -18,7 +18,21 @@ internal sealed record BrowseQuery
     /// <summary>The maximum total size of the values in one response.</summary>
     private const int MaxResponseBytes = 8 << 20;
 
-    private static readonly string[] Known = ["order", "partition", "offset", "fromTime", "key", "header", "text", "limit", "valueLimit", "budgetMs", "cursor", "isolation"];
+    private static readonly string[] Known =
+    [
+        "order",
+        "partition",
+        "offset",
+        "fromTime",
+        "key",
+        "header",
+        "text",
+        "limit",
+        "valueLimit",
+        "budgetMs",
+        "cursor",
+        "isolation",
+    ];
 
     public bool IsNewestFirst { get; private init; }
 
@@ -50,7 +64,14 @@ internal sealed record BrowseQuery
         }
 
         string? offset = query.Text("offset");
-        if (offset is not null && (!long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out _) || !query.Has("partition") || query.Has("fromTime")))
+        if (
+            offset is not null
+            && (
+                !long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out _)
+                || !query.Has("partition")
+                || query.Has("fromTime")
+            )
+        )
         {
             query.Refuse("offset", "an integer of 0 or more, with a partition and without fromTime");
         }
@@ -68,7 +89,11 @@ internal sealed record BrowseQuery
             Partition = query.Has("partition") ? query.Number("partition", 0, 0, int.MaxValue) : null,
             Offset = query.Error is null && offset is not null ? new Offset(long.Parse(offset, CultureInfo.InvariantCulture)) : null,
             Time = query.Time("fromTime"),
-            Filter = MessageFilter.Of(MessageFilter.BytesOf(query.Text("key")), query.Text("header"), MessageFilter.BytesOf(query.Text("text"))),
+            Filter = MessageFilter.Of(
+                MessageFilter.BytesOf(query.Text("key")),
+                query.Text("header"),
+                MessageFilter.BytesOf(query.Text("text"))
+            ),
             Limit = LimitOf(query.Number("limit", DefaultLimit, 1, MaxLimit), valueLimit),
             ValueLimit = valueLimit,
             Budget = TimeSpan.FromMilliseconds(query.Number("budgetMs", DefaultBudget, 10, MaxBudget)),
@@ -82,10 +107,12 @@ internal sealed record BrowseQuery
     public static Result<BrowseQuery> Of(V1.SearchMessagesRequest request)
     {
         int valueLimit = request.HasValueLimit ? request.ValueLimit : DefaultValueLimit;
-        string? wrong = request.Limit is < 0 or > MaxLimit ? $"limit is {request.Limit}: use 1 to {MaxLimit}, or 0 for {DefaultLimit}"
+        string? wrong =
+            request.Limit is < 0 or > MaxLimit ? $"limit is {request.Limit}: use 1 to {MaxLimit}, or 0 for {DefaultLimit}"
             : valueLimit is < 0 or > MaxValueLimit ? $"value_limit is {valueLimit}: use 0 to {MaxValueLimit}"
             : request.BudgetMs is < 0 or > MaxBudget ? $"budget_ms is {request.BudgetMs}: use 1 to {MaxBudget}, or 0 for {DefaultBudget}"
-            : request.HasOffset && (request.Offset < 0 || !request.HasPartition || request.HasFromTimeMs) ? "offset must be 0 or more, requires a partition, and cannot be combined with from_time_ms"
+            : request.HasOffset && (request.Offset < 0 || !request.HasPartition || request.HasFromTimeMs)
+                ? "offset must be 0 or more, requires a partition, and cannot be combined with from_time_ms"
             : request.HasPartition && request.Partition < 0 ? $"partition {request.Partition} does not exist"
             : request.HasFromTimeMs && request.FromTimeMs < 0 ? "from_time_ms must be milliseconds since 1970"
             : null;
@@ -100,7 +127,11 @@ internal sealed record BrowseQuery
             Partition = request.HasPartition ? request.Partition : null,
             Offset = request.HasOffset ? new Offset(request.Offset) : null,
             Time = request.HasFromTimeMs ? new UnixMillis(request.FromTimeMs) : null,
-            Filter = MessageFilter.Of(request.HasKey ? request.Key.ToByteArray() : null, request.HasHeader ? request.Header : null, request.HasText ? request.Text.ToByteArray() : null),
+            Filter = MessageFilter.Of(
+                request.HasKey ? request.Key.ToByteArray() : null,
+                request.HasHeader ? request.Header : null,
+                request.HasText ? request.Text.ToByteArray() : null
+            ),
             Limit = LimitOf(request.Limit == 0 ? DefaultLimit : request.Limit, valueLimit),
             ValueLimit = valueLimit,
             Budget = TimeSpan.FromMilliseconds(request.BudgetMs == 0 ? DefaultBudget : request.BudgetMs),

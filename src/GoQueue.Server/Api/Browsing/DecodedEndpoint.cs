@@ -29,7 +29,9 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+        if (
+            !long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+        )
         {
             await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
             return;
@@ -43,31 +45,53 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        using FetchResult read = await rest.Partitions.FetchAsync(new FetchRequest(target.Partition, new Offset(offset), 1, TimeSpan.Zero), context.RequestAborted);
+        using FetchResult read = await rest.Partitions.FetchAsync(
+            new FetchRequest(target.Partition, new Offset(offset), 1, TimeSpan.Zero),
+            context.RequestAborted
+        );
         if (!read.IsOk)
         {
             await Problem.WriteAsync(context, read.Error);
             return;
         }
 
-        if (!StoredRecord.TrySelect(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded) || coded.Payload is null)
+        if (
+            !StoredRecord.TrySelect(read, new Offset(offset), static (record, _) => Coded.Of(record), out Coded coded)
+            || coded.Payload is null
+        )
         {
-            await Problem.WriteAsync(context, new Error(ErrorCode.UnknownSchema,
-                "there is no message with a schema id at this offset"), StatusCodes.Status404NotFound);
+            await Problem.WriteAsync(
+                context,
+                new Error(ErrorCode.UnknownSchema, "there is no message with a schema id at this offset"),
+                StatusCodes.Status404NotFound
+            );
             return;
         }
 
-        if (!(await FindSchemaAsync(target.Topic, coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
-            || !broker.Api.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error))
+        if (
+            !(await FindSchemaAsync(target.Topic, coded.Schema, context.RequestAborted)).TryGet(out SchemaImage? schema, out error)
+            || !broker.Api.Schemas.Decode(schema, coded.Payload, coded.IsFramed).TryGet(out string? json, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        int end = json.Length <= limit ? json.Length : char.IsHighSurrogate(json[limit - 1]) ? limit - 1 : limit;
-        DecodedAnswer response = new() { SchemaId = schema.Id, SchemaType = schema.Type.ToString().ToUpperInvariant(), Json = json[..end], Truncated = end < json.Length };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (writer, in given) => JsonSerializer.Serialize(writer, given, BrowseJson.Strict.DecodedAnswer));
+        int end =
+            json.Length <= limit ? json.Length
+            : char.IsHighSurrogate(json[limit - 1]) ? limit - 1
+            : limit;
+        DecodedAnswer response = new()
+        {
+            SchemaId = schema.Id,
+            SchemaType = schema.Type.ToString().ToUpperInvariant(),
+            Json = json[..end],
+            Truncated = end < json.Length,
+        };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (writer, in given) =>
+            JsonSerializer.Serialize(writer, given, BrowseJson.Strict.DecodedAnswer)
+        );
     }
 
     /// <summary>The publisher chooses the schema id of a message, so only schemas of the topic's tenant are used for decoding.</summary>
@@ -87,11 +111,17 @@ internal sealed class DecodedEndpoint(RestContext rest, BrokerPorts broker)
         {
             if (record.Headers.TryGetLast("schema-id"u8, out RecordHeaderView header))
             {
-                return Utf8Parser.TryParse(header.Value, out int named, out int length) && length == header.Value.Length ? new Coded(named, record.Value.ToArray(), false) : default;
+                return Utf8Parser.TryParse(header.Value, out int named, out int length) && length == header.Value.Length
+                    ? new Coded(named, record.Value.ToArray(), false)
+                    : default;
             }
 
             return record.Value.Length >= FrameLength && record.Value[0] == 0
-                ? new Coded(System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(record.Value[1..]), record.Value[FrameLength..].ToArray(), true)
+                ? new Coded(
+                    System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(record.Value[1..]),
+                    record.Value[FrameLength..].ToArray(),
+                    true
+                )
                 : default;
         }
     }

@@ -30,7 +30,9 @@ internal sealed record MessageFilter
     }
 
     public bool Matches(in Record record) =>
-        (Key is null || (!record.KeyIsNull && record.Key.SequenceEqual(Key))) && (HeaderName is null || HasHeader(record.Headers)) && (Part is null || record.Value.IndexOf(Part) >= 0);
+        (Key is null || (!record.KeyIsNull && record.Key.SequenceEqual(Key)))
+        && (HeaderName is null || HasHeader(record.Headers))
+        && (Part is null || record.Value.IndexOf(Part) >= 0);
 
     private bool HasHeader(RecordHeaders headers)
     {

@@ -22,7 +22,12 @@ internal sealed class MessageScan(MessageFilter filter, FoundMessageSerializer s
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
             foreach (Record record in reader)
             {
-                if (record.Offset >= from && record.Offset < upTo && RecordTtl.TryShow(record, now, isCompacted, out Record shown) && filter.Matches(shown))
+                if (
+                    record.Offset >= from
+                    && record.Offset < upTo
+                    && RecordTtl.TryShow(record, now, isCompacted, out Record shown)
+                    && filter.Matches(shown)
+                )
                 {
                     found.Add(new FoundMessage(record.Offset, record.Timestamp, serializer(partition, shown, header.Lane)));
                 }

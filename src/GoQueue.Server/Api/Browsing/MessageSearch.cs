@@ -13,19 +13,41 @@ namespace GoQueue.Server.Api.Browsing;
 /// <summary>Implements <c>SearchMessages</c>, the gRPC form of the REST message search.</summary>
 internal sealed class MessageSearch(ITopicRequests topics, TopicBrowser browser, QuotaGate quotas)
 {
-    public async ValueTask<Result<V1.SearchMessagesResponse>> HandleAsync(V1.SearchMessagesRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.SearchMessagesResponse>> HandleAsync(
+        V1.SearchMessagesRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         TopicImage topic = topics.Describe(request.Topic).OrThrowRpc();
         BrowseQuery query = BrowseQuery.Of(request).OrThrowRpc();
-        BrowseResult found = (await browser.BrowseAsync(topic, query, (int partition, in Record record, PriorityLane lane) => Write(partition, record, lane, query.ValueLimit), cancellationToken)).OrThrowRpc();
+        BrowseResult found = (
+            await browser.BrowseAsync(
+                topic,
+                query,
+                (int partition, in Record record, PriorityLane lane) => Write(partition, record, lane, query.ValueLimit),
+                cancellationToken
+            )
+        ).OrThrowRpc();
         await quotas.ChargeReadAsync(http, found.Page.Sum(static message => (long)message.Content.Length));
-        V1.SearchMessagesResponse response = new() { Searched = found.Searched, Left = found.Left, Cursor = found.Cursor ?? string.Empty };
+        V1.SearchMessagesResponse response = new()
+        {
+            Searched = found.Searched,
+            Left = found.Left,
+            Cursor = found.Cursor ?? string.Empty,
+        };
         foreach (FoundMessage message in found.Page)
         {
             response.MergeFrom(new Google.Protobuf.CodedInputStream(message.Content));
         }
 
-        response.Unread.AddRange(found.Unread.Select(unread => new V1.UnreadPartition { Partition = unread.Partition.Value, Detail = http.ToExternal(unread.Why).Detail }));
+        response.Unread.AddRange(
+            found.Unread.Select(unread => new V1.UnreadPartition
+            {
+                Partition = unread.Partition.Value,
+                Detail = http.ToExternal(unread.Why).Detail,
+            })
+        );
         return response;
     }
 

@@ -34,7 +34,12 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
     public FoundMessage? Next => found.TryPeek(out FoundMessage? next) ? next : null;
 
     /// <summary>The offset at which a later scan resumes without duplicates or gaps.</summary>
-    public Offset Cursor => found.TryPeek(out FoundMessage? next) ? isBackward ? next.Offset.Next : next.Offset : position;
+    public Offset Cursor =>
+        found.TryPeek(out FoundMessage? next)
+            ? isBackward
+                ? next.Offset.Next
+                : next.Offset
+            : position;
 
     /// <summary>The number of offsets remaining from the cursor.</summary>
     public long Left => Math.Max(0, isBackward ? Cursor - first : end - Cursor);
@@ -43,15 +48,24 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
 
     /// <summary>Scans the next range.</summary>
     /// <param name="keep">The maximum number of matches to buffer. A later range finds the rest again.</param>
-    public async ValueTask AdvanceAsync(IPartitionRequests partitions, MessageScan scan, int keep, bool mayReadUncommitted, CancellationToken cancellationToken)
+    public async ValueTask AdvanceAsync(
+        IPartitionRequests partitions,
+        MessageScan scan,
+        int keep,
+        bool mayReadUncommitted,
+        CancellationToken cancellationToken
+    )
     {
         Offset from = isBackward ? Offset.Max(first, position + -stretch) : position;
         Offset upTo = isBackward ? position : Offset.Min(end, position + stretch);
         List<FoundMessage> matches = [];
         long bytes = 0;
-        for (Offset at = from; at < upTo && (isBackward || matches.Count < keep);)
+        for (Offset at = from; at < upTo && (isBackward || matches.Count < keep); )
         {
-            using FetchResult read = await partitions.FetchAsync(new FetchRequest(partition, at, ReadBytes, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted }, cancellationToken);
+            using FetchResult read = await partitions.FetchAsync(
+                new FetchRequest(partition, at, ReadBytes, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted },
+                cancellationToken
+            );
             if (!read.IsOk)
             {
                 if (read.Error.Code == ErrorCode.OffsetOutOfRange && read.LogStartOffset > at)
@@ -80,7 +94,10 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
         }
 
         Keep(matches, keep, isBackward ? from : upTo);
-        stretch = bytes < CheapBytes ? Math.Min(stretch * 4, MaxStretch) : bytes > 4 * ReadBytes ? Math.Max(stretch / 4, 1) : stretch;
+        stretch =
+            bytes < CheapBytes ? Math.Min(stretch * 4, MaxStretch)
+            : bytes > 4 * ReadBytes ? Math.Max(stretch / 4, 1)
+            : stretch;
     }
 
     private void Keep(List<FoundMessage> matches, int keep, Offset reached)
@@ -96,6 +113,9 @@ internal sealed class PartitionWalk(TopicPartition partition, Offset begin, Offs
             found.Enqueue(message);
         }
 
-        position = !isCut ? reached : isBackward ? matches[keep - 1].Offset : matches[keep - 1].Offset.Next;
+        position =
+            !isCut ? reached
+            : isBackward ? matches[keep - 1].Offset
+            : matches[keep - 1].Offset.Next;
     }
 }

@@ -32,13 +32,21 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number >= long.MaxValue / 4)
+        if (
+            !long.TryParse((string?)context.Request.RouteValues["offset"], NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+            || number >= long.MaxValue / 4
+        )
         {
             await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");
             return;
         }
 
-        if (!(await LogStateAsync(target.Partition, new Offset(number), context.RequestAborted)).TryGet(out MessageStateAnswer? state, out error))
+        if (
+            !(await LogStateAsync(target.Partition, new Offset(number), context.RequestAborted)).TryGet(
+                out MessageStateAnswer? state,
+                out error
+            )
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -46,17 +54,29 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 
         MessageStateAnswer response = state with { Groups = await GroupsAsync(context, target.Partition, new Offset(number)) };
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, BrowseJson.Strict.MessageStateAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) =>
+            JsonSerializer.Serialize(json, given, BrowseJson.Strict.MessageStateAnswer)
+        );
     }
 
-    private async ValueTask<Result<MessageStateAnswer>> LogStateAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    private async ValueTask<Result<MessageStateAnswer>> LogStateAsync(
+        TopicPartition partition,
+        Offset offset,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await rest.Partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
         {
             return error;
         }
 
-        MessageStateAnswer state = new() { State = "missing", LogStartOffset = range.LogStart.Value, HighWatermark = range.HighWatermark.Value, Groups = [] };
+        MessageStateAnswer state = new()
+        {
+            State = "missing",
+            LogStartOffset = range.LogStart.Value,
+            HighWatermark = range.HighWatermark.Value,
+            Groups = [],
+        };
         if (offset < range.LogStart)
         {
             return state with { State = "removed" };
@@ -78,14 +98,27 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             return read.Error;
         }
 
-        if (StoredRecord.TrySelect(read, offset, (record, _) => RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0, out long expired))
+        if (
+            StoredRecord.TrySelect(
+                read,
+                offset,
+                (record, _) =>
+                    RecordTtl.IsExpired(record, rest.Now) && RecordTtl.TryGet(record, out long life) ? record.Timestamp.Value + life : 0,
+                out long expired
+            )
+        )
         {
             return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
         }
 
         // Below the last stable offset, only aborted messages are hidden from read-committed consumers.
-        using FetchResult all = await rest.Partitions.FetchAsync(new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
-        return !all.IsOk ? all.Error : StoredRecord.TrySelect(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" } : state;
+        using FetchResult all = await rest.Partitions.FetchAsync(
+            new FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true },
+            cancellationToken
+        );
+        return !all.IsOk ? all.Error
+            : StoredRecord.TrySelect(all, offset, static (_, _) => true, out _) ? state with { State = "aborted" }
+            : state;
     }
 
     /// <summary>Returns the message's state in each group that has read this partition.</summary>
@@ -98,23 +131,66 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
 
         GroupSummary[] shown = [.. all.Where(group => rest.Access.IsVisible(context, ResourceKind.Group, group.Group)).Take(MaxGroups)];
         MessageInGroup?[] found = new MessageInGroup?[shown.Length];
-        await Parallel.ForAsync(0, shown.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = context.RequestAborted }, async (i, token) =>
-            found[i] = (await broker.Api.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(out GroupMessages? messages, out Error reason)
-                ? messages.Start.IsNone ? null : StateOf(shown[i], messages, offset)
-                : reason.Code == ErrorCode.UnknownGroup ? null : new MessageInGroup { Group = shown[i].Group, State = "unknown", Detail = context.ToExternal(reason).Detail });
-        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done) ? await broker.Api.Traces.FindSkipsAsync(partition, offset, context.RequestAborted) : [];
+        await Parallel.ForAsync(
+            0,
+            shown.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = context.RequestAborted },
+            async (i, token) =>
+                found[i] = (await broker.Api.Groups.DescribeMessagesAsync(shown[i].Group, partition, offset, offset.Next, token)).TryGet(
+                    out GroupMessages? messages,
+                    out Error reason
+                )
+                    ? messages.Start.IsNone
+                        ? null
+                        : StateOf(shown[i], messages, offset)
+                    : reason.Code == ErrorCode.UnknownGroup
+                        ? null
+                        : new MessageInGroup
+                        {
+                            Group = shown[i].Group,
+                            State = "unknown",
+                            Detail = context.ToExternal(reason).Detail,
+                        }
+        );
+        IReadOnlyList<SkippingReset> skips = found.Any(static state => state?.State == Done)
+            ? await broker.Api.Traces.FindSkipsAsync(partition, offset, context.RequestAborted)
+            : [];
         return [.. found.OfType<MessageInGroup>().Select(state => WithSkip(state, skips) with { Group = context.ToExternal(state.Group) })];
     }
 
     private static MessageInGroup WithSkip(MessageInGroup state, IReadOnlyList<SkippingReset> skips) =>
-        state.State == Done && skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset ? state with { SkippedAt = reset.Time.Value, SkippedBy = reset.By } : state;
+        state.State == Done && skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset
+            ? state with
+            {
+                SkippedAt = reset.Time.Value,
+                SkippedBy = reset.By,
+            }
+            : state;
 
     private static MessageInGroup StateOf(GroupSummary group, GroupMessages messages, Offset offset)
     {
-        MessageInGroup state = new() { Group = group.Group, State = "waiting", Paused = group.State == GroupState.Paused };
+        MessageInGroup state = new()
+        {
+            Group = group.Group,
+            State = "waiting",
+            Paused = group.State == GroupState.Paused,
+        };
         return messages.IsDone(offset) ? state with { State = Done }
-            : messages.InWork is [var lease, ..] ? state with { State = "in-work", Consumer = lease.Consumer, Attempt = lease.Attempt, LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft }
-            : messages.ToRetry is [var failed, ..] ? state with { State = "retrying", Attempt = failed.Failures, RetryAt = failed.RetryAt.Value }
+            : messages.InWork is [var lease, ..]
+                ? state with
+                {
+                    State = "in-work",
+                    Consumer = lease.Consumer,
+                    Attempt = lease.Attempt,
+                    LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
+                }
+            : messages.ToRetry is [var failed, ..]
+                ? state with
+                {
+                    State = "retrying",
+                    Attempt = failed.Failures,
+                    RetryAt = failed.RetryAt.Value,
+                }
             : state;
     }
 }
@@ -124,8 +200,9 @@ internal sealed record MessageStateAnswer
 {
     [Description(
         "readable; scheduled (pending until deliverAt); expired (at expiredAt); removed (by retention or compaction); beyond (the "
-        + "offset is not readable yet); undecided (after the start of an open transaction); aborted (part of an aborted transaction); "
-        + "missing (an internal record, or removed by compaction).")]
+            + "offset is not readable yet); undecided (after the start of an open transaction); aborted (part of an aborted transaction); "
+            + "missing (an internal record, or removed by compaction)."
+    )]
     public required string State { get; init; }
 
     public required long LogStartOffset { get; init; }
@@ -147,7 +224,8 @@ internal sealed record MessageInGroup
 
     [Description(
         "waiting, in-work (leased to consumer), retrying (failed; redelivered from retryAt), done (acknowledged, dead-lettered, or "
-        + "skipped by a reset), or unknown.")]
+            + "skipped by a reset), or unknown."
+    )]
     public required string State { get; init; }
 
     [Description("True if the group is paused and receives no messages.")]
@@ -164,7 +242,8 @@ internal sealed record MessageInGroup
     public long? RetryAt { get; init; }
 
     [Description(
-        "For state done: when an offset reset skipped the message, if a node still has a record of the reset. Milliseconds since 1970.")]
+        "For state done: when an offset reset skipped the message, if a node still has a record of the reset. Milliseconds since 1970."
+    )]
     public long? SkippedAt { get; init; }
 
     [Description("The user who requested that reset, or the client address if authentication is disabled.")]

@@ -22,7 +22,12 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
 
     /// <summary>Codes: InvalidArgument, UnknownPartition.</summary>
     /// <param name="serializer">Serializes the matches. Must be thread-safe.</param>
-    public async ValueTask<Result<BrowseResult>> BrowseAsync(TopicImage topic, BrowseQuery query, FoundMessageSerializer serializer, CancellationToken cancellationToken)
+    public async ValueTask<Result<BrowseResult>> BrowseAsync(
+        TopicImage topic,
+        BrowseQuery query,
+        FoundMessageSerializer serializer,
+        CancellationToken cancellationToken
+    )
     {
         if (!PartitionsOf(topic, query).TryGet(out IReadOnlyList<PartitionImage>? asked, out Error error))
         {
@@ -42,34 +47,58 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         cancellationToken.ThrowIfCancellationRequested();
         bool isOver = walks.All(static walk => walk is { Left: 0, Failure: null });
         long left = walks.Sum(static walk => walk.Left);
-        return new BrowseResult(page, before - left, left, isOver ? null : BrowseCursor.Of(topic.Id, query.IsNewestFirst, walks), [.. walks.Where(static walk => walk.Failure is not null).Select(static walk => (walk.Index, walk.Failure!.Value))]);
+        return new BrowseResult(
+            page,
+            before - left,
+            left,
+            isOver ? null : BrowseCursor.Of(topic.Id, query.IsNewestFirst, walks),
+            [.. walks.Where(static walk => walk.Failure is not null).Select(static walk => (walk.Index, walk.Failure!.Value))]
+        );
     }
 
-    private static Result<IReadOnlyList<PartitionImage>> PartitionsOf(TopicImage topic, BrowseQuery query) => query.Partition switch
-    {
-        { } index when index >= topic.Partitions.Count => RestContext.UnknownPartition(topic, index),
-        { } index => new[] { topic.Partitions[index] },
-        null when topic.Partitions.Count > MaxPartitions => new Error(ErrorCode.InvalidArgument,
-            $"topic {topic.Name} has {topic.Partitions.Count} partitions, and at most {MaxPartitions} can be browsed together: "
-            + "specify a partition"),
-        null => topic.Partitions.ToArray(),
-    };
+    private static Result<IReadOnlyList<PartitionImage>> PartitionsOf(TopicImage topic, BrowseQuery query) =>
+        query.Partition switch
+        {
+            { } index when index >= topic.Partitions.Count => RestContext.UnknownPartition(topic, index),
+            { } index => new[] { topic.Partitions[index] },
+            null when topic.Partitions.Count > MaxPartitions => new Error(
+                ErrorCode.InvalidArgument,
+                $"topic {topic.Name} has {topic.Partitions.Count} partitions, and at most {MaxPartitions} can be browsed together: "
+                    + "specify a partition"
+            ),
+            null => topic.Partitions.ToArray(),
+        };
 
-    private async ValueTask<Result<PartitionWalk[]>> BeginAsync(TopicImage topic, IReadOnlyList<PartitionImage> asked, BrowseQuery query, CancellationToken end)
+    private async ValueTask<Result<PartitionWalk[]>> BeginAsync(
+        TopicImage topic,
+        IReadOnlyList<PartitionImage> asked,
+        BrowseQuery query,
+        CancellationToken end
+    )
     {
         Offset[]? positions = null;
-        if (query.Cursor is { } cursor && !BrowseCursor.Read(cursor, topic.Id, query.IsNewestFirst, asked.Count).TryGet(out positions, out Error wrong))
+        if (
+            query.Cursor is { } cursor
+            && !BrowseCursor.Read(cursor, topic.Id, query.IsNewestFirst, asked.Count).TryGet(out positions, out Error wrong)
+        )
         {
             return wrong;
         }
 
         PartitionWalk[] walks = new PartitionWalk[asked.Count];
         await Parallel.ForAsync(0, walks.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, async (i, _) =>
-            walks[i] = await BeginAsync(new TopicPartition(topic.Id, asked[i].Index), asked[i].Leader is null, positions?[i], query, end));
+            walks[i] = await BeginAsync(new TopicPartition(topic.Id, asked[i].Index), asked[i].Leader is null, positions?[i], query, end)
+        );
         return walks;
     }
 
-    private async ValueTask<PartitionWalk> BeginAsync(TopicPartition partition, bool isOffline, Offset? position, BrowseQuery query, CancellationToken end)
+    private async ValueTask<PartitionWalk> BeginAsync(
+        TopicPartition partition,
+        bool isOffline,
+        Offset? position,
+        BrowseQuery query,
+        CancellationToken end
+    )
     {
         Offset? begun = position is { IsNone: false } ? position : null;
         Error failure = new(ErrorCode.NotLeader, "this partition currently has no leader");
@@ -79,13 +108,30 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
             {
                 Offset last = query.MayReadUncommitted ? range.HighWatermark : range.LastStable;
                 Offset usual = query.IsNewestFirst ? last : range.LogStart;
-                Offset asked = begun ?? (query.Offset is { } offset ? query.IsNewestFirst ? offset.Next : offset : usual);
-                if (begun is null && query.Time is { } time && (await partitions.OffsetForTimeAsync(partition, time, end)).TryGet(out Offset found, out _))
+                Offset asked = begun
+                    ?? (
+                        query.Offset is { } offset
+                            ? query.IsNewestFirst
+                                ? offset.Next
+                                : offset
+                            : usual
+                    );
+                if (
+                    begun is null
+                    && query.Time is { } time
+                    && (await partitions.OffsetForTimeAsync(partition, time, end)).TryGet(out Offset found, out _)
+                )
                 {
                     asked = found.IsNone ? last : found;
                 }
 
-                return new PartitionWalk(partition, Offset.Min(Offset.Max(asked, range.LogStart), last), range.LogStart, last, query.IsNewestFirst);
+                return new PartitionWalk(
+                    partition,
+                    Offset.Min(Offset.Max(asked, range.LogStart), last),
+                    range.LogStart,
+                    last,
+                    query.IsNewestFirst
+                );
             }
         }
         catch (OperationCanceledException)
@@ -107,11 +153,18 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
             // The merge needs the next match of every partition.
             while (walks.Any(static walk => walk.NeedsMore) && time.GetElapsedTime(started) < query.Budget && !end.IsCancellationRequested)
             {
-                await Parallel.ForEachAsync(walks.Where(static walk => walk.NeedsMore), new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, (walk, _) => AdvanceAsync(walk, scan, keep, query, end));
+                await Parallel.ForEachAsync(
+                    walks.Where(static walk => walk.NeedsMore),
+                    new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency },
+                    (walk, _) => AdvanceAsync(walk, scan, keep, query, end)
+                );
             }
 
             IEnumerable<PartitionWalk> ready = walks.Where(static walk => walk.Next is not null);
-            if ((query.IsNewestFirst ? ready.MaxBy(static walk => walk.Next!.Timestamp) : ready.MinBy(static walk => walk.Next!.Timestamp)) is not { } next)
+            if (
+                (query.IsNewestFirst ? ready.MaxBy(static walk => walk.Next!.Timestamp) : ready.MinBy(static walk => walk.Next!.Timestamp))
+                is not { } next
+            )
             {
                 break;
             }

@@ -18,7 +18,10 @@ internal sealed partial class ClusterAdmin
     {
         if (request.PageSize is < 0 or > MaxPage)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a page of {request.PageSize} partitions: use 1 to {MaxPage}, or 0 for {DefaultPage}");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"a page of {request.PageSize} partitions: use 1 to {MaxPage}, or 0 for {DefaultPage}"
+            );
         }
 
         if (!TryParseToken(request.PageToken, out (string Topic, int Partition) after))
@@ -26,7 +29,10 @@ internal sealed partial class ClusterAdmin
             return new Error(ErrorCode.InvalidArgument, "the page token was not issued by this call");
         }
 
-        if (!Find(out IClusterRequests? cluster, out Error error) || !cluster.Partitions(FilterOf(request)).TryGet(out IReadOnlyList<PartitionInfo>? all, out error))
+        if (
+            !Find(out IClusterRequests? cluster, out Error error)
+            || !cluster.Partitions(FilterOf(request)).TryGet(out IReadOnlyList<PartitionInfo>? all, out error)
+        )
         {
             return error;
         }
@@ -57,14 +63,15 @@ internal sealed partial class ClusterAdmin
         return response;
     }
 
-    private static PartitionFilter FilterOf(V1.ListPartitionsRequest request) => new()
-    {
-        Topic = request.HasTopic ? request.Topic : null,
-        Node = request.HasNode ? new NodeId(request.Node) : null,
-        IsOffline = request.Offline,
-        IsUnderReplicated = request.UnderReplicated,
-        IsReassigning = request.Reassigning,
-    };
+    private static PartitionFilter FilterOf(V1.ListPartitionsRequest request) =>
+        new()
+        {
+            Topic = request.HasTopic ? request.Topic : null,
+            Node = request.HasNode ? new NodeId(request.Node) : null,
+            IsOffline = request.Offline,
+            IsUnderReplicated = request.UnderReplicated,
+            IsReassigning = request.Reassigning,
+        };
 
     private static bool IsAfter(PartitionInfo partition, (string Topic, int Partition) after)
     {

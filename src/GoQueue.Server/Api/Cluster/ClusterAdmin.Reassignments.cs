@@ -13,7 +13,10 @@ internal sealed partial class ClusterAdmin
 {
     public Result<V1.PlanReassignmentResponse> Plan(V1.PlanReassignmentRequest request)
     {
-        if (!Find(out IClusterRequests? cluster, out Error error) || !cluster.PlanReassignment(TopicsOf(request.Topics)).TryGet(out IReadOnlyList<ReplicaMove>? moves, out error))
+        if (
+            !Find(out IClusterRequests? cluster, out Error error)
+            || !cluster.PlanReassignment(TopicsOf(request.Topics)).TryGet(out IReadOnlyList<ReplicaMove>? moves, out error)
+        )
         {
             return error;
         }
@@ -23,7 +26,10 @@ internal sealed partial class ClusterAdmin
         return response;
     }
 
-    public async ValueTask<Result<V1.StartReassignmentResponse>> StartReassignmentAsync(V1.StartReassignmentRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.StartReassignmentResponse>> StartReassignmentAsync(
+        V1.StartReassignmentRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (CheckPlanIsCurrent(request) is { Code: not ErrorCode.None } stale)
         {
@@ -33,54 +39,92 @@ internal sealed partial class ClusterAdmin
         long? rate = request.HasBytesPerSecond ? request.BytesPerSecond : null;
         Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(
             request,
-            async acts => WantedOf(request, acts.Cluster).TryGet(out IReadOnlyList<WantedReplicas>? wanted, out Error wrong) ? await acts.Cluster.StartReassignmentAsync(wanted, rate, cancellationToken) : wrong,
-            cancellationToken);
-        return ran.TryGet(out Planned<ReassignmentProgress> started, out Error error) ? new V1.StartReassignmentResponse { Plan = started.Plan, Reassignment = await ToWireAsync(started, cancellationToken) } : error;
-    }
-
-    public async ValueTask<Result<V1.GetReassignmentResponse>> GetReassignmentAsync(V1.GetReassignmentRequest request, CancellationToken cancellationToken) => Find(out IClusterRequests? cluster, out Error error)
-        ? new V1.GetReassignmentResponse { Reassignment = await ToWireAsync(cluster.Reassignment(), cancellationToken) }
-        : error;
-
-    public async ValueTask<Result<V1.AlterReassignmentResponse>> AlterReassignmentAsync(V1.AlterReassignmentRequest request, CancellationToken cancellationToken)
-    {
-        Result<V1.Plan?> ran = await plans.RunAsync(request, acts => acts.Cluster.SetReassignmentRateAsync(request.BytesPerSecond, cancellationToken), cancellationToken);
-        return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
-            : plan is not null ? new V1.AlterReassignmentResponse { Plan = plan }
-            : Find(out IClusterRequests? cluster, out error) ? new V1.AlterReassignmentResponse { Reassignment = await ToWireAsync(cluster.Reassignment(), cancellationToken) }
+            async acts =>
+                WantedOf(request, acts.Cluster).TryGet(out IReadOnlyList<WantedReplicas>? wanted, out Error wrong)
+                    ? await acts.Cluster.StartReassignmentAsync(wanted, rate, cancellationToken)
+                    : wrong,
+            cancellationToken
+        );
+        return ran.TryGet(out Planned<ReassignmentProgress> started, out Error error)
+            ? new V1.StartReassignmentResponse { Plan = started.Plan, Reassignment = await ToWireAsync(started, cancellationToken) }
             : error;
     }
 
-    public async ValueTask<Result<V1.CancelReassignmentResponse>> CancelReassignmentAsync(V1.CancelReassignmentRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GetReassignmentResponse>> GetReassignmentAsync(
+        V1.GetReassignmentRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        Find(out IClusterRequests? cluster, out Error error)
+            ? new V1.GetReassignmentResponse { Reassignment = await ToWireAsync(cluster.Reassignment(), cancellationToken) }
+            : error;
+
+    public async ValueTask<Result<V1.AlterReassignmentResponse>> AlterReassignmentAsync(
+        V1.AlterReassignmentRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(request, acts => acts.Cluster.CancelReassignmentAsync(TopicsOf(request.Topics), cancellationToken), cancellationToken);
-        return ran.TryGet(out Planned<ReassignmentProgress> cancelled, out Error error) ? new V1.CancelReassignmentResponse { Plan = cancelled.Plan, Reassignment = await ToWireAsync(cancelled, cancellationToken) } : error;
+        Result<V1.Plan?> ran = await plans.RunAsync(
+            request,
+            acts => acts.Cluster.SetReassignmentRateAsync(request.BytesPerSecond, cancellationToken),
+            cancellationToken
+        );
+        return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
+            : plan is not null ? new V1.AlterReassignmentResponse { Plan = plan }
+            : Find(out IClusterRequests? cluster, out error)
+                ? new V1.AlterReassignmentResponse { Reassignment = await ToWireAsync(cluster.Reassignment(), cancellationToken) }
+            : error;
     }
 
-    private async ValueTask<V1.Reassignment?> ToWireAsync(Planned<ReassignmentProgress> ran, CancellationToken cancellationToken) => ran.Applied is { } progress ? await ToWireAsync(progress, cancellationToken) : null;
+    public async ValueTask<Result<V1.CancelReassignmentResponse>> CancelReassignmentAsync(
+        V1.CancelReassignmentRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(
+            request,
+            acts => acts.Cluster.CancelReassignmentAsync(TopicsOf(request.Topics), cancellationToken),
+            cancellationToken
+        );
+        return ran.TryGet(out Planned<ReassignmentProgress> cancelled, out Error error)
+            ? new V1.CancelReassignmentResponse { Plan = cancelled.Plan, Reassignment = await ToWireAsync(cancelled, cancellationToken) }
+            : error;
+    }
+
+    private async ValueTask<V1.Reassignment?> ToWireAsync(Planned<ReassignmentProgress> ran, CancellationToken cancellationToken) =>
+        ran.Applied is { } progress ? await ToWireAsync(progress, cancellationToken) : null;
 
     /// <summary>Converts the progress, adding the remaining data that the leaders report.</summary>
     private async ValueTask<V1.Reassignment> ToWireAsync(ReassignmentProgress progress, CancellationToken cancellationToken) =>
-        ClusterMapping.ToWire(broker.IfOpen?.CatchUps is { } leaders ? await leaders.QueryLeadersAsync(progress, cancellationToken) : progress);
+        ClusterMapping.ToWire(
+            broker.IfOpen?.CatchUps is { } leaders ? await leaders.QueryLeadersAsync(progress, cancellationToken) : progress
+        );
 
     /// <summary>Rejects a stale plan. A partition that already has the requested replicas is accepted, so retries are idempotent.</summary>
     private Error CheckPlanIsCurrent(V1.StartReassignmentRequest request)
     {
         foreach (V1.ReplicaMove move in request.AsPlanned ? request.Moves : [])
         {
-            if (broker.Image.TryGetTopic(move.Topic, out TopicImage? topic) && (uint)move.Partition < (uint)topic.Partitions.Count && topic.Partitions[move.Partition].Target is var now
-                && !IsSame(now, move.From) && !IsSame(now, move.To))
+            if (
+                broker.Image.TryGetTopic(move.Topic, out TopicImage? topic)
+                && (uint)move.Partition < (uint)topic.Partitions.Count
+                && topic.Partitions[move.Partition].Target is var now
+                && !IsSame(now, move.From)
+                && !IsSame(now, move.To)
+            )
             {
-                return new Error(ErrorCode.PreconditionFailed,
+                return new Error(
+                    ErrorCode.PreconditionFailed,
                     $"the replicas of partition {move.Partition} of topic {move.Topic} are now {string.Join(' ', now)}, not "
-                    + $"{string.Join(' ', move.From)}: nothing was moved; create a new plan");
+                        + $"{string.Join(' ', move.From)}: nothing was moved; create a new plan"
+                );
             }
         }
 
         return default;
     }
 
-    private static bool IsSame(NodeList replicas, IEnumerable<string> names) => replicas.Select(static node => node.Value).SequenceEqual(names);
+    private static bool IsSame(NodeList replicas, IEnumerable<string> names) =>
+        replicas.Select(static node => node.Value).SequenceEqual(names);
 
     private static Result<IReadOnlyList<WantedReplicas>> WantedOf(V1.StartReassignmentRequest request, IClusterRequests cluster)
     {
@@ -98,17 +142,21 @@ internal sealed partial class ClusterAdmin
 
         if (request.Topics.Count > 0)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                "moves and topics are mutually exclusive: topics selects the topics for a generated plan");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                "moves and topics are mutually exclusive: topics selects the topics for a generated plan"
+            );
         }
 
         foreach (V1.ReplicaMove move in request.Moves)
         {
             if (move.To.Distinct(StringComparer.Ordinal).Count() != move.To.Count)
             {
-                return new Error(ErrorCode.InvalidArgument,
+                return new Error(
+                    ErrorCode.InvalidArgument,
                     $"the target replicas of partition {move.Partition} of topic {move.Topic} contain a node twice: "
-                    + $"{string.Join(' ', move.To)}");
+                        + $"{string.Join(' ', move.To)}"
+                );
             }
 
             wanted.Add(new WantedReplicas(move.Topic, move.Partition, NodeList.From(move.To.Select(static node => new NodeId(node)))));

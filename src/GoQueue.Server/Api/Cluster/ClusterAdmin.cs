@@ -15,7 +15,13 @@ namespace GoQueue.Server.Api.Cluster;
 /// and the broker's interface.
 /// </summary>
 internal sealed partial class ClusterAdmin(
-    BrokerPorts broker, PlanRunner plans, NodeShortages shortages, ProblemStartTimes times, NodeStatsCollector collector, PeerPortGuard peerPort)
+    BrokerPorts broker,
+    PlanRunner plans,
+    NodeShortages shortages,
+    ProblemStartTimes times,
+    NodeStatsCollector collector,
+    PeerPortGuard peerPort
+)
 {
     public Result<V1.GetClusterResponse> GetCluster(V1.GetClusterRequest request)
     {
@@ -49,7 +55,10 @@ internal sealed partial class ClusterAdmin(
     }
 
     /// <summary>Returns the health of the cluster and of this node.</summary>
-    public async ValueTask<Result<V1.GetClusterHealthResponse>> GetHealthAsync(V1.GetClusterHealthRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GetClusterHealthResponse>> GetHealthAsync(
+        V1.GetClusterHealthRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (!Find(out IClusterRequests? cluster, out Error error))
         {
@@ -65,7 +74,10 @@ internal sealed partial class ClusterAdmin(
         return response;
     }
 
-    public async ValueTask<Result<V1.ListBrokersResponse>> ListBrokersAsync(V1.ListBrokersRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.ListBrokersResponse>> ListBrokersAsync(
+        V1.ListBrokersRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (!Find(out IClusterRequests? cluster, out Error error))
         {
@@ -91,14 +103,30 @@ internal sealed partial class ClusterAdmin(
         return response;
     }
 
-    public async ValueTask<Result<V1.TransferLeaderResponse>> TransferLeaderAsync(V1.TransferLeaderRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.TransferLeaderResponse>> TransferLeaderAsync(
+        V1.TransferLeaderRequest request,
+        CancellationToken cancellationToken
+    )
     {
         NodeId? to = request.HasTo ? new NodeId(request.To) : null;
-        Result<Planned<PartitionInfo>> ran = await plans.RunAsync(request, acts => acts.Cluster.TransferLeaderAsync(request.Topic, request.Partition, to, request.Forced, cancellationToken), cancellationToken);
-        return ran.TryGet(out Planned<PartitionInfo> moved, out Error error) ? new V1.TransferLeaderResponse { Plan = moved.Plan, Partition = moved.Applied is { } partition ? ClusterMapping.ToWire(partition) : null } : error;
+        Result<Planned<PartitionInfo>> ran = await plans.RunAsync(
+            request,
+            acts => acts.Cluster.TransferLeaderAsync(request.Topic, request.Partition, to, request.Forced, cancellationToken),
+            cancellationToken
+        );
+        return ran.TryGet(out Planned<PartitionInfo> moved, out Error error)
+            ? new V1.TransferLeaderResponse
+            {
+                Plan = moved.Plan,
+                Partition = moved.Applied is { } partition ? ClusterMapping.ToWire(partition) : null,
+            }
+            : error;
     }
 
-    public async ValueTask<Result<V1.BalanceLeadersResponse>> BalanceLeadersAsync(V1.BalanceLeadersRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.BalanceLeadersResponse>> BalanceLeadersAsync(
+        V1.BalanceLeadersRequest request,
+        CancellationToken cancellationToken
+    )
     {
         V1.BalanceLeadersResponse response = new();
         Result<V1.Plan?> ran = await plans.RunAsync(
@@ -109,7 +137,8 @@ internal sealed partial class ClusterAdmin(
                 response.Changed = changed.IsOk ? changed.Value : 0;
                 return changed.IsOk ? null : changed.Error;
             },
-            cancellationToken);
+            cancellationToken
+        );
         if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
             return error;
@@ -118,7 +147,10 @@ internal sealed partial class ClusterAdmin(
         return plan is null ? response : new V1.BalanceLeadersResponse { Plan = plan };
     }
 
-    public async ValueTask<Result<V1.TransferControllerResponse>> TransferControllerAsync(V1.TransferControllerRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.TransferControllerResponse>> TransferControllerAsync(
+        V1.TransferControllerRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (broker.IfOpen?.Quorum is not { } quorum)
         {
@@ -126,7 +158,10 @@ internal sealed partial class ClusterAdmin(
         }
 
         Result<V1.Plan?> ran = await PlanRunner.RunAsync(
-            request, () => new(PlanControllerTransfer(quorum.Status, request.Node)), async () => await quorum.TransferLeadershipAsync(new NodeId(request.Node), cancellationToken) ?? default);
+            request,
+            () => new(PlanControllerTransfer(quorum.Status, request.Node)),
+            async () => await quorum.TransferLeadershipAsync(new NodeId(request.Node), cancellationToken) ?? default
+        );
         if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
             return error;
@@ -143,25 +178,53 @@ internal sealed partial class ClusterAdmin(
 
     public async ValueTask<Result<V1.DrainBrokerResponse>> DrainAsync(V1.DrainBrokerRequest request, CancellationToken cancellationToken)
     {
-        Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(request, acts => acts.Cluster.DrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken);
-        return ran.TryGet(out Planned<ReassignmentProgress> drained, out Error error) ? new V1.DrainBrokerResponse { Plan = drained.Plan, Reassignment = drained.Applied is { } progress ? ClusterMapping.ToWire(progress) : null } : error;
+        Result<Planned<ReassignmentProgress>> ran = await plans.RunAsync(
+            request,
+            acts => acts.Cluster.DrainAsync(new NodeId(request.Node), cancellationToken),
+            cancellationToken
+        );
+        return ran.TryGet(out Planned<ReassignmentProgress> drained, out Error error)
+            ? new V1.DrainBrokerResponse
+            {
+                Plan = drained.Plan,
+                Reassignment = drained.Applied is { } progress ? ClusterMapping.ToWire(progress) : null,
+            }
+            : error;
     }
 
-    public async ValueTask<Result<V1.UndrainBrokerResponse>> UndrainAsync(V1.UndrainBrokerRequest request, CancellationToken cancellationToken) =>
-        (await plans.RunAsync(request, acts => acts.Cluster.UndrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.UndrainBrokerResponse { Plan = plan } : error;
+    public async ValueTask<Result<V1.UndrainBrokerResponse>> UndrainAsync(
+        V1.UndrainBrokerRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await plans.RunAsync(request, acts => acts.Cluster.UndrainAsync(new NodeId(request.Node), cancellationToken), cancellationToken)
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.UndrainBrokerResponse { Plan = plan }
+            : error;
 
-    public async ValueTask<Result<V1.PromoteBrokerResponse>> PromoteAsync(V1.PromoteBrokerRequest request, CancellationToken cancellationToken) =>
-        (await plans.RunAsync(request, acts => acts.Cluster.PromoteAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.PromoteBrokerResponse { Plan = plan } : error;
+    public async ValueTask<Result<V1.PromoteBrokerResponse>> PromoteAsync(
+        V1.PromoteBrokerRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await plans.RunAsync(request, acts => acts.Cluster.PromoteAsync(new NodeId(request.Node), cancellationToken), cancellationToken)
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.PromoteBrokerResponse { Plan = plan }
+            : error;
 
-    public async ValueTask<Result<V1.RemoveBrokerResponse>> RemoveAsync(V1.RemoveBrokerRequest request, CancellationToken cancellationToken) =>
-        (await plans.RunAsync(request, acts => acts.Cluster.RemoveAsync(new NodeId(request.Node), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.RemoveBrokerResponse { Plan = plan } : error;
+    public async ValueTask<Result<V1.RemoveBrokerResponse>> RemoveAsync(
+        V1.RemoveBrokerRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await plans.RunAsync(request, acts => acts.Cluster.RemoveAsync(new NodeId(request.Node), cancellationToken), cancellationToken)
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.RemoveBrokerResponse { Plan = plan }
+            : error;
 
     private static Result<IReadOnlyList<PlannedChange>> PlanControllerTransfer(QuorumStatus quorum, string to) =>
-        quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next ? new Error(ErrorCode.UnknownNode,
-            $"node {to} is not a member of the metadata quorum")
+        quorum.Members.FirstOrDefault(member => member.Member.Node.Value == to) is not { } next
+            ? new Error(ErrorCode.UnknownNode, $"node {to} is not a member of the metadata quorum")
         : next.Role != QuorumRole.Voter ? new Error(ErrorCode.InvalidArgument, $"node {to} is a learner and cannot become the leader")
         : quorum.Leader?.Value == to ? (PlannedChange[])[]
         : (PlannedChange[])[new PlannedChange("controller", quorum.Leader?.Value, to)];

@@ -29,56 +29,66 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
 
     private void DeclareStatus(CallTable calls)
     {
-        UnaryCall<V1.GetClusterRequest, V1.GetClusterResponse> cluster =
-            calls.Unary<V1.GetClusterRequest, V1.GetClusterResponse>(admin.GetCluster)
-                .Needs(AccessActions.Describe, ResourceKind.Cluster);
+        UnaryCall<V1.GetClusterRequest, V1.GetClusterResponse> cluster = calls
+            .Unary<V1.GetClusterRequest, V1.GetClusterResponse>(admin.GetCluster)
+            .Needs(AccessActions.Describe, ResourceKind.Cluster);
 
         cluster.Rest("GET /v1/admin/cluster", ClusterDocs.Cluster);
 
-        cluster.Rest("GET /v1/admin/quorum", ClusterDocs.Quorum)
-            .Returns(static response => response.Quorum);
+        cluster.Rest("GET /v1/admin/quorum", ClusterDocs.Quorum).Returns(static response => response.Quorum);
 
-        calls.Unary<V1.GetClusterHealthRequest, V1.GetClusterHealthResponse>(admin.GetHealthAsync)
+        calls
+            .Unary<V1.GetClusterHealthRequest, V1.GetClusterHealthResponse>(admin.GetHealthAsync)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/health", ClusterDocs.Health);
 
-        calls.Unary<V1.ListEventsRequest, V1.ListEventsResponse>(admin.ListEvents)
+        calls
+            .Unary<V1.ListEventsRequest, V1.ListEventsResponse>(admin.ListEvents)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/events", ClusterDocs.Events);
 
-        calls.Unary<V1.ListPartitionsRequest, V1.ListPartitionsResponse>(admin.ListPartitions)
+        calls
+            .Unary<V1.ListPartitionsRequest, V1.ListPartitionsResponse>(admin.ListPartitions)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/partitions", ClusterDocs.Partitions)
-            .FromQuery(["topic", "node", "offline", "underReplicated", "underMinInSync", "reassigning", "pageSize", "pageToken"], ReadFilter)
+            .FromQuery(
+                ["topic", "node", "offline", "underReplicated", "underMinInSync", "reassigning", "pageSize", "pageToken"],
+                ReadFilter
+            )
             .From(ResolveAliases);
     }
 
     private void DeclareBrokers(CallTable calls)
     {
-        calls.Unary<V1.ListBrokersRequest, V1.ListBrokersResponse>(admin.ListBrokersAsync)
+        calls
+            .Unary<V1.ListBrokersRequest, V1.ListBrokersResponse>(admin.ListBrokersAsync)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/brokers", ClusterDocs.Brokers);
 
-        calls.Unary<V1.DrainBrokerRequest, V1.DrainBrokerResponse>(admin.DrainAsync)
+        calls
+            .Unary<V1.DrainBrokerRequest, V1.DrainBrokerResponse>(admin.DrainAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/brokers/{node}/drain", ClusterDocs.Drain, status: 202)
             .RequiresJson()
             .FromRoute("node", static (request, value) => request.Node = value)
             .Returns(static response => response.Reassignment);
 
-        calls.Unary<V1.UndrainBrokerRequest, V1.UndrainBrokerResponse>(admin.UndrainAsync)
+        calls
+            .Unary<V1.UndrainBrokerRequest, V1.UndrainBrokerResponse>(admin.UndrainAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/brokers/{node}/undrain", ClusterDocs.Undrain)
             .RequiresJson()
             .FromRoute("node", static (request, value) => request.Node = value);
 
-        calls.Unary<V1.PromoteBrokerRequest, V1.PromoteBrokerResponse>(admin.PromoteAsync)
+        calls
+            .Unary<V1.PromoteBrokerRequest, V1.PromoteBrokerResponse>(admin.PromoteAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/brokers/{node}/promote", ClusterDocs.Promote)
             .RequiresJson()
             .FromRoute("node", static (request, value) => request.Node = value);
 
-        calls.Unary<V1.RemoveBrokerRequest, V1.RemoveBrokerResponse>(admin.RemoveAsync)
+        calls
+            .Unary<V1.RemoveBrokerRequest, V1.RemoveBrokerResponse>(admin.RemoveAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("DELETE /v1/admin/brokers/{node}", ClusterDocs.Remove, status: 204)
             .FromRoute("node", static (request, value) => request.Node = value);
@@ -86,30 +96,35 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
 
     private void DeclareReassignments(CallTable calls)
     {
-        calls.Unary<V1.PlanReassignmentRequest, V1.PlanReassignmentResponse>(admin.Plan)
+        calls
+            .Unary<V1.PlanReassignmentRequest, V1.PlanReassignmentResponse>(admin.Plan)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .ChangesNothing()
             .Rest("POST /v1/admin/reassignments/plan", ClusterDocs.Plan)
             .FromBody();
 
-        calls.Unary<V1.StartReassignmentRequest, V1.StartReassignmentResponse>(admin.StartReassignmentAsync)
+        calls
+            .Unary<V1.StartReassignmentRequest, V1.StartReassignmentResponse>(admin.StartReassignmentAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/reassignments", ClusterDocs.StartReassignment, status: 202)
             .FromBody()
             .Returns(static response => response.Reassignment);
 
-        calls.Unary<V1.GetReassignmentRequest, V1.GetReassignmentResponse>(admin.GetReassignmentAsync)
+        calls
+            .Unary<V1.GetReassignmentRequest, V1.GetReassignmentResponse>(admin.GetReassignmentAsync)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/reassignments", ClusterDocs.GetReassignment)
             .Returns(static response => response.Reassignment);
 
-        calls.Unary<V1.AlterReassignmentRequest, V1.AlterReassignmentResponse>(admin.AlterReassignmentAsync)
+        calls
+            .Unary<V1.AlterReassignmentRequest, V1.AlterReassignmentResponse>(admin.AlterReassignmentAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("PATCH /v1/admin/reassignments", ClusterDocs.AlterReassignment)
             .FromBody()
             .Returns(static response => response.Reassignment);
 
-        calls.Unary<V1.CancelReassignmentRequest, V1.CancelReassignmentResponse>(admin.CancelReassignmentAsync)
+        calls
+            .Unary<V1.CancelReassignmentRequest, V1.CancelReassignmentResponse>(admin.CancelReassignmentAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("DELETE /v1/admin/reassignments", ClusterDocs.CancelReassignment)
             .FromQuery(["topic"], static (request, query) => request.Topics.AddRange(query.Text("topic") is { } topic ? [topic] : []))
@@ -119,18 +134,21 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
 
     private void DeclareLeadership(CallTable calls)
     {
-        calls.Unary<V1.TransferLeaderRequest, V1.TransferLeaderResponse>(admin.TransferLeaderAsync)
+        calls
+            .Unary<V1.TransferLeaderRequest, V1.TransferLeaderResponse>(admin.TransferLeaderAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/transfer-leader", ClusterDocs.TransferLeader)
             .FromBody()
             .Returns(static response => response.Partition);
 
-        calls.Unary<V1.BalanceLeadersRequest, V1.BalanceLeadersResponse>(admin.BalanceLeadersAsync)
+        calls
+            .Unary<V1.BalanceLeadersRequest, V1.BalanceLeadersResponse>(admin.BalanceLeadersAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/balance-leaders", ClusterDocs.BalanceLeaders)
             .FromBody();
 
-        calls.Unary<V1.TransferControllerRequest, V1.TransferControllerResponse>(admin.TransferControllerAsync)
+        calls
+            .Unary<V1.TransferControllerRequest, V1.TransferControllerResponse>(admin.TransferControllerAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("POST /v1/admin/transfer-controller", ClusterDocs.TransferController)
             .FromBody();

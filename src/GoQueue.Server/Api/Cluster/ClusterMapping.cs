@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
@@ -8,7 +9,6 @@ using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
-using Google.Protobuf.Collections;
 using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 using V1 = GoQueue.Contracts.V1;
 
@@ -19,7 +19,13 @@ internal static class ClusterMapping
 {
     public static V1.Quorum ToWire(QuorumStatus status, MetadataImage image)
     {
-        V1.Quorum wire = new() { Term = status.Term, CommitIndex = status.CommitIndex, AppliedIndex = status.AppliedIndex, Engine = OptionCatalog.NameOf(status.Engine) };
+        V1.Quorum wire = new()
+        {
+            Term = status.Term,
+            CommitIndex = status.CommitIndex,
+            AppliedIndex = status.AppliedIndex,
+            Engine = OptionCatalog.NameOf(status.Engine),
+        };
         if (status.Leader is { } leader)
         {
             wire.Leader = leader.Value;
@@ -53,7 +59,10 @@ internal static class ClusterMapping
         V1.Broker wire = new()
         {
             Node = broker.Node.Value,
-            State = broker.IsFenced ? V1.BrokerState.Fenced : broker.IsStopping ? V1.BrokerState.Stopping : V1.BrokerState.Online,
+            State =
+                broker.IsFenced ? V1.BrokerState.Fenced
+                : broker.IsStopping ? V1.BrokerState.Stopping
+                : V1.BrokerState.Online,
             Draining = broker.IsDraining,
             Controller = info.IsController,
             Replicas = info.Replicas,
@@ -123,7 +132,12 @@ internal static class ClusterMapping
 
     public static V1.Reassignment ToWire(ReassignmentProgress progress)
     {
-        V1.Reassignment wire = new() { Total = progress.Total, Done = progress.Done, BytesPerSecond = progress.BytesPerSecond };
+        V1.Reassignment wire = new()
+        {
+            Total = progress.Total,
+            Done = progress.Done,
+            BytesPerSecond = progress.BytesPerSecond,
+        };
         if (progress.BytesLeft is { } left)
         {
             wire.BytesLeft = left;
@@ -141,8 +155,14 @@ internal static class ClusterMapping
             Add(partition.Adding, moving.Adding);
             Add(partition.Removing, moving.Removing);
             Add(partition.CaughtUp, moving.CaughtUp);
-            partition.Arriving.AddRange(moving.Arriving?.Select(replica =>
-                new V1.ArrivingReplica { Node = replica.Node.Value, BytesLeft = replica.BytesLeft, BytesPerSecond = replica.BytesPerSecond }) ?? []);
+            partition.Arriving.AddRange(
+                moving.Arriving?.Select(replica => new V1.ArrivingReplica
+                {
+                    Node = replica.Node.Value,
+                    BytesLeft = replica.BytesLeft,
+                    BytesPerSecond = replica.BytesPerSecond,
+                }) ?? []
+            );
             wire.Moving.Add(partition);
         }
 
@@ -187,7 +207,10 @@ internal static class ClusterMapping
     private static V1.QuorumMember ToWire(QuorumMemberStatus status, MetadataImage image)
     {
         Endpoint joined = new(status.Member.Host, status.Member.Port);
-        bool isHere = image.TryGetBroker(status.Member.Node, out BrokerImage? broker) && broker.Incarnation == status.Member.Incarnation && broker.Endpoints.Peer.Port > 0;
+        bool isHere =
+            image.TryGetBroker(status.Member.Node, out BrokerImage? broker)
+            && broker.Incarnation == status.Member.Incarnation
+            && broker.Endpoints.Peer.Port > 0;
         V1.QuorumMember wire = new()
         {
             Node = status.Member.Node.Value,

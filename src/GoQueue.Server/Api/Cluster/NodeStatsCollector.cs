@@ -25,24 +25,46 @@ internal sealed class NodeStatsCollector(ServerOptions options)
     }
 
     /// <summary>Queries all unfenced nodes concurrently and fills in their fields.</summary>
-    public Task CompleteAsync(IEnumerable<V1.Broker> brokers, CancellationToken cancellationToken) => Task.WhenAll(brokers.Where(static broker => broker.State != V1.BrokerState.Fenced).Select(async broker =>
-    {
-        if (broker.Node == options.NodeId.Value)
-        {
-            broker.MergeFrom(LocalStats());
-        }
-        else if (peers is not null && (await peers.CallAsync(new NodeId(broker.Node), PeerMessageKind.NodeFigures, PeerChannel.Bulk, SharedBuffer.CopyOf([]), QueryTimeout, cancellationToken)).TryGet(out SharedBuffer? response, out _))
-        {
-            using (response)
-            {
-                broker.MergeFrom(response.Span);
-            }
-        }
-    }));
+    public Task CompleteAsync(IEnumerable<V1.Broker> brokers, CancellationToken cancellationToken) =>
+        Task.WhenAll(
+            brokers
+                .Where(static broker => broker.State != V1.BrokerState.Fenced)
+                .Select(async broker =>
+                {
+                    if (broker.Node == options.NodeId.Value)
+                    {
+                        broker.MergeFrom(LocalStats());
+                    }
+                    else if (
+                        peers is not null
+                        && (
+                            await peers.CallAsync(
+                                new NodeId(broker.Node),
+                                PeerMessageKind.NodeFigures,
+                                PeerChannel.Bulk,
+                                SharedBuffer.CopyOf([]),
+                                QueryTimeout,
+                                cancellationToken
+                            )
+                        ).TryGet(out SharedBuffer? response, out _)
+                    )
+                    {
+                        using (response)
+                        {
+                            broker.MergeFrom(response.Span);
+                        }
+                    }
+                })
+        );
 
     private V1.Broker LocalStats()
     {
         DriveInfo disk = new(Path.GetFullPath(options.DataDirectory));
-        return new V1.Broker { Version = Product.Version, DiskFreeBytes = disk.AvailableFreeSpace, DiskBytes = disk.TotalSize };
+        return new V1.Broker
+        {
+            Version = Product.Version,
+            DiskFreeBytes = disk.AvailableFreeSpace,
+            DiskBytes = disk.TotalSize,
+        };
     }
 }

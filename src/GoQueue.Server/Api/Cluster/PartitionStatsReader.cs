@@ -20,18 +20,30 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, Offset At), (UnixMillis First, UnixMillis Last)> times = new();
 
-    public ValueTask<Result<long>> SizeAsync(TopicPartition partition, CancellationToken cancellationToken) => partitions.SizeAsync(partition, cancellationToken);
+    public ValueTask<Result<long>> SizeAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        partitions.SizeAsync(partition, cancellationToken);
 
     /// <summary>Returns the number of retained messages and the timestamp of the first batch.</summary>
-    public async ValueTask<Result<(long Messages, UnixMillis? Oldest)>> CountAsync(TopicPartition partition, CancellationToken cancellationToken)
+    public async ValueTask<Result<(long Messages, UnixMillis? Oldest)>> CountAsync(
+        TopicPartition partition,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error)
-            || !(await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long messages, out error))
+        if (
+            !(await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out Error error)
+            || !(await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(
+                out long messages,
+                out error
+            )
+        )
         {
             return error;
         }
 
-        UnixMillis? oldest = messages > 0 && await TimesAsync(partition, range.LogStart, cancellationToken) is { IsOk: true } first ? first.Value.First : null;
+        UnixMillis? oldest =
+            messages > 0 && await TimesAsync(partition, range.LogStart, cancellationToken) is { IsOk: true } first
+                ? first.Value.First
+                : null;
         return (messages, oldest);
     }
 
@@ -48,10 +60,15 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
             return 0;
         }
 
-        return (await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out error)
+        return
+            (await partitions.OffsetsAsync(partition, cancellationToken)).TryGet(out PartitionOffsets range, out error)
             && (await broker.Api.Groups.CountMessagesAsync(partition, first, cancellationToken)).TryGet(out long before, out error)
-            && (await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(out long all, out error)
-            ? Math.Max(0, all - before) : error;
+            && (await broker.Api.Groups.CountMessagesAsync(partition, range.HighWatermark, cancellationToken)).TryGet(
+                out long all,
+                out error
+            )
+            ? Math.Max(0, all - before)
+            : error;
     }
 
     /// <summary>
@@ -66,23 +83,35 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
         }
 
         return range.HighWatermark <= range.LogStart ? -1
-            : (await TimesAsync(partition, new Offset(range.HighWatermark.Value - 1), cancellationToken)).TryGet(out (UnixMillis First, UnixMillis Last) batch, out error) ? batch.Last.Value
+            : (await TimesAsync(partition, new Offset(range.HighWatermark.Value - 1), cancellationToken)).TryGet(
+                out (UnixMillis First, UnixMillis Last) batch,
+                out error
+            )
+                ? batch.Last.Value
             : error;
     }
 
     /// <summary>Returns the timestamps of the batch that contains the offset.</summary>
-    private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(TopicPartition partition, Offset at, CancellationToken cancellationToken)
+    private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(
+        TopicPartition partition,
+        Offset at,
+        CancellationToken cancellationToken
+    )
     {
         if (times.TryGetValue((partition, at), out (UnixMillis First, UnixMillis Last) known))
         {
             return known;
         }
 
-        using FetchResult read = await partitions.FetchAsync(new FetchRequest(partition, at, MaxBytes: 1, TimeSpan.Zero) { MayReadUncommitted = true }, cancellationToken);
+        using FetchResult read = await partitions.FetchAsync(
+            new FetchRequest(partition, at, MaxBytes: 1, TimeSpan.Zero) { MayReadUncommitted = true },
+            cancellationToken
+        );
         if (!read.IsOk || read.Slices.Count == 0)
         {
-            return read.IsOk ? new Error(ErrorCode.OffsetNotAvailable,
-                $"partition {partition} no longer has a batch at offset {at}") : read.Error;
+            return read.IsOk
+                ? new Error(ErrorCode.OffsetNotAvailable, $"partition {partition} no longer has a batch at offset {at}")
+                : read.Error;
         }
 
         if (times.Count >= MaxCachedBatches)

@@ -46,21 +46,42 @@ internal sealed class ProblemStartTimes(BrokerPorts broker, TimeProvider time) :
     public void Dispose() => timer?.Dispose();
 
     /// <summary>Adds the start times of the current problems to the response.</summary>
-    public async ValueTask FillAsync(IClusterRequests cluster, ClusterHealth health, V1.GetClusterHealthResponse response, CancellationToken cancellationToken)
+    public async ValueTask FillAsync(
+        IClusterRequests cluster,
+        ClusterHealth health,
+        V1.GetClusterHealthResponse response,
+        CancellationToken cancellationToken
+    )
     {
         long[] began = Update(health);
         if (peers is { } others && began.Any(static when => when > 0))
         {
-            await Task.WhenAll(cluster.Brokers().Where(one => !one.Broker.IsFenced && one.Broker.Node != others.Self).Select(async one =>
-            {
-                if ((await others.CallAsync(one.Broker.Node, PeerMessageKind.TroubleTimes, PeerChannel.Bulk, SharedBuffer.CopyOf([]), QueryTimeout, cancellationToken)).TryGet(out SharedBuffer? seen, out _))
-                {
-                    using (seen)
+            await Task.WhenAll(
+                cluster
+                    .Brokers()
+                    .Where(one => !one.Broker.IsFenced && one.Broker.Node != others.Self)
+                    .Select(async one =>
                     {
-                        Merge(seen.Span);
-                    }
-                }
-            }));
+                        if (
+                            (
+                                await others.CallAsync(
+                                    one.Broker.Node,
+                                    PeerMessageKind.TroubleTimes,
+                                    PeerChannel.Bulk,
+                                    SharedBuffer.CopyOf([]),
+                                    QueryTimeout,
+                                    cancellationToken
+                                )
+                            ).TryGet(out SharedBuffer? seen, out _)
+                        )
+                        {
+                            using (seen)
+                            {
+                                Merge(seen.Span);
+                            }
+                        }
+                    })
+            );
             began = Update(health);
         }
 
@@ -75,12 +96,22 @@ internal sealed class ProblemStartTimes(BrokerPorts broker, TimeProvider time) :
 
     private long[] Update(ClusterHealth health)
     {
-        bool[] isWrong = [!health.HasController, health.FencedBrokers.Count > 0, health.OfflinePartitions > 0, health.UnderMinInSyncPartitions > 0, health.UnderReplicatedPartitions > 0];
+        bool[] isWrong =
+        [
+            !health.HasController,
+            health.FencedBrokers.Count > 0,
+            health.OfflinePartitions > 0,
+            health.UnderMinInSyncPartitions > 0,
+            health.UnderReplicatedPartitions > 0,
+        ];
         lock (gate)
         {
             for (int i = 0; i < since.Length; i++)
             {
-                since[i] = !isWrong[i] ? 0 : since[i] > 0 ? since[i] : UnixMillis.From(time).Value;
+                since[i] =
+                    !isWrong[i] ? 0
+                    : since[i] > 0 ? since[i]
+                    : UnixMillis.From(time).Value;
             }
 
             return [.. since];

@@ -18,45 +18,51 @@ internal sealed class DeadLetterCalls(DeadLetterEndpoints deadLetters, RedriveAd
 
     public void Declare(CallTable calls)
     {
-        calls.Rest("GET /v1/dead-letters", DeadLetterDocs.List, deadLetters.ListAsync)
-            .NeedsNoRight();
+        calls.Rest("GET /v1/dead-letters", DeadLetterDocs.List, deadLetters.ListAsync).NeedsNoRight();
 
-        calls.Rest("GET /v1/dead-letters/{topic}", DeadLetterDocs.Reasons, deadLetters.ReasonsAsync)
+        calls
+            .Rest("GET /v1/dead-letters/{topic}", DeadLetterDocs.Reasons, deadLetters.ReasonsAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic);
 
-        calls.Unary<V1.RedrivesPlanRequest, V1.RedrivesPlanResponse>(redrives.PlanAsync)
+        calls
+            .Unary<V1.RedrivesPlanRequest, V1.RedrivesPlanResponse>(redrives.PlanAsync)
             .Needs(AccessActions.Consume, ResourceKind.Topic)
             .ChangesNothing()
             .Rest("POST /v1/redrives", RedriveDocs.Plan, status: 201)
             .FromBody()
             .Returns(static response => response.Redrive);
 
-        calls.Unary<V1.RedrivesListRequest, V1.RedrivesListResponse>(_ => redrives.List())
+        calls
+            .Unary<V1.RedrivesListRequest, V1.RedrivesListResponse>(_ => redrives.List())
             .NeedsNoRight()
             .Rest("GET /v1/redrives", RedriveDocs.List);
 
         // The following requests carry only an id. Their handlers authorize the topics of the redrive.
-        calls.Unary<V1.RedrivesGetRequest, V1.RedrivesGetResponse>(redrives.GetAsync)
+        calls
+            .Unary<V1.RedrivesGetRequest, V1.RedrivesGetResponse>(redrives.GetAsync)
             .NeedsNoRight()
             .Rest("GET /v1/redrives/{redrive}", RedriveDocs.Get)
             .FromRoute("redrive", static (request, id) => request.Id = id, InvalidId)
             .Returns(static response => response.Redrive);
 
-        calls.Unary<V1.RedrivesStartRequest, V1.RedrivesStartResponse>(redrives.StartAsync)
+        calls
+            .Unary<V1.RedrivesStartRequest, V1.RedrivesStartResponse>(redrives.StartAsync)
             .NeedsNoRight()
             .Audited()
             .Rest("POST /v1/redrives/{redrive}/start", RedriveDocs.Start, status: 202)
             .FromRoute("redrive", static (request, id) => request.Id = id, InvalidId)
             .Returns(static response => response.Redrive);
 
-        calls.Unary<V1.RedrivesPauseRequest, V1.RedrivesPauseResponse>(redrives.PauseAsync)
+        calls
+            .Unary<V1.RedrivesPauseRequest, V1.RedrivesPauseResponse>(redrives.PauseAsync)
             .NeedsNoRight()
             .Audited()
             .Rest("POST /v1/redrives/{redrive}/pause", RedriveDocs.Pause)
             .FromRoute("redrive", static (request, id) => request.Id = id, InvalidId)
             .Returns(static response => response.Redrive);
 
-        calls.Unary<V1.RedrivesCancelRequest, V1.RedrivesCancelResponse>(redrives.CancelAsync)
+        calls
+            .Unary<V1.RedrivesCancelRequest, V1.RedrivesCancelResponse>(redrives.CancelAsync)
             .NeedsNoRight()
             .Audited()
             .Rest("DELETE /v1/redrives/{redrive}", RedriveDocs.Cancel)

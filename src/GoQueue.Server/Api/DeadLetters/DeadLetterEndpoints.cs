@@ -27,17 +27,44 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
 
     public async Task ListAsync(HttpContext context)
     {
-        TopicImage[] all = [.. rest.Topics.List().Where(topic => DeadLetterTopic.IsDeadLetterTopic(topic.Name) && rest.Access.IsVisible(context, ResourceKind.Topic, topic.Name)).Take(MaxTopics)];
+        TopicImage[] all =
+        [
+            .. rest
+                .Topics.List()
+                .Where(topic =>
+                    DeadLetterTopic.IsDeadLetterTopic(topic.Name) && rest.Access.IsVisible(context, ResourceKind.Topic, topic.Name)
+                )
+                .Take(MaxTopics),
+        ];
         LetterTopic?[] topics = new LetterTopic?[all.Length];
-        await Parallel.ForAsync(0, all.Length, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = context.RequestAborted }, async (i, token) =>
-        {
-            if ((await broker.Api.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(out IReadOnlyList<GroupPartition>? places, out _))
+        await Parallel.ForAsync(
+            0,
+            all.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = context.RequestAborted },
+            async (i, token) =>
             {
-                long oldest = places.Max(static place => place.LagMillis);
-                topics[i] = new LetterTopic { Topic = context.ToExternal(all[i].Name), Letters = places.Sum(static place => place.Lag), OldestMs = oldest == 0 ? null : rest.Now.Value - oldest };
+                if (
+                    (await broker.Api.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(
+                        out IReadOnlyList<GroupPartition>? places,
+                        out _
+                    )
+                )
+                {
+                    long oldest = places.Max(static place => place.LagMillis);
+                    topics[i] = new LetterTopic
+                    {
+                        Topic = context.ToExternal(all[i].Name),
+                        Letters = places.Sum(static place => place.Lag),
+                        OldestMs = oldest == 0 ? null : rest.Now.Value - oldest,
+                    };
+                }
             }
-        });
-        await RespondAsync(context, new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] }, DeadLetterJson.Strict.LetterListAnswer);
+        );
+        await RespondAsync(
+            context,
+            new LetterListAnswer { Topics = [.. topics.OfType<LetterTopic>()] },
+            DeadLetterJson.Strict.LetterListAnswer
+        );
     }
 
     /// <summary>Groups the pending dead-lettered messages by reason, within a time budget.</summary>
@@ -53,26 +80,54 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
 
         if (!DeadLetterTopic.IsDeadLetterTopic(topic.Name))
         {
-            await Problem.WriteAsync(context, ErrorCode.InvalidArgument,
-                $"{topic.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(topic.Name)}");
+            await Problem.WriteAsync(
+                context,
+                ErrorCode.InvalidArgument,
+                $"{topic.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(topic.Name)}"
+            );
             return;
         }
 
         Dictionary<(string Reason, string Group, string? Source), LetterReason> reasons = [];
         DeadLetterScan scan = new(rest.Partitions, broker.Api.Groups, rest.Time);
-        if (!(await scan.ReadAsync(topic, null, budget, (in Record deadLetter, PartitionIndex partition) => Count(deadLetter, partition, reasons), context.RequestAborted)).TryGet(out DeadLettersRead? read, out Error error))
+        if (
+            !(
+                await scan.ReadAsync(
+                    topic,
+                    null,
+                    budget,
+                    (in Record deadLetter, PartitionIndex partition) => Count(deadLetter, partition, reasons),
+                    context.RequestAborted
+                )
+            ).TryGet(out DeadLettersRead? read, out Error error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        await RespondAsync(context, new LetterReasonsAnswer
-        {
-            Topic = context.ToExternal(topic.Name),
-            Reasons = [.. reasons.Values.OrderByDescending(static reason => reason.Letters).Select(reason => reason with { Group = context.ToExternal(reason.Group), Source = reason.Source is { } source ? context.ToExternal(source) : null })],
-            Ends = read.Ends,
-            Left = read.Unread,
-        }, DeadLetterJson.Strict.LetterReasonsAnswer);
+        await RespondAsync(
+            context,
+            new LetterReasonsAnswer
+            {
+                Topic = context.ToExternal(topic.Name),
+                Reasons =
+                [
+                    .. reasons
+                        .Values.OrderByDescending(static reason => reason.Letters)
+                        .Select(reason =>
+                            reason with
+                            {
+                                Group = context.ToExternal(reason.Group),
+                                Source = reason.Source is { } source ? context.ToExternal(source) : null,
+                            }
+                        ),
+                ],
+                Ends = read.Ends,
+                Left = read.Unread,
+            },
+            DeadLetterJson.Strict.LetterReasonsAnswer
+        );
     }
 
     private static void Count(in Record deadLetter, PartitionIndex partition, Dictionary<(string, string, string?), LetterReason> reasons)
@@ -83,18 +138,30 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
         {
             // Merge the reasons beyond the limit, such as texts that differ only in a number.
             key = reasons.Count < MaxReasons ? key : (string.Empty, string.Empty, null);
-            reason = reasons.GetValueOrDefault(key) ?? new LetterReason
-            {
-                Reason = key.Item1, Group = key.Item2, Source = key.Item3, FirstMs = deadLetter.Timestamp.Value, Example = new LetterPlace { Partition = partition.Value, Offset = deadLetter.Offset.Value },
-            };
+            reason = reasons.GetValueOrDefault(key)
+                ?? new LetterReason
+                {
+                    Reason = key.Item1,
+                    Group = key.Item2,
+                    Source = key.Item3,
+                    FirstMs = deadLetter.Timestamp.Value,
+                    Example = new LetterPlace { Partition = partition.Value, Offset = deadLetter.Offset.Value },
+                };
         }
 
-        reasons[key] = reason with { Letters = reason.Letters + 1, LastMs = Math.Max(reason.LastMs, deadLetter.Timestamp.Value), FirstMs = Math.Min(reason.FirstMs, deadLetter.Timestamp.Value) };
+        reasons[key] = reason with
+        {
+            Letters = reason.Letters + 1,
+            LastMs = Math.Max(reason.LastMs, deadLetter.Timestamp.Value),
+            FirstMs = Math.Min(reason.FirstMs, deadLetter.Timestamp.Value),
+        };
     }
 
     private static Task RespondAsync<T>(HttpContext context, T answer, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type)
     {
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, (answer, type), static (json, in given) => JsonSerializer.Serialize(json, given.answer, given.type));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, (answer, type), static (json, in given) =>
+            JsonSerializer.Serialize(json, given.answer, given.type)
+        );
     }
 }

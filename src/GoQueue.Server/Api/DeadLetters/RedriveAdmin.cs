@@ -16,7 +16,11 @@ namespace GoQueue.Server.Api.DeadLetters;
 /// </summary>
 internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
 {
-    public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(V1.RedrivesPlanRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.RedrivesPlanResponse>> PlanAsync(
+        V1.RedrivesPlanRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         Error? refused = access.Authorize(http, AccessActions.Consume, ResourceKind.Group, request.Topic)
             ?? (request.HasTargetTopic ? access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, request.TargetTopic) : null);
@@ -31,7 +35,16 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
             ReasonPart = request.HasReasonPart ? request.ReasonPart : null,
             Group = request.HasGivenUpBy ? TenantName.Unqualified(request.GivenUpBy) : null,
             Key = request.HasKey ? request.Key : null,
-            Letters = request.Letters.Count > 0 ? [.. request.Letters.Select(static deadLetter => new Broker.Redriving.DeadLetterPosition(deadLetter.Partition, deadLetter.Offset))] : null,
+            Letters =
+                request.Letters.Count > 0
+                    ?
+                    [
+                        .. request.Letters.Select(static deadLetter => new Broker.Redriving.DeadLetterPosition(
+                            deadLetter.Partition,
+                            deadLetter.Offset
+                        )),
+                    ]
+                    : null,
             Ends = request.Ends.Count > 0 ? [.. request.Ends] : null,
             To = request.HasTargetTopic ? request.TargetTopic : null,
             IsDiscard = request.Discard,
@@ -41,26 +54,69 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
         };
         Caller caller = http.Caller();
         Result<Redrive> planned = await broker.Api.Redrives.PlanAsync(
-            request.Topic, choice, caller.User, name => access.Decide(caller, AccessActions.Publish, ResourceKind.Topic, name).IsAllowed, cancellationToken);
+            request.Topic,
+            choice,
+            caller.User,
+            name => access.Decide(caller, AccessActions.Publish, ResourceKind.Topic, name).IsAllowed,
+            cancellationToken
+        );
         return planned.TryGet(out Redrive? redrive, out Error failed) ? new V1.RedrivesPlanResponse { Redrive = ToWire(redrive) } : failed;
     }
 
-    public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(V1.RedrivesStartRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Api.Redrives.StartAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesStartResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesStartResponse>> StartAsync(
+        V1.RedrivesStartRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.StartAsync, cancellationToken)).TryGet(
+            out V1.Redrive? redrive,
+            out Error error
+        )
+            ? new V1.RedrivesStartResponse { Redrive = redrive }
+            : error;
 
-    public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(V1.RedrivesPauseRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Api.Redrives.PauseAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesPauseResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesPauseResponse>> PauseAsync(
+        V1.RedrivesPauseRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.PauseAsync, cancellationToken)).TryGet(
+            out V1.Redrive? redrive,
+            out Error error
+        )
+            ? new V1.RedrivesPauseResponse { Redrive = redrive }
+            : error;
 
-    public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(V1.RedrivesCancelRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await ChangeAsync(http, request.Id, broker.Api.Redrives.CancelAsync, cancellationToken)).TryGet(out V1.Redrive? redrive, out Error error) ? new V1.RedrivesCancelResponse { Redrive = redrive } : error;
+    public async ValueTask<Result<V1.RedrivesCancelResponse>> CancelAsync(
+        V1.RedrivesCancelRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.CancelAsync, cancellationToken)).TryGet(
+            out V1.Redrive? redrive,
+            out Error error
+        )
+            ? new V1.RedrivesCancelResponse { Redrive = redrive }
+            : error;
 
-    public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(V1.RedrivesGetRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await FindAsync(http, request.Id, cancellationToken)).TryGet(out Redrive? redrive, out Error error) ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) } : error;
+    public async ValueTask<Result<V1.RedrivesGetResponse>> GetAsync(
+        V1.RedrivesGetRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        (await FindAsync(http, request.Id, cancellationToken)).TryGet(out Redrive? redrive, out Error error)
+            ? new V1.RedrivesGetResponse { Redrive = ToWire(redrive) }
+            : error;
 
     /// <summary>Lists all redrives. The response filter later removes those that the caller may not see.</summary>
     public V1.RedrivesListResponse List() => new() { Redrives = { broker.Api.Redrives.List().Select(ToWire) } };
 
-    private async ValueTask<Result<V1.Redrive>> ChangeAsync(HttpContext http, long id, Func<long, CancellationToken, ValueTask<Result<Redrive>>> change, CancellationToken cancellationToken)
+    private async ValueTask<Result<V1.Redrive>> ChangeAsync(
+        HttpContext http,
+        long id,
+        Func<long, CancellationToken, ValueTask<Result<Redrive>>> change,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await FindAsync(http, id, cancellationToken)).TryGet(out Redrive? seen, out Error error))
         {
@@ -68,20 +124,24 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
         }
 
         http.Features.Get<AuditTrail>()?.SetRequest($"{seen.Letters} messages, {seen.Choice}");
-        Error? refused = access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic) ?? access.Authorize(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
+        Error? refused = access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, seen.Topic)
+            ?? access.Authorize(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
         foreach (RedriveTarget target in seen.Choice.IsDiscard ? [] : seen.Targets)
         {
             refused ??= access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
         }
 
-        return refused is { } denied ? denied : (await change(id, cancellationToken)).TryGet(out Redrive? changed, out error) ? ToWire(changed) : error;
+        return refused is { } denied ? denied
+            : (await change(id, cancellationToken)).TryGet(out Redrive? changed, out error) ? ToWire(changed)
+            : error;
     }
 
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {
         Result<Redrive> found = await broker.Api.Redrives.GetAsync(id, cancellationToken);
-        return !found.IsOk || access.IsVisible(http, ResourceKind.Topic, found.Value.Topic) ? found : new Error(ErrorCode.UnknownJob,
-            $"redrive {id} does not exist, or it has finished and its record was removed");
+        return !found.IsOk || access.IsVisible(http, ResourceKind.Topic, found.Value.Topic)
+            ? found
+            : new Error(ErrorCode.UnknownJob, $"redrive {id} does not exist, or it has finished and its record was removed");
     }
 
     private static V1.Redrive ToWire(Redrive redrive)
@@ -102,7 +162,14 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
             },
             Letters = redrive.Letters,
             Discard = redrive.Choice.IsDiscard,
-            Targets = { (redrive.Choice.IsDiscard ? [] : redrive.Targets).Select(static target => new V1.RedriveTarget { Topic = target.Topic, Letters = target.Letters }) },
+            Targets =
+            {
+                (redrive.Choice.IsDiscard ? [] : redrive.Targets).Select(static target => new V1.RedriveTarget
+                {
+                    Topic = target.Topic,
+                    Letters = target.Letters,
+                }),
+            },
             Sent = redrive.Sent,
             Left = redrive.Left,
             TooOften = redrive.TooOften,

@@ -19,10 +19,17 @@ internal sealed class RedriveAudit(AuditLog audit)
         AuditTrail about = new();
         about.Add($"redrive {redrive.Id}");
         about.Add(ResourceKind.Topic, redrive.Topic);
-        about.SetRequest($"{redrive.Sent} of {redrive.Letters} messages {(redrive.Choice.IsDiscard ? "discarded" : "sent")}, {redrive.Choice}");
+        about.SetRequest(
+            $"{redrive.Sent} of {redrive.Letters} messages {(redrive.Choice.IsDiscard ? "discarded" : "sent")}, {redrive.Choice}"
+        );
         try
         {
-            await audit.RecordAsync(new Caller { User = redrive.User, Credential = CredentialKind.Node }, redrive.Choice.IsDiscard ? "discard" : "redrive", about, redrive.State == RedriveState.Done ? "ok" : redrive.State.ToString().ToLowerInvariant());
+            await audit.RecordAsync(
+                new Caller { User = redrive.User, Credential = CredentialKind.Node },
+                redrive.Choice.IsDiscard ? "discard" : "redrive",
+                about,
+                redrive.State == RedriveState.Done ? "ok" : redrive.State.ToString().ToLowerInvariant()
+            );
         }
         catch (ChannelClosedException)
         {

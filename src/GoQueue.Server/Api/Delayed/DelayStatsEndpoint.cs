@@ -21,14 +21,36 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
     {
         QueryReader query = new(context.Request.Query, Known);
         TopicImage? only = null;
-        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        if (
+            query.Error is { } wrong
+            || (
+                query.Text("topic") is { } name
+                && !(
+                    rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied
+                        ? denied
+                        : rest.Topics.Describe(name)
+                ).TryGet(out only, out wrong)
+            )
+        )
         {
             await Problem.WriteAsync(context, wrong);
             return;
         }
 
-        TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Describe, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.QueryAllAsync(broker.Api.Delayed.DescribeAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, DelayStats Figures)[]? all, out Error error))
+        TopicImage[] asked = only is null
+            ?
+            [
+                .. rest
+                    .Topics.List()
+                    .Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Describe, ResourceKind.Topic, topic.Name).IsAllowed),
+            ]
+            : [only];
+        if (
+            !(await asked.QueryAllAsync(broker.Api.Delayed.DescribeAsync, context.RequestAborted)).TryGet(
+                out (TopicImage Topic, DelayStats Figures)[]? all,
+                out Error error
+            )
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -43,7 +65,9 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
             }
         }
 
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in response) => JsonSerializer.Serialize(json, response, DelayedJson.Strict.DelayStatsAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in response) =>
+            JsonSerializer.Serialize(json, response, DelayedJson.Strict.DelayStatsAnswer)
+        );
     }
 }
 
@@ -68,13 +92,19 @@ internal sealed record TopicDelays
     [Description("Delivery lateness, measured since the current partition leaders took over.")]
     public required DelayLateness Lateness { get; init; }
 
-    public static TopicDelays Of(string topic, DelayStats stats) => new()
-    {
-        Topic = topic,
-        Pending = stats.Pending,
-        Delivered = stats.Delivered,
-        Lateness = new DelayLateness { P50Ms = stats.P50Millis, P99Ms = stats.P99Millis, MaxMs = stats.MaxMillis },
-    };
+    public static TopicDelays Of(string topic, DelayStats stats) =>
+        new()
+        {
+            Topic = topic,
+            Pending = stats.Pending,
+            Delivered = stats.Delivered,
+            Lateness = new DelayLateness
+            {
+                P50Ms = stats.P50Millis,
+                P99Ms = stats.P99Millis,
+                MaxMs = stats.MaxMillis,
+            },
+        };
 }
 
 /// <summary>The time from when messages were due until they were appended for delivery.</summary>

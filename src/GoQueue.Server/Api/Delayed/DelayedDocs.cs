@@ -18,28 +18,35 @@ internal static class DelayedDocs
         "List delayed messages",
         "Returns the pending messages in order of delivery time.",
         Delayed,
-        [new(200, typeof(DelayedListAnswer), $$"""{"messages":[{{WaitingExample}}],"count":1}"""), Fails(400), Fails(404), Fails(503)])
+        [new(200, typeof(DelayedListAnswer), $$"""{"messages":[{{WaitingExample}}],"count":1}"""), Fails(400), Fails(404), Fails(503)]
+    )
     {
-        Parameters = [new("limit", "integer", $"Maximum messages, 0 to {DelayedEndpoints.MaxLimit}. Default {DelayedEndpoints.DefaultLimit}.", "100")],
+        Parameters =
+        [
+            new("limit", "integer", $"Maximum messages, 0 to {DelayedEndpoints.MaxLimit}. Default {DelayedEndpoints.DefaultLimit}.", "100"),
+        ],
     };
 
     public static readonly EndpointDoc Get = new(
         "Get a delayed message",
         "Identify the message by the partition and offset from its publish response.",
         Delayed,
-        [new(200, typeof(DelayedMessageAnswer), WaitingExample), Fails(400), Fails(404), Fails(409), Fails(503)]);
+        [new(200, typeof(DelayedMessageAnswer), WaitingExample), Fails(400), Fails(404), Fails(409), Fails(503)]
+    );
 
     public static readonly EndpointDoc Cancel = new(
         "Cancel a delayed message",
         "After a successful response, the message is never delivered. Fails with ALREADY_DELIVERED (409) if it was already delivered.",
         Delayed,
-        [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)]);
+        [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)]
+    );
 
     public static readonly EndpointDoc Move = new(
         "Reschedule a delayed message",
         "The new time can be earlier or later. The message keeps its partition and offset until it is delivered.",
         Delayed,
-        [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)])
+        [new(204, null), Fails(400), Fails(404), Fails(409), Fails(503)]
+    )
     {
         Body = new Takes(typeof(MoveDelayedBody), """{"deliverAt":"2026-01-31T12:00:00Z"}"""),
     };
@@ -47,16 +54,15 @@ internal static class DelayedDocs
     public static readonly EndpointDoc GetByKey = Get with
     {
         Summary = "Get a delayed message by its schedule key",
-        Description =
-        "Returns the pending message that was published with this scheduleKey."
+        Description = "Returns the pending message that was published with this scheduleKey.",
     };
 
     public static readonly EndpointDoc CancelByKey = Cancel with
     {
         Summary = "Cancel a delayed message by its schedule key",
         Description =
-        "Fails with ALREADY_DELIVERED (409) if no message is pending with this key: the message was delivered or cancelled, or never "
-        + "existed."
+            "Fails with ALREADY_DELIVERED (409) if no message is pending with this key: the message was delivered or cancelled, or never "
+            + "existed.",
     };
 
     public static readonly EndpointDoc MoveByKey = Move with { Summary = "Reschedule a delayed message by its schedule key" };
@@ -65,7 +71,17 @@ internal static class DelayedDocs
         "Get delayed message statistics",
         "Returns the pending and delivered message counts and the delivery lateness, by topic.",
         Delayed,
-        [new(200, typeof(DelayStatsAnswer), """{"topics":[{"topic":"orders","pending":12,"delivered":3400,"lateness":{"p50Ms":3,"p99Ms":11,"maxMs":48}}]}"""), Fails(400), Fails(404), Fails(503)])
+        [
+            new(
+                200,
+                typeof(DelayStatsAnswer),
+                """{"topics":[{"topic":"orders","pending":12,"delivered":3400,"lateness":{"p50Ms":3,"p99Ms":11,"maxMs":48}}]}"""
+            ),
+            Fails(400),
+            Fails(404),
+            Fails(503),
+        ]
+    )
     {
         Parameters = [new("topic", "string", "Only this topic.", "orders")],
     };
@@ -88,6 +104,7 @@ internal sealed record DelayedMessageAnswer : MessageAnswer
 
     [Description(
         "The user who published the message or created its schedule, or the client address if authentication is disabled. Null if "
-        + "unknown.")]
+            + "unknown."
+    )]
     public string? Producer { get; init; }
 }

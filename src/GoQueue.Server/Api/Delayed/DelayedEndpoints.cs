@@ -91,7 +91,8 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
         }
 
         (TopicImage topic, TopicPartition partition) = rest.PartitionOf(context).OrThrowRpc();
-        return long.TryParse((string)path["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+        return
+            long.TryParse((string)path["offset"]!, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             && offset < long.MaxValue / 4
             ? (topic.Name, string.Empty, partition.Partition.Value, offset)
             : throw GrpcErrors.Of(ErrorCode.InvalidArgument, "the offset in the path must be an integer of 0 or more");

@@ -21,11 +21,22 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Delayed;
 
 /// <summary>The handlers of the calls for delayed messages.</summary>
-internal sealed class DelayedService(BrokerPorts broker, PartitionChooser chooser, GrpcLimits limits, TimeProvider time, TransactionLookup transactions, QuotaGate quotas)
+internal sealed class DelayedService(
+    BrokerPorts broker,
+    PartitionChooser chooser,
+    GrpcLimits limits,
+    TimeProvider time,
+    TransactionLookup transactions,
+    QuotaGate quotas
+)
 {
     private const int MaxListed = 10_000;
 
-    public async ValueTask<Result<V1.DelayedPublishResponse>> PublishAsync(V1.DelayedPublishRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DelayedPublishResponse>> PublishAsync(
+        V1.DelayedPublishRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
@@ -59,7 +70,8 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
                 message.Headers.Add(new V1.Header { Key = DelayHeaders.ScheduleKey, Value = ByteString.CopyFromUtf8(scheduleKey) });
             }
 
-            int partition = request.HasPartition ? request.Partition
+            int partition =
+                request.HasPartition ? request.Partition
                 : message.HasKey ? topic.PartitionOf(message.Key.Span).Value
                 // the partition of the replaced message
                 : scheduleKey.Length > 0 ? topic.PartitionOf(Encoding.UTF8.GetBytes(scheduleKey)).Value
@@ -88,10 +100,17 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];
         foreach (((int partition, _), List<int> places) in together)
         {
-            DelayedMessage[] some = [.. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch]) { Id = messages[place].Id })];
-            PublishReceipt receipt = request.HasPartition || request.Transaction is not null
-                ? await delayed.ScheduleAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), some)
-                : await DelayedPartitioner.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
+            DelayedMessage[] some =
+            [
+                .. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch])
+                {
+                    Id = messages[place].Id,
+                }),
+            ];
+            PublishReceipt receipt =
+                request.HasPartition || request.Transaction is not null
+                    ? await delayed.ScheduleAsync(new TopicPartition(topic.Id, new PartitionIndex(partition)), some)
+                    : await DelayedPartitioner.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
             if (!receipt.IsOk)
             {
                 throw GrpcErrors.Of(receipt.Error);
@@ -100,7 +119,13 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
             for (int i = 0; i < places.Count; i++)
             {
                 StoredMessage stored = receipt.Find(i);
-                results[places[i]] = new V1.PublishResult { Partition = stored.MovedTo?.Value ?? partition, Offset = stored.Offset.Value, TimestampMs = stored.Timestamp.Value, Duplicate = stored.IsDuplicate };
+                results[places[i]] = new V1.PublishResult
+                {
+                    Partition = stored.MovedTo?.Value ?? partition,
+                    Offset = stored.Offset.Value,
+                    TimestampMs = stored.Timestamp.Value,
+                    Duplicate = stored.IsDuplicate,
+                };
             }
         }
 
@@ -115,7 +140,11 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
         }
 
         WaitingMessages waiting = (await ListPendingAsync(request, cancellationToken)).OrThrowRpc();
-        return new V1.DelayedListResponse { Messages = { waiting.Messages.Select(static message => ToWire(message)) }, Count = waiting.Count };
+        return new V1.DelayedListResponse
+        {
+            Messages = { waiting.Messages.Select(static message => ToWire(message)) },
+            Count = waiting.Count,
+        };
     }
 
     /// <summary>The messages as stored batches, which each protocol encodes in its own way.</summary>
@@ -126,28 +155,40 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
                 new UnixMillis(request.AfterMs),
                 new Offset(request.AfterOffset),
                 request.MaxMessages,
-                cancellationToken)
+                cancellationToken
+            )
             : await broker.Api.Delayed.ListAsync(broker.Describe(request.Topic).OrThrowRpc(), request.MaxMessages, cancellationToken);
 
     /// <summary>The message as a stored batch.</summary>
     public ValueTask<Result<WaitingMessage>> FindAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
         FindAsync(broker.Describe(request.Topic).OrThrowRpc(), request.ScheduleKey, request.Partition, request.Offset, cancellationToken);
 
-    public async ValueTask<Result<V1.DelayedDescribeResponse>> DescribeAsync(V1.DelayedDescribeRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DelayedDescribeResponse>> DescribeAsync(
+        V1.DelayedDescribeRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        DelayStats stats = (await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrThrowRpc(), cancellationToken)).OrThrowRpc();
+        DelayStats stats = (
+            await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrThrowRpc(), cancellationToken)
+        ).OrThrowRpc();
         return new V1.DelayedDescribeResponse
         {
-            Pending = stats.Pending, Delivered = stats.Delivered, LatenessP50Ms = stats.P50Millis, LatenessP99Ms = stats.P99Millis, LatenessMaxMs = stats.MaxMillis,
+            Pending = stats.Pending,
+            Delivered = stats.Delivered,
+            LatenessP50Ms = stats.P50Millis,
+            LatenessP99Ms = stats.P99Millis,
+            LatenessMaxMs = stats.MaxMillis,
         };
     }
 
-    public async ValueTask<Result<V1.DelayedGetResponse>> GetAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) => new V1.DelayedGetResponse
-    {
-        Message = ToWire((await FindAsync(request, cancellationToken)).OrThrowRpc()),
-    };
+    public async ValueTask<Result<V1.DelayedGetResponse>> GetAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
+        new V1.DelayedGetResponse { Message = ToWire((await FindAsync(request, cancellationToken)).OrThrowRpc()) };
 
-    public async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(V1.DelayedCancelRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DelayedCancelResponse>> CancelAsync(
+        V1.DelayedCancelRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
@@ -155,10 +196,23 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
             request,
             topic,
             () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, cancellationToken),
-            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.CancelAsync(partition, offset, cancellationToken), cancellationToken));
+            () =>
+                ChangeAsync(
+                    topic,
+                    request.ScheduleKey,
+                    request.Partition,
+                    request.Offset,
+                    (partition, offset) => delayed.CancelAsync(partition, offset, cancellationToken),
+                    cancellationToken
+                )
+        );
     }
 
-    public async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(V1.DelayedMoveRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DelayedMoveResponse>> MoveAsync(
+        V1.DelayedMoveRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         UnixMillis deliverAt = InRange(request.DeliverAtMs);
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller(), request);
@@ -169,17 +223,45 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
             deliverAt,
             broker.Api.Delayed.Now,
             () => FindAsync(topic, request.ScheduleKey, request.Partition, request.Offset, cancellationToken),
-            () => ChangeAsync(topic, request.ScheduleKey, request.Partition, request.Offset, (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, cancellationToken), cancellationToken));
+            () =>
+                ChangeAsync(
+                    topic,
+                    request.ScheduleKey,
+                    request.Partition,
+                    request.Offset,
+                    (partition, offset) => delayed.MoveAsync(partition, offset, deliverAt, cancellationToken),
+                    cancellationToken
+                )
+        );
     }
 
     private async ValueTask<IDelayedRequests> InAsync(V1.Transaction? named, CancellationToken cancellationToken) =>
-        await transactions.EnterAsync(named, cancellationToken) is { } transaction ? broker.Api.Delayed.In(transaction) : broker.Api.Delayed;
+        await transactions.EnterAsync(named, cancellationToken) is { } transaction
+            ? broker.Api.Delayed.In(transaction)
+            : broker.Api.Delayed;
 
-    private ValueTask<Result<WaitingMessage>> FindAsync(TopicImage topic, string scheduleKey, int partition, long offset, CancellationToken cancellationToken) => scheduleKey.Length > 0
-        ? broker.Api.Delayed.FindAsync(topic, scheduleKey, cancellationToken) : broker.Api.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), cancellationToken);
+    private ValueTask<Result<WaitingMessage>> FindAsync(
+        TopicImage topic,
+        string scheduleKey,
+        int partition,
+        long offset,
+        CancellationToken cancellationToken
+    ) =>
+        scheduleKey.Length > 0
+            ? broker.Api.Delayed.FindAsync(topic, scheduleKey, cancellationToken)
+            : broker.Api.Delayed.GetAsync(PartitionOf(topic.Name, partition), OffsetOf(offset), cancellationToken);
 
-    private ValueTask<Error> ChangeAsync(TopicImage topic, string scheduleKey, int partition, long offset, Func<TopicPartition, Offset, ValueTask<Error>> change, CancellationToken cancellationToken) =>
-        scheduleKey.Length > 0 ? broker.Api.Delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken) : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
+    private ValueTask<Error> ChangeAsync(
+        TopicImage topic,
+        string scheduleKey,
+        int partition,
+        long offset,
+        Func<TopicPartition, Offset, ValueTask<Error>> change,
+        CancellationToken cancellationToken
+    ) =>
+        scheduleKey.Length > 0
+            ? broker.Api.Delayed.ChangeAsync(topic, scheduleKey, change, cancellationToken)
+            : change(PartitionOf(topic.Name, partition), OffsetOf(offset));
 
     private static UnixMillis DueAt(V1.DelayedMessage message, UnixMillis now)
     {
@@ -192,18 +274,29 @@ internal sealed class DelayedService(BrokerPorts broker, PartitionChooser choose
     }
 
     private static UnixMillis InRange(long millis) =>
-        millis >= 0 && millis <= DeliveryTimes.Latest.Value ? new UnixMillis(millis) : throw GrpcErrors.Of(ErrorCode.InvalidArgument,
-            $"{millis} ms is not a time between the years 1970 and 9999");
+        millis >= 0 && millis <= DeliveryTimes.Latest.Value
+            ? new UnixMillis(millis)
+            : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"{millis} ms is not a time between the years 1970 and 9999");
 
     private static V1.DelayedMessage ToWire(in WaitingMessage waiting)
     {
         V1.Message message = MessageConversion.ToWire(waiting.Batch.Span);
         message.Partition = waiting.Partition.Value;
         message.Offset = waiting.Offset.Value;
-        return new V1.DelayedMessage { Message = message, DeliverAtMs = waiting.DeliverAt.Value, ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)), Producer = waiting.Producer ?? string.Empty };
+        return new V1.DelayedMessage
+        {
+            Message = message,
+            DeliverAtMs = waiting.DeliverAt.Value,
+            ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)),
+            Producer = waiting.Producer ?? string.Empty,
+        };
     }
 
-    private TopicPartition PartitionOf(string topic, int partition) => PartitionLookup.Find(broker, topic, partition).OrThrowRpc().Partition;
+    private TopicPartition PartitionOf(string topic, int partition) =>
+        PartitionLookup.Find(broker, topic, partition).OrThrowRpc().Partition;
 
-    private static Offset OffsetOf(long offset) => offset is >= 0 and < long.MaxValue / 4 ? new Offset(offset) : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"offset {offset} does not exist");
+    private static Offset OffsetOf(long offset) =>
+        offset is >= 0 and < long.MaxValue / 4
+            ? new Offset(offset)
+            : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"offset {offset} does not exist");
 }

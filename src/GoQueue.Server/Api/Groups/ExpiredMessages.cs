@@ -20,7 +20,7 @@ internal static class ExpiredMessages
         foreach (LeasedRange lease in partition.Leases)
         {
             Offset end = lease.First + lease.Count;
-            for (Offset at = lease.First; at < end;)
+            for (Offset at = lease.First; at < end; )
             {
                 bool isOver = over.Contains(at);
                 Offset next = at.Next;
@@ -43,7 +43,10 @@ internal static class ExpiredMessages
             }
         }
 
-        return partition with { Leases = living };
+        return partition with
+        {
+            Leases = living,
+        };
     }
 
     private static HashSet<Offset> Find(PolledPartition partition, UnixMillis now)

@@ -9,7 +9,8 @@ internal sealed record PollBody
 {
     [Description(
         "Topic to consume. * matches any characters, including in topics that are created later. The first poll creates a shared "
-        + "group. A group member specifies no topic, because it consumes its assignment.")]
+            + "group. A group member specifies no topic, because it consumes its assignment."
+    )]
     public string? Topic { get; init; }
 
     [Description("Alternative to topic: several topics.")]
@@ -32,7 +33,8 @@ internal sealed record PollBody
 
     [Description(
         "Ordering if this poll creates the group: key (later messages with a key wait while earlier ones are in flight) or none "
-        + "(default). For an existing group, it must match.")]
+            + "(default). For an existing group, it must match."
+    )]
     public string? Order { get; init; }
 
     [Description("Consumer name, shown to operators and used for the per-consumer in-flight limit. Default: the client address.")]
@@ -46,12 +48,14 @@ internal sealed record PollBody
 
     [Description(
         "For a member of an exclusive group: the received value from the last response, or empty before the first. If a response was "
-        + "lost since then, messages that are neither committed nor acknowledged are redelivered.")]
+            + "lost since then, messages that are neither committed nor acknowledged are redelivered."
+    )]
     public string? Received { get; init; }
 
     [Description(
         "For a member of an exclusive group that does not track received: redelivers the polled messages that are neither committed "
-        + "nor acknowledged. Set it if the last poll got no response. A consumer that commits before each poll can always set it.")]
+            + "nor acknowledged. Set it if the last poll got no response. A consumer that commits before each poll can always set it."
+    )]
     public bool? Resume { get; init; }
 }
 
@@ -71,7 +75,8 @@ internal sealed record NackBody : AckBody
 
     [Description(
         "Alternative to delayMs: the time of redelivery, at most 12 hours ahead, in milliseconds since 1970 or RFC 3339. A time in the "
-        + "past redelivers immediately.")]
+            + "past redelivers immediately."
+    )]
     [JsonConverter(typeof(TextOrNumber))]
     public string? DeliverAt { get; init; }
 
@@ -103,7 +108,8 @@ internal sealed record JoinBody
 
     [Description(
         "exclusive (default; each partition is assigned to one member) or shared (every consumer leases from every partition). For an "
-        + "existing group, it must match.")]
+            + "existing group, it must match."
+    )]
     public string? Type { get; init; }
 
     [Description("The member is evicted after this time without a heartbeat, 1000 to 1800000. Default 30000.")]
@@ -113,17 +119,20 @@ internal sealed record JoinBody
     public string? InstanceId { get; init; }
 
     [Description(
-        "A unique id that the client generates for this member, such as a UUID. A retry with the same id returns the same member.")]
+        "A unique id that the client generates for this member, such as a UUID. A retry with the same id returns the same member."
+    )]
     public string? JoinId { get; init; }
 
     [Description(
         "Assignor for a new group: sticky (default), range, round-robin, or single (one active consumer; the others are standbys). For "
-        + "an existing group, single is allowed only if the group uses it.")]
+            + "an existing group, single is allowed only if the group uses it."
+    )]
     public string? Assignor { get; init; }
 
     [Description(
         "Ordering for a new group: key (later messages with a key wait while earlier ones are in flight) or none (default). For an "
-        + "existing group, it must match.")]
+            + "existing group, it must match."
+    )]
     public string? Order { get; init; }
 
     [Description("Start position for a new group: earliest (default) or latest.")]
@@ -142,7 +151,8 @@ internal sealed record HeartbeatBody
 
     [Description(
         "The partitions that the member currently reads. Omitting a partition releases it. If the field is absent, the set is "
-        + "unchanged.")]
+            + "unchanged."
+    )]
     public IReadOnlyList<PartitionBody>? Owned { get; init; }
 
     [Description("How long to wait for an assignment that differs from owned, capped at the heartbeat interval. Default 0.")]
@@ -197,7 +207,8 @@ internal readonly record struct CommittedBody
 
     [Description(
         "Id of the topic that was read. If that topic was deleted, nothing is committed, and a re-created topic is consumed from its "
-        + "start.")]
+            + "start."
+    )]
     public string? TopicId { get; init; }
 }
 
@@ -223,7 +234,8 @@ internal sealed record ResetOffsetsBody
 
     [Description(
         "Replaces the fields to and time: the partitions from a dry run, applied exactly as shown. Fails with PRECONDITION_FAILED (412) "
-        + "without changes if the committed offsets have moved since. The group may be in use; it is paused during the reset.")]
+            + "without changes if the committed offsets have moved since. The group may be in use; it is paused during the reset."
+    )]
     public IReadOnlyList<PlannedPosition>? Planned { get; init; }
 }
 

@@ -16,11 +16,26 @@ namespace GoQueue.Server.Api.Groups;
 /// </summary>
 internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
 {
-    public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(V1.GroupsDeleteRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        (await PlanRunner.RunAsync(request, () => PlanAsync(http, request.Group, cancellationToken), () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.GroupsDeleteResponse { Plan = plan } : error;
+    public async ValueTask<Result<V1.GroupsDeleteResponse>> DeleteAsync(
+        V1.GroupsDeleteRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await PlanRunner.RunAsync(
+                request,
+                () => PlanAsync(http, request.Group, cancellationToken),
+                () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken)
+            )
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.GroupsDeleteResponse { Plan = plan }
+            : error;
 
-    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(HttpContext http, string name, CancellationToken cancellationToken)
+    private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(
+        HttpContext http,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         if (!(await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
         {
@@ -30,11 +45,15 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
         return group.Members.Count > 0
             ? new Error(ErrorCode.GroupNotEmpty, $"group {name} has {group.Members.Count} members; stop them first")
             : (PlannedChange[])
-            [
-                new PlannedChange($"group {name}", "there", null),
-                .. group.Partitions.Where(place => !place.Committed.IsNone && access.IsVisible(http, ResourceKind.Topic, place.Topic))
-                    .Select(place => new PlannedChange(
-                        $"committed offset in {place.Topic}/{place.Partition.Partition}", place.Committed.Value.ToString(CultureInfo.InvariantCulture), null)),
-            ];
+                [
+                    new PlannedChange($"group {name}", "there", null),
+                    .. group
+                        .Partitions.Where(place => !place.Committed.IsNone && access.IsVisible(http, ResourceKind.Topic, place.Topic))
+                        .Select(place => new PlannedChange(
+                            $"committed offset in {place.Topic}/{place.Partition.Partition}",
+                            place.Committed.Value.ToString(CultureInfo.InvariantCulture),
+                            null
+                        )),
+                ];
     }
 }

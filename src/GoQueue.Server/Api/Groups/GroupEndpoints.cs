@@ -30,7 +30,10 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
         }
 
         ResetTarget? target = new ResetTarget.Latest(); // ignored with a plan
-        if ((body.Planned is null || body.To is not null || body.Time is not null) && !ResetTargets.Read(body).TryGet(out target, out Error error))
+        if (
+            (body.Planned is null || body.To is not null || body.Time is not null)
+            && !ResetTargets.Read(body).TryGet(out target, out Error error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -39,8 +42,18 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
         ResetOffsetsRequest request = new(RestContext.GroupOf(context), body.Topic, target, body.DryRun ?? false)
         {
             Partition = body.Partition is { } partition ? new PartitionIndex(partition) : null,
-            Planned = body.Planned?.Select(static one => new PositionChange(new PartitionIndex(one.Partition), one.From is { } from ? new Offset(from) : Offset.None, new Offset(one.To))).ToArray(),
+            Planned = body
+                .Planned?.Select(static one => new PositionChange(
+                    new PartitionIndex(one.Partition),
+                    one.From is { } from ? new Offset(from) : Offset.None,
+                    new Offset(one.To)
+                ))
+                .ToArray(),
         };
-        await JsonReply.RespondAsync(context, await GroupReset.RunAsync(broker, context, request, context.RequestAborted), GroupMapping.ToWire);
+        await JsonReply.RespondAsync(
+            context,
+            await GroupReset.RunAsync(broker, context, request, context.RequestAborted),
+            GroupMapping.ToWire
+        );
     }
 }

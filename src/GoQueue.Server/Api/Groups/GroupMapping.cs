@@ -19,7 +19,9 @@ internal sealed class GroupMapping(IMetadataView metadata)
 {
     /// <summary>Address of the caller, shown to operators.</summary>
     public static string HostOf(HttpContext http) =>
-        (http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress)?.ToString() ?? string.Empty;
+        (
+            http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress
+        )?.ToString() ?? string.Empty;
 
     /// <summary>Codes: InvalidTopicName, UnknownTopic, UnknownPartition.</summary>
     public Result<TopicPartition> Find(string topic, int partition)
@@ -29,7 +31,9 @@ internal sealed class GroupMapping(IMetadataView metadata)
             return metadata.Image.ValidateTopicName(topic) ?? new Error(ErrorCode.UnknownTopic, $"topic '{topic}' does not exist");
         }
 
-        return PartitionLookup.IsPartitionOf(image, partition) ? new TopicPartition(image.Id, new PartitionIndex(partition)) : PartitionLookup.Unknown(image, partition);
+        return PartitionLookup.IsPartitionOf(image, partition)
+            ? new TopicPartition(image.Id, new PartitionIndex(partition))
+            : PartitionLookup.Unknown(image, partition);
     }
 
     /// <summary>Resolves partitions and skips those that no longer exist, since no member can own them.</summary>
@@ -40,7 +44,9 @@ internal sealed class GroupMapping(IMetadataView metadata)
     /// Resolves the offsets of a commit. Skips deleted topics: a topic re-created with the same name is a different topic, whose messages
     /// have not been read. Codes: those of <see cref="Find"/>, InvalidArgument.
     /// </summary>
-    public Result<IReadOnlyList<CommittedPosition>> Positions(IEnumerable<(string Topic, string? TopicId, int Partition, long Offset)> offsets)
+    public Result<IReadOnlyList<CommittedPosition>> Positions(
+        IEnumerable<(string Topic, string? TopicId, int Partition, long Offset)> offsets
+    )
     {
         List<CommittedPosition> positions = [];
         foreach ((string topic, string? topicId, int partition, long offset) in offsets)
@@ -48,8 +54,10 @@ internal sealed class GroupMapping(IMetadataView metadata)
             TopicId read = default;
             if (topicId is { Length: > 0 } && !TopicId.TryParse(topicId, out read))
             {
-                return new Error(ErrorCode.InvalidArgument,
-                    $"the id of topic {topic}: use the 32 hexadecimal digits from an earlier response");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"the id of topic {topic}: use the 32 hexadecimal digits from an earlier response"
+                );
             }
 
             if (metadata.Image.IsDeleted(read))
@@ -59,8 +67,10 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
             if (offset < 0)
             {
-                return new Error(ErrorCode.InvalidArgument,
-                    $"offset {offset} of partition {partition} of topic {topic}: use the next offset to read, which is 0 or more");
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"offset {offset} of partition {partition} of topic {topic}: use the next offset to read, which is 0 or more"
+                );
             }
 
             if (!Find(topic, partition).TryGet(out TopicPartition found, out Error unknown))
@@ -79,20 +89,22 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return positions;
     }
 
-    public V1.GroupsJoinResponse ToWire(Membership joined) => new()
-    {
-        Member = joined.Member,
-        Epoch = joined.Epoch,
-        HeartbeatMs = (int)joined.HeartbeatInterval.TotalMilliseconds,
-        Assignment = { Named(joined.Assignment) },
-    };
+    public V1.GroupsJoinResponse ToWire(Membership joined) =>
+        new()
+        {
+            Member = joined.Member,
+            Epoch = joined.Epoch,
+            HeartbeatMs = (int)joined.HeartbeatInterval.TotalMilliseconds,
+            Assignment = { Named(joined.Assignment) },
+        };
 
-    public V1.GroupsHeartbeatResponse ToWire(HeartbeatResult heard) => new()
-    {
-        Epoch = heard.Epoch,
-        Assignment = { Named(heard.Assignment) },
-        Revoke = { Named(heard.Revoked) },
-    };
+    public V1.GroupsHeartbeatResponse ToWire(HeartbeatResult heard) =>
+        new()
+        {
+            Epoch = heard.Epoch,
+            Assignment = { Named(heard.Assignment) },
+            Revoke = { Named(heard.Revoked) },
+        };
 
     public V1.GroupsDescribeResponse ToWire(GroupDescription group)
     {
@@ -129,7 +141,11 @@ internal sealed class GroupMapping(IMetadataView metadata)
     /// <summary>Returns a page of the groups that the caller may see.</summary>
     public static V1.GroupsListResponse ToWire(HttpContext http, Authorizer access, NamePage page, IReadOnlyList<GroupSummary> groups)
     {
-        NamePageContent<GroupSummary> content = page.Of(http, groups.Where(group => access.IsVisible(http, ResourceKind.Group, group.Group)), static group => group.Group);
+        NamePageContent<GroupSummary> content = page.Of(
+            http,
+            groups.Where(group => access.IsVisible(http, ResourceKind.Group, group.Group)),
+            static group => group.Group
+        );
         V1.GroupsListResponse wire = new() { Groups = { content.Page.Select(ToWire) }, Total = content.Total };
         if (content.Next is { } next)
         {
@@ -139,7 +155,14 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return wire;
     }
 
-    private static V1.GroupSummary ToWire(GroupSummary group) => new() { Group = group.Group, Type = ToWire(group.Type), State = ToWire(group.State), MemberCount = group.MemberCount };
+    private static V1.GroupSummary ToWire(GroupSummary group) =>
+        new()
+        {
+            Group = group.Group,
+            Type = ToWire(group.Type),
+            State = ToWire(group.State),
+            MemberCount = group.MemberCount,
+        };
 
     public static V1.GroupsPriorityStatsResponse ToWire(IReadOnlyList<LaneStatistics> statistics)
     {
@@ -147,13 +170,15 @@ internal sealed class GroupMapping(IMetadataView metadata)
         foreach (LaneStatistics one in statistics)
         {
             V1.PriorityPartition partition = new() { Topic = one.Topic, Partition = one.Partition.Value };
-            partition.Priorities.Add(one.Lanes.Select(static lane => new V1.PriorityFigures
-            {
-                Priority = lane.Lane.ToString().ToLowerInvariant(),
-                Ready = lane.Ready,
-                InFlight = lane.InFlight,
-                DeliveredPerSecond = lane.DeliveredPerSecond,
-            }));
+            partition.Priorities.Add(
+                one.Lanes.Select(static lane => new V1.PriorityFigures
+                {
+                    Priority = lane.Lane.ToString().ToLowerInvariant(),
+                    Ready = lane.Ready,
+                    InFlight = lane.InFlight,
+                    DeliveredPerSecond = lane.DeliveredPerSecond,
+                })
+            );
             if (one.Group is { } group)
             {
                 partition.Group = group;
@@ -171,7 +196,11 @@ internal sealed class GroupMapping(IMetadataView metadata)
     }
 
     public static PositionChange FromWire(V1.PositionChange change) =>
-        new(new PartitionIndex(change.Partition), change.HasFromOffset ? new Offset(change.FromOffset) : Offset.None, new Offset(change.ToOffset));
+        new(
+            new PartitionIndex(change.Partition),
+            change.HasFromOffset ? new Offset(change.FromOffset) : Offset.None,
+            new Offset(change.ToOffset)
+        );
 
     public static V1.GroupsResetOffsetsResponse ToWire(IReadOnlyList<PositionChange> changes)
     {
@@ -257,7 +286,12 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
         if (messages.InWork is [var lease, ..])
         {
-            V1.GroupsDescribeMessageResponse inWork = new() { State = V1.GroupMessageState.InWork, Consumer = lease.Consumer, Attempt = lease.Attempt };
+            V1.GroupsDescribeMessageResponse inWork = new()
+            {
+                State = V1.GroupMessageState.InWork,
+                Consumer = lease.Consumer,
+                Attempt = lease.Attempt,
+            };
             if (lease.MillisLeft >= 0)
             {
                 inWork.LeaseMsLeft = lease.MillisLeft;
@@ -267,7 +301,12 @@ internal sealed class GroupMapping(IMetadataView metadata)
         }
 
         return messages.ToRetry is [var failed, ..]
-            ? new() { State = V1.GroupMessageState.Retrying, Attempt = failed.Failures, RetryAtMs = failed.RetryAt.Value }
+            ? new()
+            {
+                State = V1.GroupMessageState.Retrying,
+                Attempt = failed.Failures,
+                RetryAtMs = failed.RetryAt.Value,
+            }
             : new() { State = V1.GroupMessageState.Waiting };
     }
 
@@ -275,13 +314,14 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
     private static V1.GroupType ToWire(GroupType type) => type == GroupType.Shared ? V1.GroupType.Shared : V1.GroupType.Exclusive;
 
-    private static V1.GroupState ToWire(GroupState state) => state switch
-    {
-        GroupState.Stable => V1.GroupState.Stable,
-        GroupState.Rebalancing => V1.GroupState.Rebalancing,
-        GroupState.Paused => V1.GroupState.Paused,
-        _ => V1.GroupState.Empty,
-    };
+    private static V1.GroupState ToWire(GroupState state) =>
+        state switch
+        {
+            GroupState.Stable => V1.GroupState.Stable,
+            GroupState.Rebalancing => V1.GroupState.Rebalancing,
+            GroupState.Paused => V1.GroupState.Paused,
+            _ => V1.GroupState.Empty,
+        };
 
     /// <summary>Adds topic names. Skips partitions of deleted topics, which have no name and no data.</summary>
     private IEnumerable<V1.AssignedPartition> Named(IReadOnlyList<TopicPartition> partitions)

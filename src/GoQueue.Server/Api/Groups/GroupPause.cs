@@ -13,21 +13,48 @@ namespace GoQueue.Server.Api.Groups;
 /// </summary>
 internal static class GroupPause
 {
-    public static async ValueTask<Result<V1.GroupsPauseResponse>> ChangeAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken) =>
-        (await PlanRunner.RunAsync(request, () => PlanAsync(broker, request, cancellationToken), () => broker.Api.Groups.PauseAsync(request.Group, !request.Resume, cancellationToken))).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.GroupsPauseResponse { Plan = plan } : error;
+    public static async ValueTask<Result<V1.GroupsPauseResponse>> ChangeAsync(
+        BrokerPorts broker,
+        V1.GroupsPauseRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await PlanRunner.RunAsync(
+                request,
+                () => PlanAsync(broker, request, cancellationToken),
+                () => broker.Api.Groups.PauseAsync(request.Group, !request.Resume, cancellationToken)
+            )
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.GroupsPauseResponse { Plan = plan }
+            : error;
 
-    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(BrokerPorts broker, V1.GroupsPauseRequest request, CancellationToken cancellationToken)
+    private static async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(
+        BrokerPorts broker,
+        V1.GroupsPauseRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
+        if (
+            !(await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).TryGet(
+                out GroupDescription? group,
+                out Error unknown
+            )
+        )
         {
             return unknown;
         }
 
         bool isPaused = group.State == GroupState.Paused;
-        return isPaused == !request.Resume ? (PlannedChange[])[]
-            : (PlannedChange[])[new PlannedChange(
-                $"delivery to the {group.Members.Count} consumers of group {group.Group}", TextOf(isPaused), TextOf(!isPaused))];
+        return isPaused == !request.Resume
+            ? (PlannedChange[])[]
+            : (PlannedChange[])
+                [
+                    new PlannedChange(
+                        $"delivery to the {group.Members.Count} consumers of group {group.Group}",
+                        TextOf(isPaused),
+                        TextOf(!isPaused)
+                    ),
+                ];
     }
 
     private static string TextOf(bool isPaused) => isPaused ? "paused" : "delivered";

@@ -12,15 +12,32 @@ namespace GoQueue.Server.Api.Groups;
 /// </summary>
 internal static class GroupReset
 {
-    public static async ValueTask<Result<IReadOnlyList<PositionChange>>> RunAsync(BrokerPorts broker, HttpContext http, ResetOffsetsRequest request, CancellationToken cancellationToken)
+    public static async ValueTask<Result<IReadOnlyList<PositionChange>>> RunAsync(
+        BrokerPorts broker,
+        HttpContext http,
+        ResetOffsetsRequest request,
+        CancellationToken cancellationToken
+    )
     {
-        Result<IReadOnlyList<PositionChange>> moved = await broker.Api.Groups.ResetOffsetsAsync(request with { By = http.Caller().Author }, cancellationToken);
+        Result<IReadOnlyList<PositionChange>> moved = await broker.Api.Groups.ResetOffsetsAsync(
+            request with
+            {
+                By = http.Caller().Author,
+            },
+            cancellationToken
+        );
         if (moved.IsOk && !request.IsDryRun)
         {
             AuditTrail.MakeCurrent(http);
-            AuditTrail.Changed(moved.Value.Where(static change => change.From != change.To)
-                .Select(change => new PlannedChange(
-                    $"committed offset in {request.Topic}/{change.Partition}", change.From.IsNone ? null : change.From.ToString(), change.To.ToString())));
+            AuditTrail.Changed(
+                moved
+                    .Value.Where(static change => change.From != change.To)
+                    .Select(change => new PlannedChange(
+                        $"committed offset in {request.Topic}/{change.Partition}",
+                        change.From.IsNone ? null : change.From.ToString(),
+                        change.To.ToString()
+                    ))
+            );
         }
 
         return moved;

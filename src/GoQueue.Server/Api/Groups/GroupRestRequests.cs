@@ -49,16 +49,22 @@ internal static class GroupRestRequests
         return errors.Count > 0 ? new Error(ErrorCode.InvalidArgument, string.Join("; ", errors)) : request;
     }
 
-    public static Result<V1.GroupsHeartbeatRequest> Heartbeat(HeartbeatBody body) => new V1.GroupsHeartbeatRequest
-    {
-        Member = body.Member,
-        Epoch = body.Epoch,
-        WaitMs = body.WaitMs ?? 0,
-        Owned = body.Owned is null ? null : new V1.OwnedPartitions
+    public static Result<V1.GroupsHeartbeatRequest> Heartbeat(HeartbeatBody body) =>
+        new V1.GroupsHeartbeatRequest
         {
-            Partitions = { body.Owned.Select(static one => new V1.AssignedPartition { Topic = one.Topic, Partition = one.Partition }) },
-        },
-    };
+            Member = body.Member,
+            Epoch = body.Epoch,
+            WaitMs = body.WaitMs ?? 0,
+            Owned = body.Owned is null
+                ? null
+                : new V1.OwnedPartitions
+                {
+                    Partitions =
+                    {
+                        body.Owned.Select(static one => new V1.AssignedPartition { Topic = one.Topic, Partition = one.Partition }),
+                    },
+                },
+        };
 
     public static Result<V1.GroupsCommitRequest> Commit(CommitBody body)
     {
@@ -91,7 +97,13 @@ internal static class GroupRestRequests
     }
 
     private static V1.CommittedOffset ToWire(CommittedBody body) =>
-        new() { Topic = body.Topic, TopicId = body.TopicId ?? string.Empty, Partition = body.Partition, Offset = body.Offset };
+        new()
+        {
+            Topic = body.Topic,
+            TopicId = body.TopicId ?? string.Empty,
+            Partition = body.Partition,
+            Offset = body.Offset,
+        };
 
     private static V1.GroupType TypeOf(string? text, List<string> errors) =>
         EnumText.Read<GroupType>("type", text, errors) == GroupType.Shared ? V1.GroupType.Shared : V1.GroupType.Exclusive;

@@ -13,7 +13,11 @@ internal sealed partial class GroupService
     private const int DefaultMessages = 500;
     private const int DefaultBytes = 1 << 20;
 
-    public async ValueTask<Result<V1.GroupsPollResponse>> PollAsync(V1.GroupsPollRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsPollResponse>> PollAsync(
+        V1.GroupsPollRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         ReceivedDeliveries? received = null;
         if (request.HasReceived && !ReceivedDeliveries.TryParse(request.Received, out received))
@@ -27,7 +31,8 @@ internal sealed partial class GroupService
             request.MaxMessages == 0 ? DefaultMessages : request.MaxMessages,
             request.MaxBytes == 0 ? DefaultBytes : request.MaxBytes,
             TimeSpan.FromMilliseconds(request.WaitMs),
-            request.HasVisibilityMs ? TimeSpan.FromMilliseconds(request.VisibilityMs) : null)
+            request.HasVisibilityMs ? TimeSpan.FromMilliseconds(request.VisibilityMs) : null
+        )
         {
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
@@ -38,49 +43,94 @@ internal sealed partial class GroupService
         };
         PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrThrowRpc();
         http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
-        return request.Format == V1.SubscribeFormat.Batches ? PollResponseBuilder.AsBatches(polled) : PollResponseBuilder.AsMessages(polled);
+        return request.Format == V1.SubscribeFormat.Batches
+            ? PollResponseBuilder.AsBatches(polled)
+            : PollResponseBuilder.AsMessages(polled);
     }
 
-    public async ValueTask<Result<V1.GroupsAckResponse>> AckAsync(V1.GroupsAckRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsAckResponse>> AckAsync(
+        V1.GroupsAckRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         SettleRequest settle = new(request.Group, Settlement.Acknowledge, Receipts(request.Receipts, request.Leases));
         return new V1.GroupsAckResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    public async ValueTask<Result<V1.GroupsNackResponse>> NackAsync(V1.GroupsNackRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsNackResponse>> NackAsync(
+        V1.GroupsNackRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        TimeSpan? delay = leasing.RedeliveryDelayOf(request.HasDelayMs ? request.DelayMs : null, request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null).OrThrowRpc();
-        SettleRequest settle = new(request.Group, Settlement.Return, Receipts(request.Receipts, request.Leases), delay, request.HasReason ? request.Reason : null);
+        TimeSpan? delay = leasing
+            .RedeliveryDelayOf(
+                request.HasDelayMs ? request.DelayMs : null,
+                request.HasDeliverAtMs ? new UnixMillis(request.DeliverAtMs) : null
+            )
+            .OrThrowRpc();
+        SettleRequest settle = new(
+            request.Group,
+            Settlement.Return,
+            Receipts(request.Receipts, request.Leases),
+            delay,
+            request.HasReason ? request.Reason : null
+        );
         return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    public async ValueTask<Result<V1.GroupsRejectResponse>> RejectAsync(V1.GroupsRejectRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsRejectResponse>> RejectAsync(
+        V1.GroupsRejectRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        SettleRequest settle = new(request.Group, Settlement.Reject, Receipts(request.Receipts, request.Leases), Reason: request.HasReason ? request.Reason : null);
+        SettleRequest settle = new(
+            request.Group,
+            Settlement.Reject,
+            Receipts(request.Receipts, request.Leases),
+            Reason: request.HasReason ? request.Reason : null
+        );
         return new V1.GroupsRejectResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
-    public async ValueTask<Result<V1.GroupsSetVisibilityResponse>> SetVisibilityAsync(V1.GroupsSetVisibilityRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsSetVisibilityResponse>> SetVisibilityAsync(
+        V1.GroupsSetVisibilityRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        SettleRequest settle = new(request.Group, Settlement.Extend, Receipts(request.Receipts, request.Leases), TimeSpan.FromMilliseconds(request.VisibilityMs));
+        SettleRequest settle = new(
+            request.Group,
+            Settlement.Extend,
+            Receipts(request.Receipts, request.Leases),
+            TimeSpan.FromMilliseconds(request.VisibilityMs)
+        );
         return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
     }
 
     /// <exception cref="RpcException">The whole request was rejected, or all receipts failed with the same error.</exception>
-    private async Task<IEnumerable<V1.SettleResult>> SettleAsync(SettleRequest request, V1.Transaction? transaction, HttpContext http, CancellationToken cancellationToken)
+    private async Task<IEnumerable<V1.SettleResult>> SettleAsync(
+        SettleRequest request,
+        V1.Transaction? transaction,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         request = request with { Transaction = await transactions.EnterAsync(transaction, cancellationToken) };
-        IReadOnlyList<SettleOutcome> outcomes =
-            (await leasing.SettleAsync(http, request, cancellationToken)).OrThrowRpc();
+        IReadOnlyList<SettleOutcome> outcomes = (await leasing.SettleAsync(http, request, cancellationToken)).OrThrowRpc();
         Error first = outcomes[0].Error;
         if (first.Code != ErrorCode.None && outcomes.All(outcome => outcome.Error.Code == first.Code))
         {
             throw GrpcErrors.Of(first);
         }
 
-        return outcomes.Select(static outcome => outcome.Error.Code == ErrorCode.None
-            ? new V1.SettleResult { LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value) }
-            : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail });
+        return outcomes.Select(static outcome =>
+            outcome.Error.Code == ErrorCode.None
+                ? new V1.SettleResult { LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value) }
+                : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail }
+        );
     }
 
     /// <summary>
@@ -93,9 +143,13 @@ internal sealed partial class GroupService
         {
             bool isPartition = TopicId.TryParse(partition.TopicId, out TopicId topic) && partition.Partition >= 0;
             TopicPartition id = new(topic, new PartitionIndex(partition.Partition));
-            receipts.AddRange(partition.Leases.Select(lease => isPartition && lease is { FirstOffset: >= 0, Count: > 0 }
-                ? new Receipt(id, new Offset(lease.FirstOffset), lease.Count, lease.Delivery)
-                : (Receipt?)null));
+            receipts.AddRange(
+                partition.Leases.Select(lease =>
+                    isPartition && lease is { FirstOffset: >= 0, Count: > 0 }
+                        ? new Receipt(id, new Offset(lease.FirstOffset), lease.Count, lease.Delivery)
+                        : (Receipt?)null
+                )
+            );
         }
 
         return receipts;

@@ -13,9 +13,19 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>The handlers of the group calls: membership, offsets and administration.</summary>
-internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing leasing, GroupMapping mapping, TransactionLookup transactions, Authorizer access)
+internal sealed partial class GroupService(
+    BrokerPorts broker,
+    MessageLeasing leasing,
+    GroupMapping mapping,
+    TransactionLookup transactions,
+    Authorizer access
+)
 {
-    public async ValueTask<Result<V1.GroupsJoinResponse>> JoinAsync(V1.GroupsJoinRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsJoinResponse>> JoinAsync(
+        V1.GroupsJoinRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         JoinRequest join = new(
             request.Group,
@@ -23,7 +33,8 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             GroupMapping.FromWire(request.Type),
             request.HasSessionTimeoutMs ? TimeSpan.FromMilliseconds(request.SessionTimeoutMs) : null,
             request.HasInstanceId ? request.InstanceId : null,
-            GroupMapping.HostOf(http))
+            GroupMapping.HostOf(http)
+        )
         {
             Client = request.Client.Length > 0 ? request.Client : http.Request.Headers.UserAgent.ToString(),
             JoinId = request.HasJoinId ? request.JoinId : null,
@@ -40,10 +51,19 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         return mapping.ToWire((await broker.Api.Groups.JoinAsync(join, cancellationToken)).OrThrowRpc());
     }
 
-    public async ValueTask<Result<V1.GroupsHeartbeatResponse>> HeartbeatAsync(V1.GroupsHeartbeatRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsHeartbeatResponse>> HeartbeatAsync(
+        V1.GroupsHeartbeatRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<TopicPartition>? owned = request.Owned is null ? null : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
-        HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned) { MaxWait = TimeSpan.FromMilliseconds(request.WaitMs) };
+        IReadOnlyList<TopicPartition>? owned = request.Owned is null
+            ? null
+            : mapping.Existing(request.Owned.Partitions.Select(static one => (one.Topic, one.Partition)));
+        HeartbeatRequest heartbeat = new(request.Group, request.Member, request.Epoch, owned)
+        {
+            MaxWait = TimeSpan.FromMilliseconds(request.WaitMs),
+        };
         Result<HeartbeatResult> assignment = await broker.Api.Groups.HeartbeatAsync(heartbeat, cancellationToken);
         return access.Reauthorize(http, AccessActions.Consume, ResourceKind.Group, request.Group) is { } denied
             ? throw GrpcErrors.Of(denied)
@@ -59,16 +79,32 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
     public async ValueTask<Result<V1.GroupsCommitResponse>> CommitAsync(V1.GroupsCommitRequest request, CancellationToken cancellationToken)
     {
         MemberIdentity? member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null;
-        IReadOnlyList<CommittedPosition> positions = mapping.Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset))).OrThrowRpc();
+        IReadOnlyList<CommittedPosition> positions = mapping
+            .Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset)))
+            .OrThrowRpc();
         ProducerIdentity? transaction = await transactions.EnterAsync(request.Transaction, cancellationToken);
-        (await broker.Api.Groups.CommitAsync(new CommitRequest(request.Group, member, positions) { Transaction = transaction, Type = GroupMapping.FromWire(request.Type) }, cancellationToken)).OrThrowRpc();
+        (
+            await broker.Api.Groups.CommitAsync(
+                new CommitRequest(request.Group, member, positions)
+                {
+                    Transaction = transaction,
+                    Type = GroupMapping.FromWire(request.Type),
+                },
+                cancellationToken
+            )
+        ).OrThrowRpc();
         return new V1.GroupsCommitResponse();
     }
 
-    public async ValueTask<Result<V1.GroupsDescribeResponse>> DescribeAsync(V1.GroupsDescribeRequest request, CancellationToken cancellationToken) =>
-        mapping.ToWire((await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).OrThrowRpc());
+    public async ValueTask<Result<V1.GroupsDescribeResponse>> DescribeAsync(
+        V1.GroupsDescribeRequest request,
+        CancellationToken cancellationToken
+    ) => mapping.ToWire((await broker.Api.Groups.DescribeAsync(request.Group, cancellationToken)).OrThrowRpc());
 
-    public async ValueTask<Result<V1.GroupsDescribeMessageResponse>> DescribeMessageAsync(V1.GroupsDescribeMessageRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsDescribeMessageResponse>> DescribeMessageAsync(
+        V1.GroupsDescribeMessageRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (request.Offset is < 0 or >= long.MaxValue / 4)
         {
@@ -77,8 +113,17 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
 
         Offset offset = new(request.Offset);
         TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrThrowRpc();
-        V1.GroupsDescribeMessageResponse response = GroupMapping.ToWire((await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrThrowRpc(), offset);
-        if (response.State == V1.GroupMessageState.Done && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip => skip.Group == request.Group) is { } reset)
+        V1.GroupsDescribeMessageResponse response = GroupMapping.ToWire(
+            (await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrThrowRpc(),
+            offset
+        );
+        if (
+            response.State == V1.GroupMessageState.Done
+            && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip =>
+                skip.Group == request.Group
+            )
+                is { } reset
+        )
         {
             (response.SkippedAtMs, response.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
         }
@@ -86,15 +131,28 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         return response;
     }
 
-    public async ValueTask<Result<V1.GroupsResetOffsetsResponse>> ResetOffsetsAsync(V1.GroupsResetOffsetsRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsResetOffsetsResponse>> ResetOffsetsAsync(
+        V1.GroupsResetOffsetsRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         ResetTarget target = request.ToCase switch
         {
-            V1.GroupsResetOffsetsRequest.ToOneofCase.Start => StartOf(request.Start) == GroupStart.Latest ? new ResetTarget.Latest() : new ResetTarget.Earliest(),
-            V1.GroupsResetOffsetsRequest.ToOneofCase.Offset when request.Offset >= 0 => new ResetTarget.ToOffset(new Offset(request.Offset)),
-            V1.GroupsResetOffsetsRequest.ToOneofCase.TimeMs when request.TimeMs >= 0 => new ResetTarget.ToTime(new UnixMillis(request.TimeMs)),
+            V1.GroupsResetOffsetsRequest.ToOneofCase.Start => StartOf(request.Start) == GroupStart.Latest
+                ? new ResetTarget.Latest()
+                : new ResetTarget.Earliest(),
+            V1.GroupsResetOffsetsRequest.ToOneofCase.Offset when request.Offset >= 0 => new ResetTarget.ToOffset(
+                new Offset(request.Offset)
+            ),
+            V1.GroupsResetOffsetsRequest.ToOneofCase.TimeMs when request.TimeMs >= 0 => new ResetTarget.ToTime(
+                new UnixMillis(request.TimeMs)
+            ),
             _ when request.Planned.Count > 0 => new ResetTarget.Latest(), // ignored
-            _ => throw GrpcErrors.Of(ErrorCode.InvalidArgument, "one of start, offset and time_ms is required, and it must not be negative"),
+            _ => throw GrpcErrors.Of(
+                ErrorCode.InvalidArgument,
+                "one of start, offset and time_ms is required, and it must not be negative"
+            ),
         };
         ResetOffsetsRequest reset = new(request.Group, request.Topic, target, request.DryRun)
         {
@@ -104,17 +162,29 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
         return GroupMapping.ToWire((await GroupReset.RunAsync(broker, http, reset, cancellationToken)).OrThrowRpc());
     }
 
-    public ValueTask<Result<V1.GroupsPauseResponse>> PauseAsync(V1.GroupsPauseRequest request, CancellationToken cancellationToken) => GroupPause.ChangeAsync(broker, request, cancellationToken);
+    public ValueTask<Result<V1.GroupsPauseResponse>> PauseAsync(V1.GroupsPauseRequest request, CancellationToken cancellationToken) =>
+        GroupPause.ChangeAsync(broker, request, cancellationToken);
 
-    public ValueTask<Result<V1.GroupsListResponse>> ListAsync(V1.GroupsListRequest request, HttpContext http, CancellationToken cancellationToken) =>
-        ListAsync(NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrThrowRpc(), http, cancellationToken);
+    public ValueTask<Result<V1.GroupsListResponse>> ListAsync(
+        V1.GroupsListRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
+        ListAsync(
+            NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : null, request.PageToken).OrThrowRpc(),
+            http,
+            cancellationToken
+        );
 
     public async ValueTask<Result<V1.GroupsListResponse>> ListAsync(NamePage page, HttpContext http, CancellationToken cancellationToken) =>
         GroupMapping.ToWire(http, access, page, (await broker.Api.Groups.ListAsync(cancellationToken)).OrThrowRpc());
 
     /// <summary>Authorizes a named topic or group first, so that the error does not reveal whether it exists.</summary>
     public async ValueTask<Result<V1.GroupsPriorityStatsResponse>> PriorityStatsAsync(
-        V1.GroupsPriorityStatsRequest request, HttpContext http, CancellationToken cancellationToken)
+        V1.GroupsPriorityStatsRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         string? topic = request.HasTopic ? request.Topic : null;
         string? group = request.HasGroup ? request.Group : null;
@@ -125,12 +195,13 @@ internal sealed partial class GroupService(BrokerPorts broker, MessageLeasing le
             : GroupMapping.ToWire((await broker.Api.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrThrowRpc());
     }
 
-    private static GroupOrder? OrderOf(V1.GroupOrder order) => order switch
-    {
-        V1.GroupOrder.None => GroupOrder.None,
-        V1.GroupOrder.Key => GroupOrder.Key,
-        _ => null,
-    };
+    private static GroupOrder? OrderOf(V1.GroupOrder order) =>
+        order switch
+        {
+            V1.GroupOrder.None => GroupOrder.None,
+            V1.GroupOrder.Key => GroupOrder.Key,
+            _ => null,
+        };
 
     private static GroupStart StartOf(V1.GroupStart start) => start == V1.GroupStart.Latest ? GroupStart.Latest : GroupStart.Earliest;
 }

@@ -30,7 +30,8 @@ internal sealed record LeasedMessageAnswer : MessageAnswer
 
     [Description(
         "Expiry of the lease by the server's clock, in milliseconds since 1970; the message is then redelivered. Null for a member of "
-        + "an exclusive group, which holds its messages as long as it owns the partition.")]
+            + "an exclusive group, which holds its messages as long as it owns the partition."
+    )]
     public required long? LeaseExpiresAt { get; init; }
 }
 

@@ -26,28 +26,50 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 
         bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
         List<LeaseAnswer> leases = [];
-        foreach (GroupPartition partition in group.Partitions.Where(partition => partition.InFlight > 0 && rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)))
+        foreach (
+            GroupPartition partition in group.Partitions.Where(partition =>
+                partition.InFlight > 0 && rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)
+            )
+        )
         {
-            if (leases.Count < MaxLeases && (await broker.Api.Groups.DescribeMessagesAsync(name, partition.Partition, Offset.Max(Offset.Zero, partition.Committed), partition.End, context.RequestAborted)).TryGet(out GroupMessages? messages, out _))
+            if (
+                leases.Count < MaxLeases
+                && (
+                    await broker.Api.Groups.DescribeMessagesAsync(
+                        name,
+                        partition.Partition,
+                        Offset.Max(Offset.Zero, partition.Committed),
+                        partition.End,
+                        context.RequestAborted
+                    )
+                ).TryGet(out GroupMessages? messages, out _)
+            )
             {
-                bool maySettle = mayConsume
+                bool maySettle =
+                    mayConsume
                     && rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Topic, partition.Topic).IsAllowed;
-                leases.AddRange(messages.InWork.Select(lease => new LeaseAnswer
-                {
-                    Topic = context.ToExternal(partition.Topic),
-                    Partition = partition.Partition.Partition.Value,
-                    Offset = lease.Range.First.Value,
-                    Messages = lease.Range.Count,
-                    Consumer = lease.Consumer,
-                    Attempt = lease.Attempt,
-                    MsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
-                    Receipt = maySettle ? new Receipt(partition.Partition, lease.Range.First, (int)lease.Range.Count, lease.Delivery).ToString() : null,
-                }));
+                leases.AddRange(
+                    messages.InWork.Select(lease => new LeaseAnswer
+                    {
+                        Topic = context.ToExternal(partition.Topic),
+                        Partition = partition.Partition.Partition.Value,
+                        Offset = lease.Range.First.Value,
+                        Messages = lease.Range.Count,
+                        Consumer = lease.Consumer,
+                        Attempt = lease.Attempt,
+                        MsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
+                        Receipt = maySettle
+                            ? new Receipt(partition.Partition, lease.Range.First, (int)lease.Range.Count, lease.Delivery).ToString()
+                            : null,
+                    })
+                );
             }
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in response) => JsonSerializer.Serialize(json, response, GroupJson.Strict.LeasesAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in response) =>
+            JsonSerializer.Serialize(json, response, GroupJson.Strict.LeasesAnswer)
+        );
     }
 }
 
@@ -80,6 +102,7 @@ internal sealed record LeaseAnswer
 
     [Description(
         "The consumer's receipt, shown to callers that may consume with the group. POST .../visibility with 0 releases the messages "
-        + "for redelivery.")]
+            + "for redelivery."
+    )]
     public string? Receipt { get; init; }
 }

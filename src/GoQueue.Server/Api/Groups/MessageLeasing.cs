@@ -21,8 +21,10 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     public const int MaxBytes = 32 << 20;
     public const int MaxWaitMillis = 30_000;
 
-    public static readonly Error NotReceived = new(ErrorCode.InvalidArgument,
-        "received is malformed: send the value from the poll response unchanged");
+    public static readonly Error NotReceived = new(
+        ErrorCode.InvalidArgument,
+        "received is malformed: send the value from the poll response unchanged"
+    );
 
     /// <summary>After this many polls that find only expired messages, the caller gets an empty response and polls again.</summary>
     private const int MaxEmptyPolls = 64;
@@ -36,7 +38,10 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         }
 
         Result<PollResult> polled = await PollAsync(request, callerGone);
-        await quotas.ChargeReadAsync(http, polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0);
+        await quotas.ChargeReadAsync(
+            http,
+            polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0
+        );
         if (!polled.TryGet(out PollResult? found, out _))
         {
             return polled;
@@ -70,7 +75,13 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         for (int polls = 1; ; polls++)
         {
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
-            Result<PollResult> polled = await broker.Api.Groups.PollAsync(request with { MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero }, callerGone);
+            Result<PollResult> polled = await broker.Api.Groups.PollAsync(
+                request with
+                {
+                    MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero,
+                },
+                callerGone
+            );
             if (!polled.TryGet(out PollResult? found, out _))
             {
                 return polled;
@@ -99,15 +110,18 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     /// <param name="deliverAt">The delivery time on this node's clock, or null.</param>
     /// <returns>Null for the backoff of the topic.</returns>
     public Result<TimeSpan?> RedeliveryDelayOf(long? delayMillis, UnixMillis? deliverAt) =>
-        delayMillis is not null && deliverAt is not null ? new Error(ErrorCode.InvalidArgument,
-            "a delay and a delivery time are mutually exclusive: specify only one")
+        delayMillis is not null && deliverAt is not null
+            ? new Error(ErrorCode.InvalidArgument, "a delay and a delivery time are mutually exclusive: specify only one")
         : deliverAt is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, at.Value - UnixMillis.From(time).Value))
         : delayMillis is { } delay ? TimeSpan.FromMilliseconds(delay)
         : (TimeSpan?)null;
 
     /// <summary>Settles messages and returns one outcome per receipt, in order. Codes: InvalidArgument and those of the broker.</summary>
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
-        HttpContext http, SettleRequest request, CancellationToken cancellationToken) =>
+        HttpContext http,
+        SettleRequest request,
+        CancellationToken cancellationToken
+    ) =>
         (Validate(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
@@ -117,15 +131,22 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     /// </summary>
     public async ValueTask ReleaseAsync(string group, PollResult polled)
     {
-        Receipt?[] receipts = [.. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease)))];
+        Receipt?[] receipts =
+        [
+            .. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease))),
+        ];
         if (receipts.Length > 0)
         {
             // If this fails, the messages are redelivered when their leases expire.
-            await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero), CancellationToken.None);
+            await broker.Api.Groups.SettleAsync(
+                new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero),
+                CancellationToken.None
+            );
         }
     }
 
-    public static Receipt ReceiptOf(PolledPartition partition, LeasedRange lease) => new(partition.Partition, lease.First, lease.Count, lease.Delivery);
+    public static Receipt ReceiptOf(PolledPartition partition, LeasedRange lease) =>
+        new(partition.Partition, lease.First, lease.Count, lease.Delivery);
 
     /// <summary>
     /// A receipt contains a topic id that the caller can choose freely, so each topic is authorized here. A receipt of a topic that this
@@ -158,7 +179,10 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             {
                 return access.IsVisible(http, ResourceKind.Topic, topic.Name)
                     ? denied
-                    : denied with { Detail = $"{http.Caller()} may not consume the topic of receipt {i + 1}" };
+                    : denied with
+                    {
+                        Detail = $"{http.Caller()} may not consume the topic of receipt {i + 1}",
+                    };
             }
 
             allowed = id;
@@ -185,12 +209,14 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
     private static Error? Validate(PollRequest request) =>
         request.Member is null && request.Topics is null or []
-            ? new Error(ErrorCode.InvalidArgument,
-                "the request specifies nothing to read: specify a topic, or the member and epoch from the join response")
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                "the request specifies nothing to read: specify a topic, or the member and epoch from the join response"
+            )
             : CheckRange("messages", request.MaxMessages, 1, MaxMessages)
-        ?? CheckRange("bytes", request.MaxBytes, 1, MaxBytes)
-        ?? CheckRange("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
-        ?? CheckRange("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
+                ?? CheckRange("bytes", request.MaxBytes, 1, MaxBytes)
+                ?? CheckRange("ms of wait time", request.MaxWait.TotalMilliseconds, 0, MaxWaitMillis)
+                ?? CheckRange("ms of visibility timeout", request.Visibility?.TotalMilliseconds ?? 1, 1, TopicSettings.LongestLeaseMillis);
 
     private static Error? Validate(SettleRequest request) =>
         CheckRange("receipts", request.Receipts.Count, 1, MaxReceipts)

@@ -27,8 +27,10 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             return;
         }
 
-        if (!ToRequest(context, body).TryGet(out PollRequest? request, out Error error)
-            || !(await PollAsync(context, request)).TryGet(out PollResult? polled, out error))
+        if (
+            !ToRequest(context, body).TryGet(out PollRequest? request, out Error error)
+            || !(await PollAsync(context, request)).TryGet(out PollResult? polled, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -81,11 +83,14 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
 
         return new PollRequest(
             RestContext.GroupOf(context),
-            body.Member is not null ? null : body.Topic is { } topic ? [topic] : body.Topics?.Select(static name => name ?? string.Empty).ToArray(),
+            body.Member is not null ? null
+                : body.Topic is { } topic ? [topic]
+                : body.Topics?.Select(static name => name ?? string.Empty).ToArray(),
             body.Max ?? DefaultMessages,
             body.MaxBytes ?? DefaultBytes,
             TimeSpan.FromMilliseconds(body.WaitMs ?? 0),
-            body.VisibilityMs is { } visibility ? TimeSpan.FromMilliseconds(visibility) : null)
+            body.VisibilityMs is { } visibility ? TimeSpan.FromMilliseconds(visibility) : null
+        )
         {
             Start = start ?? GroupStart.Earliest,
             Order = order,
@@ -102,9 +107,14 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         try
         {
-            return await leasing.PollAsync(context, waits || request.MaxWait < TimeSpan.Zero ? request : request with { MaxWait = TimeSpan.Zero }, gone.Token);
+            return await leasing.PollAsync(
+                context,
+                waits || request.MaxWait < TimeSpan.Zero ? request : request with { MaxWait = TimeSpan.Zero },
+                gone.Token
+            );
         }
-        catch (OperationCanceledException) when (rest.Node.Draining.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (rest.Node.Draining.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
         {
             return new PollResult([]); // the node is stopping; the next poll goes to another node
         }
@@ -129,7 +139,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             LeasedMessagesWriter messages = new(json, partition with { Topic = context.ToExternal(partition.Topic) });
             foreach (BufferSlice slice in partition.Slices)
             {
-                for (int at = 0; at < slice.Length;)
+                for (int at = 0; at < slice.Length; )
                 {
                     at += messages.WriteFirst(slice.Span[at..]);
                     if (json.BytesCommitted + json.BytesPending - flushed > FlushBytes)
@@ -177,5 +187,10 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
     }
 
     private ValueTask FlushAsync(HttpContext context) =>
-        SlowCaller.WaitForWriteAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
+        SlowCaller.WaitForWriteAsync(
+            context,
+            context.Response.BodyWriter.FlushAsync(context.RequestAborted),
+            rest.Limits.WriteTimeout,
+            rest.Time
+        );
 }

@@ -1,8 +1,8 @@
 using System.Text;
+using Google.Protobuf;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using Google.Protobuf;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
@@ -18,18 +18,29 @@ internal static class PollResponseBuilder
         V1.GroupsPollResponse response = new() { Received = polled.Received.ToString() };
         foreach (PolledPartition partition in polled.Partitions.Where(static partition => partition.Leases.Count > 0))
         {
-            response.Partitions.Add(new V1.LeasedBatches
-            {
-                Topic = partition.Topic,
-                Batches = { partition.Slices.Select(static slice => UnsafeByteOperations.UnsafeWrap(slice.Memory)) },
-                Leases = new V1.PartitionLeases
+            response.Partitions.Add(
+                new V1.LeasedBatches
                 {
-                    TopicId = partition.Partition.Topic.ToString(),
-                    Partition = partition.Partition.Partition.Value,
-                    Leases = { partition.Leases.Select(static lease => new V1.Lease { FirstOffset = lease.First.Value, Count = lease.Count, Delivery = lease.Delivery, Attempt = lease.Attempt }) },
-                },
-                LeaseExpiresMs = Math.Max(0, partition.ExpiresAt.Value),
-            });
+                    Topic = partition.Topic,
+                    Batches = { partition.Slices.Select(static slice => UnsafeByteOperations.UnsafeWrap(slice.Memory)) },
+                    Leases = new V1.PartitionLeases
+                    {
+                        TopicId = partition.Partition.Topic.ToString(),
+                        Partition = partition.Partition.Partition.Value,
+                        Leases =
+                        {
+                            partition.Leases.Select(static lease => new V1.Lease
+                            {
+                                FirstOffset = lease.First.Value,
+                                Count = lease.Count,
+                                Delivery = lease.Delivery,
+                                Attempt = lease.Attempt,
+                            }),
+                        },
+                    },
+                    LeaseExpiresMs = Math.Max(0, partition.ExpiresAt.Value),
+                }
+            );
         }
 
         return response;
@@ -67,21 +78,29 @@ internal static class PollResponseBuilder
         {
             if (leases.Covers(record.Offset))
             {
-                response.Messages.Add(new V1.LeasedMessage
-                {
-                    Topic = partition.Topic,
-                    Message = ToWire(record, header.Lane, partition.Partition.Partition),
-                    Receipt = new Receipt(partition.Partition, record.Offset, 1, leases.Current.Delivery).ToString(),
-                    Attempt = leases.Current.Attempt,
-                    LeaseExpiresMs = Math.Max(0, partition.ExpiresAt.Value),
-                });
+                response.Messages.Add(
+                    new V1.LeasedMessage
+                    {
+                        Topic = partition.Topic,
+                        Message = ToWire(record, header.Lane, partition.Partition.Partition),
+                        Receipt = new Receipt(partition.Partition, record.Offset, 1, leases.Current.Delivery).ToString(),
+                        Attempt = leases.Current.Attempt,
+                        LeaseExpiresMs = Math.Max(0, partition.ExpiresAt.Value),
+                    }
+                );
             }
         }
     }
 
     private static V1.Message ToWire(in Record record, PriorityLane lane, PartitionIndex partition)
     {
-        V1.Message message = new() { Partition = partition.Value, Offset = record.Offset.Value, TimestampMs = record.Timestamp.Value, Priority = (V1.PriorityLane)lane };
+        V1.Message message = new()
+        {
+            Partition = partition.Value,
+            Offset = record.Offset.Value,
+            TimestampMs = record.Timestamp.Value,
+            Priority = (V1.PriorityLane)lane,
+        };
         if (!record.KeyIsNull)
         {
             message.Key = ByteString.CopyFrom(record.Key);

@@ -27,11 +27,23 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
             // Skip groups that were deleted meanwhile.
             if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _))
             {
-                foreach (IGrouping<string, GroupPartition> topic in group.Partitions.Where(partition => rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)).GroupBy(static partition => partition.Topic))
+                foreach (
+                    IGrouping<string, GroupPartition> topic in group
+                        .Partitions.Where(partition => rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic))
+                        .GroupBy(static partition => partition.Topic)
+                )
                 {
                     int inFlight = topic.Sum(static partition => partition.InFlight);
                     byTopic.TryAdd(topic.Key, []);
-                    byTopic[topic.Key].Add(new GroupReliability { Group = context.ToExternal(group.Group), Ready = topic.Sum(static partition => partition.Lag) - inFlight, InFlight = inFlight });
+                    byTopic[topic.Key]
+                        .Add(
+                            new GroupReliability
+                            {
+                                Group = context.ToExternal(group.Group),
+                                Ready = topic.Sum(static partition => partition.Lag) - inFlight,
+                                InFlight = inFlight,
+                            }
+                        );
                 }
             }
         }
@@ -39,23 +51,31 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         List<TopicReliability> topics = [];
         foreach ((string topic, List<GroupReliability> readers) in byTopic)
         {
-            topics.Add(new TopicReliability
-            {
-                Topic = context.ToExternal(topic),
-                Ready = readers.Sum(static group => group.Ready),
-                InFlight = readers.Sum(static group => group.InFlight),
-                DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
-                Groups = readers,
-            });
+            topics.Add(
+                new TopicReliability
+                {
+                    Topic = context.ToExternal(topic),
+                    Ready = readers.Sum(static group => group.Ready),
+                    InFlight = readers.Sum(static group => group.InFlight),
+                    DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
+                    Groups = readers,
+                }
+            );
         }
 
-        await JsonReply.SendAsync(
-            context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in response) => JsonSerializer.Serialize(json, response, GroupJson.Strict.ReliabilityAnswer));
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in response) =>
+            JsonSerializer.Serialize(json, response, GroupJson.Strict.ReliabilityAnswer)
+        );
     }
 
     /// <summary>Counts dead-lettered messages that were not redriven. Unreachable partitions are not counted.</summary>
     private async Task<long> CountAsync(string letters, CancellationToken cancellationToken) =>
-        (await broker.Api.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(out IReadOnlyList<GroupPartition>? places, out _) ? places.Sum(static place => place.Lag) : 0;
+        (await broker.Api.Groups.DescribeAsync(letters, letters, cancellationToken)).TryGet(
+            out IReadOnlyList<GroupPartition>? places,
+            out _
+        )
+            ? places.Sum(static place => place.Lag)
+            : 0;
 }
 
 /// <summary>The response of GET /v1/reliability/stats.</summary>

@@ -14,7 +14,9 @@ namespace GoQueue.Server.Api.Groups;
 internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
 {
     public Task AckAsync(HttpContext context) =>
-        SettleAsync(context, GroupJson.Strict.AckBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Acknowledge, receipts));
+        SettleAsync(context, GroupJson.Strict.AckBody, static (group, body, receipts) =>
+            new SettleRequest(group, Settlement.Acknowledge, receipts)
+        );
 
     public async Task NackAsync(HttpContext context)
     {
@@ -34,17 +36,31 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         }
         else
         {
-            await SettleAsync(context, body.Receipts, receipts => new SettleRequest(RestContext.GroupOf(context), Settlement.Return, receipts, rests, body.Reason));
+            await SettleAsync(context, body.Receipts, receipts => new SettleRequest(
+                RestContext.GroupOf(context),
+                Settlement.Return,
+                receipts,
+                rests,
+                body.Reason
+            ));
         }
     }
 
     public Task RejectAsync(HttpContext context) =>
-        SettleAsync(context, GroupJson.Strict.RejectBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason));
+        SettleAsync(context, GroupJson.Strict.RejectBody, static (group, body, receipts) =>
+            new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason)
+        );
 
     public Task ExtendAsync(HttpContext context) =>
-        SettleAsync(context, GroupJson.Strict.VisibilityBody, static (group, body, receipts) => new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs)));
+        SettleAsync(context, GroupJson.Strict.VisibilityBody, static (group, body, receipts) =>
+            new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs))
+        );
 
-    private async Task SettleAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<string, T, IReadOnlyList<Receipt?>, SettleRequest> toRequest)
+    private async Task SettleAsync<T>(
+        HttpContext context,
+        JsonTypeInfo<T> type,
+        Func<string, T, IReadOnlyList<Receipt?>, SettleRequest> toRequest
+    )
         where T : AckBody
     {
         if (await rest.ReadAsync(context, type) is not { } body)
@@ -77,7 +93,8 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
             context,
             failed == 0 ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
             (Receipts: texts, Outcomes: outcomes, Failed: failed),
-            static (json, in response) => Write(json, response.Receipts, response.Outcomes, response.Failed));
+            static (json, in response) => Write(json, response.Receipts, response.Outcomes, response.Failed)
+        );
     }
 
     private static void Write(Utf8JsonWriter json, IReadOnlyList<string> receipts, IReadOnlyList<SettleOutcome> outcomes, int failed)

@@ -27,19 +27,24 @@ internal sealed class AuditEndpoint(AccessOptions options)
 
         List<byte[]> lines = options.Audit.File is { } file ? await ReadAsync(file, limit, context.RequestAborted) : [];
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (Lines: lines, IsOn: options.Audit.File is not null), static (json, in response) =>
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("recorded"u8, response.IsOn);
-            json.WriteStartArray("entries"u8);
-            foreach (byte[] line in response.Lines)
+        await JsonReply.SendAsync(
+            context,
+            StatusCodes.Status200OK,
+            (Lines: lines, IsOn: options.Audit.File is not null),
+            static (json, in response) =>
             {
-                json.WriteRawValue(line, skipInputValidation: true);
-            }
+                json.WriteStartObject();
+                json.WriteBoolean("recorded"u8, response.IsOn);
+                json.WriteStartArray("entries"u8);
+                foreach (byte[] line in response.Lines)
+                {
+                    json.WriteRawValue(line, skipInputValidation: true);
+                }
 
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
+                json.WriteEndArray();
+                json.WriteEndObject();
+            }
+        );
     }
 
     /// <summary>Reads the last lines, newest first.</summary>
@@ -53,7 +58,7 @@ internal sealed class AuditEndpoint(AccessOptions options)
             file.Position = from;
             byte[] end = new byte[file.Length - from];
             int length = await file.ReadAtLeastAsync(end, end.Length, throwOnEndOfStream: false, cancellationToken);
-            for (int stop = Array.LastIndexOf(end, (byte)'\n', Math.Max(0, length - 1)); stop > 0 && lines.Count < limit;)
+            for (int stop = Array.LastIndexOf(end, (byte)'\n', Math.Max(0, length - 1)); stop > 0 && lines.Count < limit; )
             {
                 int before = Array.LastIndexOf(end, (byte)'\n', stop - 1);
                 if (before < 0 && from > 0)

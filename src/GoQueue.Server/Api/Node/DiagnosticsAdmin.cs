@@ -16,7 +16,10 @@ namespace GoQueue.Server.Api.Node;
 internal sealed class DiagnosticsAdmin(ServerOptions options, MetricCollector metrics, RecentLog log, TimeProvider time)
 {
     /// <summary>Codes: InvalidArgument.</summary>
-    public async ValueTask<Result<V1.GetDiagnosticsResponse>> GetAsync(V1.GetDiagnosticsRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GetDiagnosticsResponse>> GetAsync(
+        V1.GetDiagnosticsRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (request.LogLines is < 0 or > RecentLog.Capacity)
         {

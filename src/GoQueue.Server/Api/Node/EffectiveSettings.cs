@@ -16,7 +16,11 @@ internal sealed record EffectiveSettings(EffectiveConfiguration Values, IReadOnl
     {
         Dictionary<string, string> problems = new(StringComparer.Ordinal);
         List<GivenValue> open = [];
-        foreach (StoredSetting setting in stored.Where(setting => setting.Node is null || setting.Node == self).OrderBy(static setting => setting.Node is not null))
+        foreach (
+            StoredSetting setting in stored
+                .Where(setting => setting.Node is null || setting.Node == self)
+                .OrderBy(static setting => setting.Node is not null)
+        )
         {
             if (ProblemOf(setting.Key, setting.Value) is { } problem)
             {
@@ -72,8 +76,9 @@ internal sealed record EffectiveSettings(EffectiveConfiguration Values, IReadOnl
         }
 
         return !option.ChangesWhileRunning
-            ? $"{key} requires a restart: set it on each node as a flag, as {option.EnvironmentName} or in the configuration file"
-            : value is not null && !option.Accepts(value) ? $"{key} = '{value}': expected {option.Allowed}" : null;
+                ? $"{key} requires a restart: set it on each node as a flag, as {option.EnvironmentName} or in the configuration file"
+            : value is not null && !option.Accepts(value) ? $"{key} = '{value}': expected {option.Allowed}"
+            : null;
     }
 
     private static EffectiveConfiguration Overlay(EffectiveConfiguration below, IEnumerable<GivenValue> values)

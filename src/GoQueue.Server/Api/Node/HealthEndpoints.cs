@@ -17,13 +17,16 @@ internal sealed class HealthEndpoints(
     NodeShortages shortages,
     CertificateWatch certificates,
     PeerPortGuard peerPort,
-    ServerOptions options)
+    ServerOptions options
+)
 {
     public Task HealthAsync(HttpContext context) =>
         RespondAsync(context, StatusCodes.Status200OK, HealthOf(context.RequestServices.GetService<IssuerKeys>()));
 
-    public Task IndexAsync(HttpContext context) => JsonReply.SendAsync(context, StatusCodes.Status200OK, Index(), static (json, in index) =>
-        System.Text.Json.JsonSerializer.Serialize(json, index, NodeJson.Strict.IndexAnswer));
+    public Task IndexAsync(HttpContext context) =>
+        JsonReply.SendAsync(context, StatusCodes.Status200OK, Index(), static (json, in index) =>
+            System.Text.Json.JsonSerializer.Serialize(json, index, NodeJson.Strict.IndexAnswer)
+        );
 
     public Task ReadyAsync(HttpContext context)
     {
@@ -33,7 +36,11 @@ internal sealed class HealthEndpoints(
             return RespondAsync(context, StatusCodes.Status200OK, new HealthAnswer { Status = "ready" });
         }
 
-        string status = node.Phase == NodePhase.Starting ? "starting" : node.Phase == NodePhase.Draining || node.IsHandingOver ? "draining" : shortages.Has(Shortage.Heap) ? "overloaded" : "joining";
+        string status =
+            node.Phase == NodePhase.Starting ? "starting"
+            : node.Phase == NodePhase.Draining || node.IsHandingOver ? "draining"
+            : shortages.Has(Shortage.Heap) ? "overloaded"
+            : "joining";
         return RespondAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
@@ -78,22 +85,24 @@ internal sealed class HealthEndpoints(
     {
         context.Response.Headers.CacheControl = "no-store";
         return JsonReply.SendAsync(context, status, response, static (json, in given) =>
-            System.Text.Json.JsonSerializer.Serialize(json, given, NodeJson.Strict.HealthAnswer));
+            System.Text.Json.JsonSerializer.Serialize(json, given, NodeJson.Strict.HealthAnswer)
+        );
     }
 
-    private IndexAnswer Index() => new()
-    {
-        Name = "GoQueue.Raft",
-        Version = Product.Version,
-        NodeId = options.NodeId.Value,
-        Links = new Dictionary<string, string>(StringComparer.Ordinal)
+    private IndexAnswer Index() =>
+        new()
         {
-            ["topics"] = "/v1/topics",
-            ["schemas"] = "/schemas/subjects",
-            ["health"] = "/health",
-            ["ready"] = "/ready",
-            ["openapi"] = "/openapi/v1.json",
-            ["docs"] = "/docs",
-        },
-    };
+            Name = "GoQueue.Raft",
+            Version = Product.Version,
+            NodeId = options.NodeId.Value,
+            Links = new Dictionary<string, string>(StringComparer.Ordinal)
+            {
+                ["topics"] = "/v1/topics",
+                ["schemas"] = "/schemas/subjects",
+                ["health"] = "/health",
+                ["ready"] = "/ready",
+                ["openapi"] = "/openapi/v1.json",
+                ["docs"] = "/docs",
+            },
+        };
 }

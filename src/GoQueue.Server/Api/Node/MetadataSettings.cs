@@ -8,7 +8,14 @@ namespace GoQueue.Server.Api.Node;
 /// <summary>Lists the node settings stored in the metadata, including the reassignment rate, which has its own field.</summary>
 internal static class MetadataSettings
 {
-    public static IEnumerable<StoredSetting> Of(MetadataImage image) => image.ReassignmentBytesPerSecond == 0
-        ? image.Settings
-        : image.Settings.Prepend(new StoredSetting(null, OptionCatalog.ReassignmentRate.Key, image.ReassignmentBytesPerSecond.ToString(CultureInfo.InvariantCulture)));
+    public static IEnumerable<StoredSetting> Of(MetadataImage image) =>
+        image.ReassignmentBytesPerSecond == 0
+            ? image.Settings
+            : image.Settings.Prepend(
+                new StoredSetting(
+                    null,
+                    OptionCatalog.ReassignmentRate.Key,
+                    image.ReassignmentBytesPerSecond.ToString(CultureInfo.InvariantCulture)
+                )
+            );
 }

@@ -12,7 +12,8 @@ internal sealed class NodeCalls(
     DiagnosticsAdmin diagnostics,
     RatesEndpoint rates,
     AuditEndpoint audit,
-    HealthEndpoints health) : IFeature
+    HealthEndpoints health
+) : IFeature
 {
     public static void AddServices(IServiceCollection services)
     {
@@ -28,29 +29,33 @@ internal sealed class NodeCalls(
 
     public void Declare(CallTable calls)
     {
-        calls.Unary<V1.ListSettingsRequest, V1.ListSettingsResponse>(settings.List)
+        calls
+            .Unary<V1.ListSettingsRequest, V1.ListSettingsResponse>(settings.List)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/config", NodeDocs.Settings)
             .FromQuery(["key"], static (request, query) => request.Keys.AddRange(query.Text("key") is { } key ? [key] : []));
 
-        calls.Unary<V1.AlterSettingsRequest, V1.AlterSettingsResponse>(settings.AlterAsync)
+        calls
+            .Unary<V1.AlterSettingsRequest, V1.AlterSettingsResponse>(settings.AlterAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("PATCH /v1/admin/config", NodeDocs.AlterSettings)
             .FromBody();
 
-        calls.Unary<V1.GetRatesRequest, V1.GetRatesResponse>(_ => rates.ToWire())
+        calls
+            .Unary<V1.GetRatesRequest, V1.GetRatesResponse>(_ => rates.ToWire())
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/rates", NodeDocs.Rates, rates.HandleAsync);
 
-        calls.Rest("GET /v1/admin/audit", NodeDocs.Audit, audit.HandleAsync)
-            .NeedsAdmin();
+        calls.Rest("GET /v1/admin/audit", NodeDocs.Audit, audit.HandleAsync).NeedsAdmin();
 
-        calls.Unary<V1.ListConnectionsRequest, V1.ListConnectionsResponse>(connections.List)
+        calls
+            .Unary<V1.ListConnectionsRequest, V1.ListConnectionsResponse>(connections.List)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/connections", NodeDocs.Connections)
             .FromQuery(["limit"], static (request, query) => request.Limit = query.Number("limit", 0, 1, ConnectionAdmin.MaxLimit));
 
-        calls.Unary<V1.GetDiagnosticsRequest, V1.GetDiagnosticsResponse>(diagnostics.GetAsync)
+        calls
+            .Unary<V1.GetDiagnosticsRequest, V1.GetDiagnosticsResponse>(diagnostics.GetAsync)
             .Needs(AccessActions.Alter, ResourceKind.Cluster)
             .Rest("GET /v1/admin/diagnostics", NodeDocs.Diagnostics)
             .FromQuery(["logLines"], static (request, query) => request.LogLines = query.Number("logLines", 0, 1, RecentLog.Capacity));

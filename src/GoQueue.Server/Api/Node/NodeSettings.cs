@@ -47,7 +47,12 @@ internal sealed class NodeSettings
     {
         lock (gate)
         {
-            bool isSame = seen is not null && (image.Version <= seen.Version || (image.Settings == seen.Settings && image.ReassignmentBytesPerSecond == seen.ReassignmentBytesPerSecond));
+            bool isSame =
+                seen is not null
+                && (
+                    image.Version <= seen.Version
+                    || (image.Settings == seen.Settings && image.ReassignmentBytesPerSecond == seen.ReassignmentBytesPerSecond)
+                );
             if (isSame)
             {
                 return;
@@ -56,7 +61,12 @@ internal sealed class NodeSettings
             seen = image;
             EffectiveSettings before = now;
             EffectiveSettings after = With(MetadataSettings.Of(image));
-            Option[] changed = [.. OptionCatalog.All.Where(option => option.ChangesWhileRunning && before.Values.TextOf(option) != after.Values.TextOf(option))];
+            Option[] changed =
+            [
+                .. OptionCatalog.All.Where(option =>
+                    option.ChangesWhileRunning && before.Values.TextOf(option) != after.Values.TextOf(option)
+                ),
+            ];
             foreach (Option option in changed)
             {
                 option.Put(options, after.Values.TextOf(option));

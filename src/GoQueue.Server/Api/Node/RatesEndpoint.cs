@@ -13,13 +13,22 @@ internal sealed class RatesEndpoint(RateHistory history, ServerOptions options)
     public Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.CacheControl = "no-store";
-        return JsonReply.SendAsync(context, StatusCodes.Status200OK, Read(), static (json, in given) => JsonSerializer.Serialize(json, given, NodeJson.Strict.RatesAnswer));
+        return JsonReply.SendAsync(context, StatusCodes.Status200OK, Read(), static (json, in given) =>
+            JsonSerializer.Serialize(json, given, NodeJson.Strict.RatesAnswer)
+        );
     }
 
     public V1.GetRatesResponse ToWire()
     {
         RatesAnswer now = Read();
-        V1.GetRatesResponse wire = new() { Node = now.Node, DiskFreeBytes = now.DiskFreeBytes, DiskBytes = now.DiskBytes, EndMs = now.EndMs, StepMs = now.StepMs };
+        V1.GetRatesResponse wire = new()
+        {
+            Node = now.Node,
+            DiskFreeBytes = now.DiskFreeBytes,
+            DiskBytes = now.DiskBytes,
+            EndMs = now.EndMs,
+            StepMs = now.StepMs,
+        };
         foreach ((string name, IReadOnlyList<double> values) in now.Series)
         {
             wire.Series.Add(new V1.RateSeries { Name = name, Values = { values } });

@@ -65,6 +65,10 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
     private bool IsBehind(PartitionImage partition)
     {
         NodeId self = options.NodeId;
-        return partition.Leader is not null && partition.Replicas.Contains(self) && !partition.Adding.Contains(self) && !partition.Removing.Contains(self) && !partition.InSync.Contains(self);
+        return partition.Leader is not null
+            && partition.Replicas.Contains(self)
+            && !partition.Adding.Contains(self)
+            && !partition.Removing.Contains(self)
+            && !partition.InSync.Contains(self);
     }
 }

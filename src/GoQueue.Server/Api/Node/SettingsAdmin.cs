@@ -30,11 +30,21 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
     }
 
     /// <summary>Codes: InvalidArgument, UnknownNode, PreconditionFailed, and those of the metadata log.</summary>
-    public async ValueTask<Result<V1.AlterSettingsResponse>> AlterAsync(V1.AlterSettingsRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.AlterSettingsResponse>> AlterAsync(
+        V1.AlterSettingsRequest request,
+        CancellationToken cancellationToken
+    )
     {
         NodeId? node = request.HasNode ? new NodeId(request.Node) : null;
-        List<SettingChange> changes = [.. request.Set.Select(static each => ChangeOf(each.Key, each.Value)), .. request.Unset.Select(static key => new SettingChange(key, null))];
-        Result<V1.Plan?> ran = broker.IfOpen is not null && Validate(node, changes) is { } wrong ? wrong : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
+        List<SettingChange> changes =
+        [
+            .. request.Set.Select(static each => ChangeOf(each.Key, each.Value)),
+            .. request.Unset.Select(static key => new SettingChange(key, null)),
+        ];
+        Result<V1.Plan?> ran =
+            broker.IfOpen is not null && Validate(node, changes) is { } wrong
+                ? wrong
+                : await plans.RunAsync(request, acts => DecideAsync(acts.Cluster, node, changes, cancellationToken), cancellationToken);
         if (!ran.TryGet(out V1.Plan? plan, out Error error))
         {
             return error;
@@ -53,7 +63,12 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
     private static SettingChange ChangeOf(string key, string value) =>
         new(key, OptionCatalog.Find(key) is { } option && option.Accepts(value) ? option.Normalize(value) : value);
 
-    private static async ValueTask<Error?> DecideAsync(IClusterRequests cluster, NodeId? node, List<SettingChange> changes, CancellationToken cancellationToken)
+    private static async ValueTask<Error?> DecideAsync(
+        IClusterRequests cluster,
+        NodeId? node,
+        List<SettingChange> changes,
+        CancellationToken cancellationToken
+    )
     {
         // The reassignment rate has its own metadata field.
         int rate = changes.FindIndex(static change => change.Key == OptionCatalog.ReassignmentRate.Key);
@@ -87,7 +102,10 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
             }
         }
 
-        if (changes.CountBy(static change => change.Key, StringComparer.Ordinal).FirstOrDefault(static count => count.Value > 1).Key is { } twice)
+        if (
+            changes.CountBy(static change => change.Key, StringComparer.Ordinal).FirstOrDefault(static count => count.Value > 1).Key is
+            { } twice
+        )
         {
             errors.Add($"{twice} is specified twice");
         }
@@ -110,7 +128,9 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
     /// </summary>
     private IEnumerable<string> Conflicts(NodeId? node, List<SettingChange> changes)
     {
-        Dictionary<(NodeId?, string), StoredSetting> kept = MetadataSettings.Of(broker.Image).ToDictionary(static setting => (setting.Node, setting.Key));
+        Dictionary<(NodeId?, string), StoredSetting> kept = MetadataSettings
+            .Of(broker.Image)
+            .ToDictionary(static setting => (setting.Node, setting.Key));
         foreach (SettingChange change in changes)
         {
             kept.Remove((node, change.Key));
@@ -120,6 +140,9 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
             }
         }
 
-        return settings.With(kept.Values).Problems.Where(problem => settings.Effective.Problems.GetValueOrDefault(problem.Key) != problem.Value).Select(static problem => problem.Value);
+        return settings
+            .With(kept.Values)
+            .Problems.Where(problem => settings.Effective.Problems.GetValueOrDefault(problem.Key) != problem.Value)
+            .Select(static problem => problem.Value);
     }
 }

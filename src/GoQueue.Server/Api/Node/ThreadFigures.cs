@@ -15,13 +15,15 @@ internal static class ThreadFigures
         {
             try
             {
-                threads.Add(new V1.ThreadFigures
-                {
-                    Id = thread.Id,
-                    Name = NameOf(thread.Id),
-                    State = thread.ThreadState.ToString().ToLowerInvariant(),
-                    CpuMs = (long)thread.TotalProcessorTime.TotalMilliseconds,
-                });
+                threads.Add(
+                    new V1.ThreadFigures
+                    {
+                        Id = thread.Id,
+                        Name = NameOf(thread.Id),
+                        State = thread.ThreadState.ToString().ToLowerInvariant(),
+                        CpuMs = (long)thread.TotalProcessorTime.TotalMilliseconds,
+                    }
+                );
             }
             catch (Exception ended) when (ended is InvalidOperationException or IOException or System.ComponentModel.Win32Exception)
             {
@@ -32,5 +34,6 @@ internal static class ThreadFigures
         return threads.OrderByDescending(static thread => thread.CpuMs);
     }
 
-    private static string NameOf(int id) => $"/proc/self/task/{id}/comm" is var path && File.Exists(path) ? File.ReadAllText(path).TrimEnd() : string.Empty;
+    private static string NameOf(int id) =>
+        $"/proc/self/task/{id}/comm" is var path && File.Exists(path) ? File.ReadAllText(path).TrimEnd() : string.Empty;
 }

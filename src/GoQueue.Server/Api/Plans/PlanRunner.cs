@@ -25,7 +25,12 @@ internal sealed class PlanRunner(BrokerPorts broker)
     /// <param name="isBasedOnImage">
     /// The operation is a read-modify-write, so it is retried after a concurrent change even without a plan.
     /// </param>
-    public async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<AdminServices, ValueTask<Error?>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
+    public async ValueTask<Result<V1.Plan?>> RunAsync(
+        V1.IPlannedRequest request,
+        Func<AdminServices, ValueTask<Error?>> act,
+        CancellationToken cancellationToken,
+        bool isBasedOnImage = false
+    )
     {
         bool isPlanned = request.DryRun || request.Plan.Length > 0;
         if (broker.IfOpen is not { Cluster: { } cluster } running || (isPlanned && running.Acts is null))
@@ -35,13 +40,17 @@ internal sealed class PlanRunner(BrokerPorts broker)
 
         if (!isPlanned && (!isBasedOnImage || running.Acts is null))
         {
-            return await act(new AdminServices(broker.Image, cluster, running.Schemas, running.Topics)) is { } refused ? refused : (V1.Plan?)null;
+            return await act(new AdminServices(broker.Image, cluster, running.Schemas, running.Topics)) is { } refused
+                ? refused
+                : (V1.Plan?)null;
         }
 
         AdminPlanner planner = running.Acts!;
         if (request.DryRun)
         {
-            return (await planner.DryRunAsync(act, cancellationToken)).TryGet(out IReadOnlyList<PlannedChange>? changes, out Error error) ? ToWire(changes) : error;
+            return (await planner.DryRunAsync(act, cancellationToken)).TryGet(out IReadOnlyList<PlannedChange>? changes, out Error error)
+                ? ToWire(changes)
+                : error;
         }
 
         IReadOnlyList<PlannedChange> compared = [];
@@ -52,12 +61,18 @@ internal sealed class PlanRunner(BrokerPorts broker)
                 compared = changes;
                 return isPlanned ? CheckPlan(request, changes) : null;
             },
-            cancellationToken);
+            cancellationToken
+        );
         return failed is { } reason ? reason : Done(compared);
     }
 
     /// <summary>Runs a metadata operation that returns a result, or returns its plan for a dry run.</summary>
-    public async ValueTask<Result<Planned<T>>> RunAsync<T>(V1.IPlannedRequest request, Func<AdminServices, ValueTask<Result<T>>> act, CancellationToken cancellationToken, bool isBasedOnImage = false)
+    public async ValueTask<Result<Planned<T>>> RunAsync<T>(
+        V1.IPlannedRequest request,
+        Func<AdminServices, ValueTask<Result<T>>> act,
+        CancellationToken cancellationToken,
+        bool isBasedOnImage = false
+    )
         where T : class
     {
         T? response = null;
@@ -70,14 +85,19 @@ internal sealed class PlanRunner(BrokerPorts broker)
                 return done.IsOk ? null : done.Error;
             },
             cancellationToken,
-            isBasedOnImage);
+            isBasedOnImage
+        );
         return ran.TryGet(out V1.Plan? plan, out Error error) ? new Planned<T>(plan, plan is null ? response : null) : error;
     }
 
     /// <summary>Runs an operation outside the metadata. The plan is verified just before execution.</summary>
     /// <param name="look">Computes the changes that the operation would make.</param>
     /// <param name="act">The operation. Returns the code None on success.</param>
-    public static async ValueTask<Result<V1.Plan?>> RunAsync(V1.IPlannedRequest request, Func<ValueTask<Result<IReadOnlyList<PlannedChange>>>> look, Func<ValueTask<Error>> act)
+    public static async ValueTask<Result<V1.Plan?>> RunAsync(
+        V1.IPlannedRequest request,
+        Func<ValueTask<Result<IReadOnlyList<PlannedChange>>>> look,
+        Func<ValueTask<Error>> act
+    )
     {
         IReadOnlyList<PlannedChange>? changes = [];
         if (request.DryRun || request.Plan.Length > 0)
@@ -102,7 +122,8 @@ internal sealed class PlanRunner(BrokerPorts broker)
     }
 
     /// <summary>Returns an operation's error, or null on success.</summary>
-    public static async ValueTask<Error?> ErrorOf(ValueTask<Error> act) => await act is { Code: not ErrorCode.None } error ? error : (Error?)null;
+    public static async ValueTask<Error?> ErrorOf(ValueTask<Error> act) =>
+        await act is { Code: not ErrorCode.None } error ? error : (Error?)null;
 
     /// <summary>Records the changes for the audit log and returns a null plan, which means "applied".</summary>
     private static Result<V1.Plan?> Done(IReadOnlyList<PlannedChange> changes)
@@ -111,9 +132,13 @@ internal sealed class PlanRunner(BrokerPorts broker)
         return (V1.Plan?)null;
     }
 
-    private static Error? CheckPlan(V1.IPlannedRequest request, IReadOnlyList<PlannedChange> changes) => IdOf(changes) == request.Plan ? null
-        : new Error(ErrorCode.PreconditionFailed,
-            $"the operation no longer matches plan {request.Plan}, so nothing was changed: repeat the dry run to get a new plan");
+    private static Error? CheckPlan(V1.IPlannedRequest request, IReadOnlyList<PlannedChange> changes) =>
+        IdOf(changes) == request.Plan
+            ? null
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"the operation no longer matches plan {request.Plan}, so nothing was changed: repeat the dry run to get a new plan"
+            );
 
     private static V1.Plan ToWire(IReadOnlyList<PlannedChange> changes)
     {

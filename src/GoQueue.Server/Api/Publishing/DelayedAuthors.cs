@@ -15,5 +15,6 @@ internal static class DelayedAuthors
         delayed.By(new ChangeAuthor(caller.Author, choice.Plan.Length > 0));
 
     /// <summary>Records the caller as the producer of pending delayed messages.</summary>
-    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) => delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
+    public static IDelayedRequests By(this IDelayedRequests delayed, Caller caller) =>
+        delayed.By(new ChangeAuthor(caller.Author, IsAlwaysRecorded: false));
 }

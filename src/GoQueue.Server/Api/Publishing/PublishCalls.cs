@@ -25,17 +25,18 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
 
     public void Declare(CallTable calls)
     {
-        GrpcCall publish = calls.Grpc<V1.PublishRequest>(grpc.Publish)
+        GrpcCall publish = calls
+            .Grpc<V1.PublishRequest>(grpc.Publish)
             .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler, inRest: "topic");
 
         publish.Rest("POST /v1/topics/{topic}/publish", PublishDocs.Publish, single.HandleAsync);
 
         publish.Rest("POST /v1/topics/{topic}/batch", PublishDocs.Batch, batch.HandleAsync);
 
-        calls.Grpc<V1.PublishStreamRequest>(grpc.PublishStream)
-            .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
+        calls.Grpc<V1.PublishStreamRequest>(grpc.PublishStream).Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
 
-        calls.Unary<V1.InitProducerRequest, V1.InitProducerResponse>((_, token) => producers.InitAsync(token))
+        calls
+            .Unary<V1.InitProducerRequest, V1.InitProducerResponse>((_, token) => producers.InitAsync(token))
             .NeedsNoRight()
             .Rest("POST /v1/producers", PublishDocs.Producers, SendProducerAsync);
     }

@@ -20,12 +20,14 @@ internal record PublishBody
 
     [Description(
         "Map of header names to values. A value is a string, null, {\"$base64\":\"...\"}, or an array of these for a repeated name. "
-        + "The header goqueue-ttl-ms sets the TTL of the message.")]
+            + "The header goqueue-ttl-ms sets the TTL of the message."
+    )]
     public IReadOnlyDictionary<string, JsonElement>? Headers { get; init; }
 
     [Description(
         "Partition number. If absent, the partition is chosen by key, then by messageId; messages with neither are spread across "
-        + "partitions.")]
+            + "partitions."
+    )]
     public int? Partition { get; init; }
 
     [Description("critical, high, normal, low or background. Default normal.")]
@@ -33,12 +35,14 @@ internal record PublishBody
 
     [Description(
         "The owner of the message, such as a customer. Queues share the deliveries of each priority among fairness keys, so that one "
-        + "customer does not block the others. Stored as the header goqueue-fairness-key.")]
+            + "customer does not block the others. Stored as the header goqueue-fairness-key."
+    )]
     public string? FairnessKey { get; init; }
 
     [Description(
         "Message id for deduplication, 1 to 255 bytes. A duplicate within the topic's deduplicationWindow is not stored; the response "
-        + "contains the offset of the original.")]
+            + "contains the offset of the original."
+    )]
     public string? MessageId { get; init; }
 
     [Description("Delivery delay: a number with ms, s, m, h, d or w. Specify at most one of delay, delayMs and deliverAt.")]
@@ -51,7 +55,8 @@ internal record PublishBody
     public JsonElement? DeliverAt { get; init; }
 
     [Description(
-        "For a delayed message: a name that identifies it while it is pending. A new message with the same schedule key replaces it.")]
+        "For a delayed message: a name that identifies it while it is pending. A new message with the same schedule key replaces it."
+    )]
     public string? ScheduleKey { get; init; }
 }
 
@@ -79,7 +84,8 @@ internal sealed record PublishAnswer
 
     [Description(
         "For a delayed message: the delivery time, in milliseconds since 1970. Partition and offset identify the message until then; "
-        + "it gets a new offset when it is delivered.")]
+            + "it gets a new offset when it is delivered."
+    )]
     public long? DeliverAt { get; init; }
 
     public required DurabilityAnswer Durability { get; init; }

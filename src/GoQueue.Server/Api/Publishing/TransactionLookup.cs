@@ -25,7 +25,11 @@ internal sealed class TransactionLookup(BrokerPorts broker)
         return transaction.Producer;
     }
 
-    public static TransactionReference ToReference(V1.Transaction? named) => named is null
-        ? throw GrpcErrors.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
-        : new TransactionReference(named.TransactionalId, new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue)));
+    public static TransactionReference ToReference(V1.Transaction? named) =>
+        named is null
+            ? throw GrpcErrors.Of(ErrorCode.InvalidArgument, "the call specifies no transaction; begin one first")
+            : new TransactionReference(
+                named.TransactionalId,
+                new ProducerIdentity(new ProducerId(named.ProducerId), (short)Math.Clamp(named.Epoch, -1, short.MaxValue))
+            );
 }

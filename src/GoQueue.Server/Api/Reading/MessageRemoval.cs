@@ -17,7 +17,13 @@ namespace GoQueue.Server.Api.Reading;
 internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupRequests> groups)
 {
     /// <param name="before">The first offset to keep; none deletes all messages.</param>
-    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteAsync(V1.IPlannedRequest choice, TopicImage topic, TopicPartition partition, Offset before, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteAsync(
+        V1.IPlannedRequest choice,
+        TopicImage topic,
+        TopicPartition partition,
+        Offset before,
+        CancellationToken cancellationToken
+    )
     {
         V1.DeleteMessagesResponse response = new();
         Result<V1.Plan?> ran = await PlanRunner.RunAsync(choice, LookAsync, DeleteAsync);
@@ -39,8 +45,15 @@ internal sealed class MessageRemoval(IPartitionRoutes partitions, Func<IGroupReq
             before = before.IsNone ? offsets.HighWatermark : before; // later messages are not in the plan and are kept
             return before <= offsets.LogStart ? (PlannedChange[])[]
                 : (await groups().CountMessagesAsync(partition, before, cancellationToken)).TryGet(out long messages, out error)
-                    ? (PlannedChange[])[new PlannedChange($"messages of {topic.Name}/{partition.Partition} before offset {before}", messages.ToString(CultureInfo.InvariantCulture), null)]
-                    : error;
+                    ? (PlannedChange[])
+                        [
+                            new PlannedChange(
+                                $"messages of {topic.Name}/{partition.Partition} before offset {before}",
+                                messages.ToString(CultureInfo.InvariantCulture),
+                                null
+                            ),
+                        ]
+                : error;
         }
 
         async ValueTask<Error> DeleteAsync()

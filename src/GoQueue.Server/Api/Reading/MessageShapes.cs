@@ -14,7 +14,8 @@ internal sealed record MessagesAnswer
 
     [Description(
         "Leader epoch of the record before nextOffset. Send it with nextOffset to detect log truncation (LOG_TRUNCATED). Absent at the "
-        + "start of the log.")]
+            + "start of the log."
+    )]
     public int? LastEpoch { get; init; }
 
     [Description("First offset that cannot be read yet.")]
@@ -25,7 +26,8 @@ internal sealed record MessagesAnswer
 
     [Description(
         "Id of the topic that nextOffset belongs to. Send it with nextOffset to detect that the topic was deleted and re-created "
-        + "(LOG_TRUNCATED).")]
+            + "(LOG_TRUNCATED)."
+    )]
     public required string TopicId { get; init; }
 }
 
@@ -68,7 +70,8 @@ internal sealed record OffsetsAnswer
     public required long HighWatermark { get; init; }
 
     [Description(
-        "Last stable offset, where read-committed consumers stop: highWatermark, or the first offset of the earliest open transaction.")]
+        "Last stable offset, where read-committed consumers stop: highWatermark, or the first offset of the earliest open transaction."
+    )]
     public required long LastStableOffset { get; init; }
 
     [Description("If time is specified: the first offset with a timestamp at or after that time; null if there is none.")]

@@ -17,10 +17,18 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
     {
         TopicPartition partition = PartitionLookup.Find(topics, request.Topic, request.Partition).OrThrowRpc().Partition;
         PartitionOffsets offsets = (await partitions.OffsetsAsync(partition, cancellationToken)).OrThrowRpc(partitions, partition);
-        V1.GetOffsetsResponse response = new() { LogStartOffset = offsets.LogStart.Value, HighWatermark = offsets.HighWatermark.Value, LastStableOffset = offsets.LastStable.Value };
+        V1.GetOffsetsResponse response = new()
+        {
+            LogStartOffset = offsets.LogStart.Value,
+            HighWatermark = offsets.HighWatermark.Value,
+            LastStableOffset = offsets.LastStable.Value,
+        };
         if (request.HasTimeMs)
         {
-            Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrThrowRpc(partitions, partition);
+            Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrThrowRpc(
+                partitions,
+                partition
+            );
             if (!found.IsNone)
             {
                 response.OffsetForTime = found.Value;
@@ -29,21 +37,39 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
 
         if (request.CountMessages)
         {
-            response.Messages = (await groups().CountMessagesAsync(partition, offsets.HighWatermark, cancellationToken)).OrThrowRpc(partitions, partition);
+            response.Messages = (await groups().CountMessagesAsync(partition, offsets.HighWatermark, cancellationToken)).OrThrowRpc(
+                partitions,
+                partition
+            );
         }
 
         return response;
     }
 
-    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteMessagesAsync(V1.DeleteMessagesRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.DeleteMessagesResponse>> DeleteMessagesAsync(
+        V1.DeleteMessagesRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (request is { HasBeforeOffset: true, BeforeOffset: < 0 })
         {
-            throw GrpcErrors.Of(new Error(ErrorCode.InvalidArgument,
-                $"before_offset is {request.BeforeOffset}; use 0 or more, or omit it to delete all messages"));
+            throw GrpcErrors.Of(
+                new Error(
+                    ErrorCode.InvalidArgument,
+                    $"before_offset is {request.BeforeOffset}; use 0 or more, or omit it to delete all messages"
+                )
+            );
         }
 
         (TopicImage topic, TopicPartition partition) = PartitionLookup.Find(topics, request.Topic, request.Partition).OrThrowRpc();
-        return (await removal.DeleteAsync(request, topic, partition, request.HasBeforeOffset ? new Offset(request.BeforeOffset) : Offset.None, cancellationToken)).OrThrowRpc(partitions, partition);
+        return (
+            await removal.DeleteAsync(
+                request,
+                topic,
+                partition,
+                request.HasBeforeOffset ? new Offset(request.BeforeOffset) : Offset.None,
+                cancellationToken
+            )
+        ).OrThrowRpc(partitions, partition);
     }
 }

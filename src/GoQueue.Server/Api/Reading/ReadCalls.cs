@@ -23,20 +23,24 @@ internal sealed class ReadCalls(ReadMethods grpc, MessagesEndpoint messages, Off
 
     public void Declare(CallTable calls)
     {
-        calls.Grpc<V1.FetchRequest>(grpc.Fetch)
+        calls
+            .Grpc<V1.FetchRequest>(grpc.Fetch)
             .Needs(AccessActions.Consume, ResourceKind.Topic, NeedsAttribute.Handler, inRest: "topic")
             .EndsWithTheNode()
             .Rest("GET /v1/topics/{topic}/partitions/{partition}/messages", ReadDocs.Messages, messages.HandleAsync);
 
-        calls.Grpc<V1.SubscribeRequest>(grpc.Subscribe)
+        calls
+            .Grpc<V1.SubscribeRequest>(grpc.Subscribe)
             .Needs(AccessActions.Consume, ResourceKind.Topic, NeedsAttribute.Handler)
             .EndsWithTheNode();
 
-        calls.Unary<V1.GetOffsetsRequest, V1.GetOffsetsResponse>(offsets.GetOffsetsAsync)
+        calls
+            .Unary<V1.GetOffsetsRequest, V1.GetOffsetsResponse>(offsets.GetOffsetsAsync)
             .Needs(AccessActions.Describe, ResourceKind.Topic)
             .Rest("GET /v1/topics/{topic}/partitions/{partition}/offsets", ReadDocs.Offsets, offsetsRest.HandleAsync);
 
-        calls.Unary<V1.DeleteMessagesRequest, V1.DeleteMessagesResponse>(offsets.DeleteMessagesAsync)
+        calls
+            .Unary<V1.DeleteMessagesRequest, V1.DeleteMessagesResponse>(offsets.DeleteMessagesAsync)
             .Needs(AccessActions.Delete, ResourceKind.Topic)
             .Rest("DELETE /v1/topics/{topic}/partitions/{partition}/messages", ReadDocs.DeleteMessages)
             .From(offsetsRest.ReadPartition)

@@ -28,7 +28,8 @@ internal sealed record CreateScheduleBody
 
     [Description(
         "Earliest time of a message: milliseconds since 1970 or RFC 3339 with a zone. For an interval schedule, this is the time of "
-        + "the first message.")]
+            + "the first message."
+    )]
     [JsonConverter(typeof(TextOrNumber))]
     public string? StartAt { get; init; }
 

@@ -15,32 +15,37 @@ internal sealed class ScheduleCalls(ScheduleService schedules, ScheduleEndpoints
 
     public void Declare(CallTable calls)
     {
-        calls.Unary<V1.SchedulesCreateRequest, V1.SchedulesCreateResponse>(schedules.CreateAsync)
+        calls
+            .Unary<V1.SchedulesCreateRequest, V1.SchedulesCreateResponse>(schedules.CreateAsync)
             .Needs(AccessActions.Publish, ResourceKind.Topic)
             .Rest("POST /v1/schedules", ScheduleDocs.Create, rest.CreateAsync);
 
-        calls.Unary<V1.SchedulesListRequest, V1.SchedulesListResponse>(schedules.ListAsync)
+        calls
+            .Unary<V1.SchedulesListRequest, V1.SchedulesListResponse>(schedules.ListAsync)
             .Needs(AccessActions.Publish, ResourceKind.Topic);
 
         // Unlike the gRPC method, this route can list all topics. It authorizes each topic itself.
-        calls.Rest("GET /v1/schedules", ScheduleDocs.List, rest.ListAsync)
-            .NeedsNoRight();
+        calls.Rest("GET /v1/schedules", ScheduleDocs.List, rest.ListAsync).NeedsNoRight();
 
-        calls.Unary<V1.SchedulesPreviewRequest, V1.SchedulesPreviewResponse>(schedules.Preview)
+        calls
+            .Unary<V1.SchedulesPreviewRequest, V1.SchedulesPreviewResponse>(schedules.Preview)
             .NeedsNoRight()
             .Rest("GET /v1/schedules/next", ScheduleDocs.Preview, rest.PreviewAsync);
 
-        calls.Unary<V1.SchedulesGetRequest, V1.SchedulesGetResponse>(schedules.GetAsync)
+        calls
+            .Unary<V1.SchedulesGetRequest, V1.SchedulesGetResponse>(schedules.GetAsync)
             .Needs(AccessActions.Publish, ResourceKind.Topic)
             .Rest("GET /v1/schedules/{topic}/{schedule}", ScheduleDocs.Get, rest.GetAsync);
 
-        calls.Unary<V1.SchedulesDeleteRequest, V1.SchedulesDeleteResponse>(schedules.DeleteAsync)
+        calls
+            .Unary<V1.SchedulesDeleteRequest, V1.SchedulesDeleteResponse>(schedules.DeleteAsync)
             .Needs(AccessActions.Publish, ResourceKind.Topic)
             .Rest("DELETE /v1/schedules/{topic}/{schedule}", ScheduleDocs.Delete, status: 204)
             .FromRoute("topic", static (request, value) => request.Topic = value)
             .FromRoute("schedule", static (request, value) => request.Name = value);
 
-        calls.Rest("GET /v1/schedules/{topic}/{schedule}/next", ScheduleDocs.Next, rest.NextAsync)
+        calls
+            .Rest("GET /v1/schedules/{topic}/{schedule}/next", ScheduleDocs.Next, rest.NextAsync)
             .Needs(AccessActions.Describe, ResourceKind.Topic);
     }
 }

@@ -14,32 +14,56 @@ internal static class ScheduleDocs
         {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
         """;
 
-    private static readonly Parameter Count = new("count", "integer", $"Number of runs, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.", "10");
+    private static readonly Parameter Count = new(
+        "count",
+        "integer",
+        $"Number of runs, 1 to {ScheduleEndpoints.MaxRuns}. Default {ScheduleEndpoints.DefaultRuns}.",
+        "10"
+    );
 
     public static readonly EndpointDoc Create = new(
         "Create a schedule",
         "The schedule publishes its message at each occurrence of an interval or a cron expression. The call is idempotent.",
         Schedules,
-        [new(201, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(409), Fails(413), Fails(503)])
+        [new(201, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(409), Fails(413), Fails(503)]
+    )
     {
-        Body = new Takes(typeof(CreateScheduleBody), """{"topic":"reports","name":"daily","cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","message":{"value":"make the report"}}"""),
+        Body = new Takes(
+            typeof(CreateScheduleBody),
+            """{"topic":"reports","name":"daily","cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","message":{"value":"make the report"}}"""
+        ),
     };
 
     public static readonly EndpointDoc List = new(
         "List schedules",
         "Returns the schedules of one topic or of all topics, without their messages.",
         Schedules,
-        [new(200, typeof(ScheduleListAnswer), $$"""{"schedules":[{{ScheduleExample}}]}"""), Fails(400), Fails(404), Fails(503)])
+        [new(200, typeof(ScheduleListAnswer), $$"""{"schedules":[{{ScheduleExample}}]}"""), Fails(400), Fails(404), Fails(503)]
+    )
     {
         Parameters = [new("topic", "string", "Only this topic.", "reports")],
     };
 
-    public static readonly EndpointDoc Get = new("Get a schedule", "Includes the message and the next run time.", Schedules, [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(503)]);
+    public static readonly EndpointDoc Get = new(
+        "Get a schedule",
+        "Includes the message and the next run time.",
+        Schedules,
+        [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(503)]
+    );
 
-    public static readonly EndpointDoc Delete = new("Delete a schedule",
-        "After a successful response, the schedule publishes no more messages.", Schedules, [new(204, null), Fails(400), Fails(404), Fails(503)]);
+    public static readonly EndpointDoc Delete = new(
+        "Delete a schedule",
+        "After a successful response, the schedule publishes no more messages.",
+        Schedules,
+        [new(204, null), Fails(400), Fails(404), Fails(503)]
+    );
 
-    public static readonly EndpointDoc Next = new("List the next runs of a schedule", "Milliseconds since 1970.", Schedules, [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400), Fails(404), Fails(503)])
+    public static readonly EndpointDoc Next = new(
+        "List the next runs of a schedule",
+        "Milliseconds since 1970.",
+        Schedules,
+        [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400), Fails(404), Fails(503)]
+    )
     {
         Parameters = [Count],
     };
@@ -48,7 +72,8 @@ internal static class ScheduleDocs
         "Preview the runs of a schedule",
         "Tests an interval or a cron expression without creating a schedule.",
         Schedules,
-        [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400)])
+        [new(200, typeof(RunsAnswer), """{"runs":[1767340800000]}"""), Fails(400)]
+    )
     {
         Parameters =
         [

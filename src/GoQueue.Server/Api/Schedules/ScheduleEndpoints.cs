@@ -36,10 +36,24 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return;
         }
 
-        Result<ScheduleDescription> created = !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error error) || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out error)
+        Result<ScheduleDescription> created =
+            !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error error)
+            || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out error)
             || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out error)
-            ? error
-            : await broker.Api.Schedules.By(context.Caller().Author).CreateAsync(topic, body.Name, rule with { IsLegacyCron = body.LegacyCron == true }, message.Partition, message.Batch, context.RequestAborted);
+                ? error
+                : await broker
+                    .Api.Schedules.By(context.Caller().Author)
+                    .CreateAsync(
+                        topic,
+                        body.Name,
+                        rule with
+                        {
+                            IsLegacyCron = body.LegacyCron == true,
+                        },
+                        message.Partition,
+                        message.Batch,
+                        context.RequestAborted
+                    );
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/schedules/{context.ToExternal(body.Topic)}/{body.Name}";
@@ -52,20 +66,45 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     {
         QueryReader query = new(context.Request.Query, ListParameters);
         TopicImage? only = null;
-        if (query.Error is { } wrong || (query.Text("topic") is { } name && !(rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied ? denied : rest.Topics.Describe(name)).TryGet(out only, out wrong)))
+        if (
+            query.Error is { } wrong
+            || (
+                query.Text("topic") is { } name
+                && !(
+                    rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied
+                        ? denied
+                        : rest.Topics.Describe(name)
+                ).TryGet(out only, out wrong)
+            )
+        )
         {
             await Problem.WriteAsync(context, wrong);
             return;
         }
 
-        TopicImage[] asked = only is null ? [.. rest.Topics.List().Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed)] : [only];
-        if (!(await asked.QueryAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found, out Error error))
+        TopicImage[] asked = only is null
+            ?
+            [
+                .. rest
+                    .Topics.List()
+                    .Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed),
+            ]
+            : [only];
+        if (
+            !(await asked.QueryAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(
+                out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found,
+                out Error error
+            )
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        List<(string Topic, ScheduleDescription Schedule)> all = [.. found.SelectMany(one => one.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule)))];
+        List<(string Topic, ScheduleDescription Schedule)> all =
+        [
+            .. found.SelectMany(one => one.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule))),
+        ];
 
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, all, static (json, in schedules) =>
         {
@@ -81,15 +120,20 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         });
     }
 
-    public async Task GetAsync(HttpContext context) => await RespondAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
+    public async Task GetAsync(HttpContext context) =>
+        await RespondAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
 
     public async Task NextAsync(HttpContext context)
     {
         QueryReader query = new(context.Request.Query, NextParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
-        await RespondAsync(context, query.Error is { } wrong ? wrong
-            : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error error) ? broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
-            : error);
+        await RespondAsync(
+            context,
+            query.Error is { } wrong ? wrong
+                : (await FindAsync(context)).TryGet(out ScheduleDescription? schedule, out Error error)
+                    ? broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, count)
+                : error
+        );
     }
 
     /// <summary>Returns the run times of a cron expression or interval without creating a schedule.</summary>
@@ -97,9 +141,14 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     {
         QueryReader query = new(context.Request.Query, PreviewParameters);
         int count = query.Number("count", DefaultRuns, 1, MaxRuns);
-        return RespondAsync(context, query.Error is { } wrong ? wrong
-            : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt")).TryGet(out ScheduleRule? rule, out Error error) ? broker.Api.Schedules.Preview(rule, null, count)
-            : error);
+        return RespondAsync(
+            context,
+            query.Error is { } wrong ? wrong
+                : RuleOf(query.Text("every"), query.Text("cron"), query.Text("timeZone"), query.Text("startAt"))
+                    .TryGet(out ScheduleRule? rule, out Error error)
+                    ? broker.Api.Schedules.Preview(rule, null, count)
+                : error
+        );
     }
 
     private static string TopicOf(HttpContext context) => (string)context.Request.RouteValues["topic"]!;
@@ -107,7 +156,9 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
     private static string NameOf(HttpContext context) => (string)context.Request.RouteValues["schedule"]!;
 
     private async Task<Result<ScheduleDescription>> FindAsync(HttpContext context) =>
-        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error error) ? await broker.Api.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted) : error;
+        rest.TopicOf(context).TryGet(out TopicImage? topic, out Error error)
+            ? await broker.Api.Schedules.GetAsync(topic, NameOf(context), context.RequestAborted)
+            : error;
 
     private static Result<ScheduleRule> RuleOf(string? every, string? cron, string? timeZone, string? startAt)
     {
@@ -123,7 +174,13 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return new Error(ErrorCode.InvalidArgument, $"startAt {wrong}");
         }
 
-        return new ScheduleRule { EveryMillis = (long)interval.TotalMilliseconds, Cron = cron ?? string.Empty, TimeZone = timeZone ?? string.Empty, StartAt = start };
+        return new ScheduleRule
+        {
+            EveryMillis = (long)interval.TotalMilliseconds,
+            Cron = cron ?? string.Empty,
+            TimeZone = timeZone ?? string.Empty,
+            StartAt = start,
+        };
     }
 
     /// <summary>Parses and validates the schedule's message in the same way as a publish.</summary>
@@ -149,8 +206,10 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             scratch.Builder.Reset(lane: message.Lane);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, rest.Now, topic.Settings.MaxMessageBytes))
             {
-                return new Error(ErrorCode.MessageTooLarge,
-                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+                return new Error(
+                    ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}"
+                );
             }
 
             using SharedBuffer batch = scratch.Builder.Build();
@@ -170,24 +229,28 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
     }
 
-    private static Task RespondAsync(HttpContext context, string topic, Result<ScheduleDescription> result, int status) => result.TryGet(out ScheduleDescription? schedule, out Error error)
-        ? JsonReply.SendAsync(context, status, (Topic: context.ToExternal(topic), Schedule: schedule), static (json, in response) => Write(json, response.Topic, response.Schedule))
-        : Problem.WriteAsync(context, error);
+    private static Task RespondAsync(HttpContext context, string topic, Result<ScheduleDescription> result, int status) =>
+        result.TryGet(out ScheduleDescription? schedule, out Error error)
+            ? JsonReply.SendAsync(context, status, (Topic: context.ToExternal(topic), Schedule: schedule), static (json, in response) =>
+                Write(json, response.Topic, response.Schedule)
+            )
+            : Problem.WriteAsync(context, error);
 
-    private static Task RespondAsync(HttpContext context, Result<UnixMillis[]> result) => result.TryGet(out UnixMillis[]? runs, out Error error)
-        ? JsonReply.SendAsync(context, StatusCodes.Status200OK, runs, static (json, in response) =>
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("runs"u8);
-            foreach (UnixMillis run in response)
+    private static Task RespondAsync(HttpContext context, Result<UnixMillis[]> result) =>
+        result.TryGet(out UnixMillis[]? runs, out Error error)
+            ? JsonReply.SendAsync(context, StatusCodes.Status200OK, runs, static (json, in response) =>
             {
-                json.WriteNumberValue(run.Value);
-            }
+                json.WriteStartObject();
+                json.WriteStartArray("runs"u8);
+                foreach (UnixMillis run in response)
+                {
+                    json.WriteNumberValue(run.Value);
+                }
 
-            json.WriteEndArray();
-            json.WriteEndObject();
-        })
-        : Problem.WriteAsync(context, error);
+                json.WriteEndArray();
+                json.WriteEndObject();
+            })
+            : Problem.WriteAsync(context, error);
 
     private static void Write(Utf8JsonWriter json, string topic, ScheduleDescription schedule)
     {

@@ -15,20 +15,36 @@ namespace GoQueue.Server.Api.Schedules;
 /// <summary>The handlers of the calls for recurring schedules.</summary>
 internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
 {
-    public async ValueTask<Result<V1.SchedulesCreateResponse>> CreateAsync(V1.SchedulesCreateRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.SchedulesCreateResponse>> CreateAsync(
+        V1.SchedulesCreateRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
-        PartitionIndex? partition = request.HasPartition ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrThrowRpc().Partition.Partition : null;
+        PartitionIndex? partition = request.HasPartition
+            ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrThrowRpc().Partition.Partition
+            : null;
         using RecordBatchBuilder builder = new();
         byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
-        ScheduleDescription schedule = (await broker.Api.Schedules.By(http.Caller().Author).CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)).OrThrowRpc();
+        ScheduleDescription schedule = (
+            await broker
+                .Api.Schedules.By(http.Caller().Author)
+                .CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)
+        ).OrThrowRpc();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
     }
 
     public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
-        return new V1.SchedulesListResponse { Schedules = { (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrThrowRpc().Select(schedule => ToWire(topic, schedule)) } };
+        return new V1.SchedulesListResponse
+        {
+            Schedules =
+            {
+                (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrThrowRpc().Select(schedule => ToWire(topic, schedule)),
+            },
+        };
     }
 
     public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(V1.SchedulesGetRequest request, CancellationToken cancellationToken)
@@ -38,25 +54,50 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
         return new V1.SchedulesGetResponse
         {
             Schedule = ToWire(topic, schedule),
-            RunsMs = { broker.Api.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0)).OrThrowRpc().Select(static run => run.Value) },
+            RunsMs =
+            {
+                broker
+                    .Api.Schedules.Preview(schedule.Rule, schedule.NextRun, RunsOf(request.MaxRuns, least: 0))
+                    .OrThrowRpc()
+                    .Select(static run => run.Value),
+            },
         };
     }
 
-    public ValueTask<Result<V1.SchedulesDeleteResponse>> DeleteAsync(V1.SchedulesDeleteRequest request, CancellationToken cancellationToken) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken);
+    public ValueTask<Result<V1.SchedulesDeleteResponse>> DeleteAsync(
+        V1.SchedulesDeleteRequest request,
+        CancellationToken cancellationToken
+    ) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken);
 
-    public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) => new V1.SchedulesPreviewResponse
-    {
-        RunsMs = { broker.Api.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1)).OrThrowRpc().Select(static run => run.Value) },
-    };
+    public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) =>
+        new V1.SchedulesPreviewResponse
+        {
+            RunsMs =
+            {
+                broker
+                    .Api.Schedules.Preview(RuleOf(request.Rule), null, RunsOf(request.MaxRuns, least: 1))
+                    .OrThrowRpc()
+                    .Select(static run => run.Value),
+            },
+        };
 
     private static int RunsOf(int asked, int least) =>
-        asked >= least && asked <= ScheduleEndpoints.MaxRuns ? asked : throw GrpcErrors.Of(ErrorCode.InvalidArgument,
-            $"max_runs must be {least} to {ScheduleEndpoints.MaxRuns}");
+        asked >= least && asked <= ScheduleEndpoints.MaxRuns
+            ? asked
+            : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"max_runs must be {least} to {ScheduleEndpoints.MaxRuns}");
 
-    private static ScheduleRule RuleOf(V1.ScheduleRule? rule) => rule is null ? new ScheduleRule()
-        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value ? throw GrpcErrors.Of(ErrorCode.InvalidArgument,
-            $"{rule.StartAtMs} ms is not a time between the years 1970 and 9999")
-        : new ScheduleRule { EveryMillis = rule.EveryMs, Cron = rule.Cron, IsLegacyCron = rule.LegacyCron, TimeZone = rule.TimeZone, StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs) };
+    private static ScheduleRule RuleOf(V1.ScheduleRule? rule) =>
+        rule is null ? new ScheduleRule()
+        : rule.StartAtMs < 0 || rule.StartAtMs > DeliveryTimes.Latest.Value
+            ? throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"{rule.StartAtMs} ms is not a time between the years 1970 and 9999")
+        : new ScheduleRule
+        {
+            EveryMillis = rule.EveryMs,
+            Cron = rule.Cron,
+            IsLegacyCron = rule.LegacyCron,
+            TimeZone = rule.TimeZone,
+            StartAt = rule.StartAtMs == 0 ? UnixMillis.None : new UnixMillis(rule.StartAtMs),
+        };
 
     private static V1.Schedule ToWire(TopicImage topic, ScheduleDescription schedule)
     {
@@ -66,7 +107,14 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
             Topic = topic.Name,
             Name = schedule.Name,
             Partition = schedule.Partition.Value,
-            Rule = new V1.ScheduleRule { EveryMs = rule.EveryMillis, Cron = rule.Cron, LegacyCron = rule.IsLegacyCron, TimeZone = rule.TimeZone, StartAtMs = Math.Max(0, rule.StartAt.Value) },
+            Rule = new V1.ScheduleRule
+            {
+                EveryMs = rule.EveryMillis,
+                Cron = rule.Cron,
+                LegacyCron = rule.IsLegacyCron,
+                TimeZone = rule.TimeZone,
+                StartAtMs = Math.Max(0, rule.StartAt.Value),
+            },
             NextRunMs = schedule.NextRun.Value,
             Producer = schedule.Producer ?? string.Empty,
             Message = schedule.Batch.IsEmpty ? null : MessageConversion.ToWire(schedule.Batch.Span),

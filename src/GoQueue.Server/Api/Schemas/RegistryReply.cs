@@ -29,18 +29,23 @@ internal static class RegistryReply
     }
 
     /// <summary>Responds with the plan of a dry run.</summary>
-    public static Task SendAsync(HttpContext context, V1.Plan plan) => SendAsync(context, json => MessageJson.Write(json, HiddenNames.Remove(context.RequestServices.GetRequiredService<Authorizer>(), context, plan)));
+    public static Task SendAsync(HttpContext context, V1.Plan plan) =>
+        SendAsync(context, json =>
+            MessageJson.Write(json, HiddenNames.Remove(context.RequestServices.GetRequiredService<Authorizer>(), context, plan))
+        );
 
-    public static Task RefuseAsync(HttpContext context, int status, int code, string message) => SendAsync(
-        context,
-        json =>
-        {
-            json.WriteStartObject();
-            json.WriteNumber("error_code"u8, code);
-            json.WriteString("message"u8, message);
-            json.WriteEndObject();
-        },
-        status);
+    public static Task RefuseAsync(HttpContext context, int status, int code, string message) =>
+        SendAsync(
+            context,
+            json =>
+            {
+                json.WriteStartObject();
+                json.WriteNumber("error_code"u8, code);
+                json.WriteString("message"u8, message);
+                json.WriteEndObject();
+            },
+            status
+        );
 
     /// <param name="isVersion">The request targets one version instead of a whole subject, which changes some error codes.</param>
     public static Task RefuseAsync(HttpContext context, Error error, bool isVersion = false)

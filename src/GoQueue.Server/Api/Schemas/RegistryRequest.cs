@@ -23,7 +23,10 @@ internal static class RegistryRequest
     /// </summary>
     public static void RestoreSubject(HttpContext context)
     {
-        if (!context.Request.RouteValues.ContainsKey("subject") || !context.Request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal))
+        if (
+            !context.Request.RouteValues.ContainsKey("subject")
+            || !context.Request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal)
+        )
         {
             return;
         }
@@ -36,20 +39,28 @@ internal static class RegistryRequest
     }
 
     /// <summary>Parses a boolean query parameter, ignoring case because some clients capitalize it.</summary>
-    public static bool Flag(HttpContext context, string name, bool otherwise = false) => bool.TryParse(context.Request.Query[name], out bool value) ? value : otherwise;
+    public static bool Flag(HttpContext context, string name, bool otherwise = false) =>
+        bool.TryParse(context.Request.Query[name], out bool value) ? value : otherwise;
 
-    public static int Number(HttpContext context, string name, int otherwise) => int.TryParse(context.Request.Query[name], out int value) && value >= 0 ? value : otherwise;
+    public static int Number(HttpContext context, string name, int otherwise) =>
+        int.TryParse(context.Request.Query[name], out int value) && value >= 0 ? value : otherwise;
 
     /// <summary>Returns the version in the path: 0 for the latest, or null if invalid.</summary>
-    public static int? VersionOf(HttpContext context) => (string?)context.Request.RouteValues["version"] switch
-    {
-        "latest" or "-1" => 0,
-        string text when int.TryParse(text, System.Globalization.NumberStyles.None, null, out int version) && version >= 1 => version,
-        _ => null,
-    };
+    public static int? VersionOf(HttpContext context) =>
+        (string?)context.Request.RouteValues["version"] switch
+        {
+            "latest" or "-1" => 0,
+            string text when int.TryParse(text, System.Globalization.NumberStyles.None, null, out int version) && version >= 1 => version,
+            _ => null,
+        };
 
     public static Task RefuseVersionAsync(HttpContext context) =>
-        RegistryReply.RefuseAsync(context, 422, 42202, $"'{context.Request.RouteValues["version"]}' is not a version: use a number of 1 or more, or latest");
+        RegistryReply.RefuseAsync(
+            context,
+            422,
+            42202,
+            $"'{context.Request.RouteValues["version"]}' is not a version: use a number of 1 or more, or latest"
+        );
 
     public static async ValueTask<Result<JsonElement>> ReadObjectAsync(RestContext rest, HttpContext context)
     {
@@ -64,7 +75,8 @@ internal static class RegistryRequest
             {
                 Utf8JsonReader reader = new(body.Span, new JsonReaderOptions { MaxDepth = Strict.MaxDepth });
                 using JsonDocument document = JsonDocument.ParseValue(ref reader);
-                return document.RootElement.ValueKind != JsonValueKind.Object ? new Error(ErrorCode.MalformedRequest, "the body is not a JSON object")
+                return document.RootElement.ValueKind != JsonValueKind.Object
+                        ? new Error(ErrorCode.MalformedRequest, "the body is not a JSON object")
                     : reader.Read() ? new Error(ErrorCode.MalformedRequest, "unexpected data follows the JSON object")
                     : document.RootElement.Clone();
             }
@@ -89,7 +101,10 @@ internal static class RegistryRequest
         }
         catch (Exception wrong) when (wrong is InvalidOperationException or FormatException or KeyNotFoundException)
         {
-            return new Error(ErrorCode.MalformedRequest, "the body has a field of another type; expected are schema, schemaType, references (name, subject, version), id and version");
+            return new Error(
+                ErrorCode.MalformedRequest,
+                "the body has a field of another type; expected are schema, schemaType, references (name, subject, version), id and version"
+            );
         }
     }
 
@@ -105,7 +120,10 @@ internal static class RegistryRequest
             }
         }
 
-        return draft with { References = references };
+        return draft with
+        {
+            References = references,
+        };
     }
 
     private static Result<SchemaDraft> ToDraft(JsonElement body, bool isNormalized)
@@ -116,7 +134,10 @@ internal static class RegistryRequest
         }
 
         // These fields would be neither stored nor enforced, so accepting them would be misleading.
-        if (Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is { } unknown)
+        if (
+            Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is
+            { } unknown
+        )
         {
             return new Error(ErrorCode.InvalidSchema, $"the field '{unknown}' is not supported by this registry; omit it");
         }
@@ -127,14 +148,29 @@ internal static class RegistryRequest
         }
 
         SchemaReference[] references = IsGiven(body, "references")
-            ? [.. body.GetProperty("references").EnumerateArray().Select(static one => new SchemaReference(one.GetProperty("name").GetString()!, one.GetProperty("subject").GetString()!, one.GetProperty("version").GetInt32()))]
+            ?
+            [
+                .. body.GetProperty("references")
+                    .EnumerateArray()
+                    .Select(static one => new SchemaReference(
+                        one.GetProperty("name").GetString()!,
+                        one.GetProperty("subject").GetString()!,
+                        one.GetProperty("version").GetInt32()
+                    )),
+            ]
             : [];
         return Array.Exists(references, static one => one.Name is null || SubjectName.Validate(one.Subject ?? string.Empty) is not null)
             ? new Error(ErrorCode.InvalidSchema, "a reference has no name or no subject")
-            : new SchemaDraft(type, schema, references) { IsNormalized = isNormalized, Id = Number(body, "id"), Version = Number(body, "version") };
+            : new SchemaDraft(type, schema, references)
+            {
+                IsNormalized = isNormalized,
+                Id = Number(body, "id"),
+                Version = Number(body, "version"),
+            };
     }
 
-    private static bool IsGiven(JsonElement body, string name) => body.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null;
+    private static bool IsGiven(JsonElement body, string name) =>
+        body.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null;
 
     public static string? Text(JsonElement body, string name) => IsGiven(body, name) ? body.GetProperty(name).GetString() : null;
 

@@ -32,25 +32,39 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
     {
         Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
         SchemaImage? schema = null;
-        bool isThere = registry.IsOk && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid) && registry.Value.TryGetSchema(guid, out schema) && IsVisible(context, schema);
-        await (isThere ? RespondAsync(context, schema!) : RegistryReply.RefuseAsync(context, registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error));
+        bool isThere =
+            registry.IsOk
+            && Guid.TryParse((string?)context.Request.RouteValues["guid"], out Guid guid)
+            && registry.Value.TryGetSchema(guid, out schema)
+            && IsVisible(context, schema);
+        await (
+            isThere
+                ? RespondAsync(context, schema!)
+                : RegistryReply.RefuseAsync(
+                    context,
+                    registry.IsOk ? new Error(ErrorCode.UnknownSchema, "no schema has this guid") : registry.Error
+                )
+        );
     }
 
-    public Task ListSubjectsAsync(HttpContext context) => WithVersionsAsync(context, places => json => SchemaJson.Write(json, places.Select(place => context.ToExternal(place.Subject.Name)).Distinct()));
+    public Task ListSubjectsAsync(HttpContext context) =>
+        WithVersionsAsync(context, places =>
+            json => SchemaJson.Write(json, places.Select(place => context.ToExternal(place.Subject.Name)).Distinct())
+        );
 
     public Task ListVersionsAsync(HttpContext context) => WithVersionsAsync(context, places => json =>
-    {
-        json.WriteStartArray();
-        foreach ((SubjectImage subject, SubjectVersion version) in places)
-        {
-            json.WriteStartObject();
-            json.WriteString("subject"u8, context.ToExternal(subject.Name));
-            json.WriteNumber("version"u8, version.Version);
-            json.WriteEndObject();
-        }
+            {
+                json.WriteStartArray();
+                foreach ((SubjectImage subject, SubjectVersion version) in places)
+                {
+                    json.WriteStartObject();
+                    json.WriteString("subject"u8, context.ToExternal(subject.Name));
+                    json.WriteNumber("version"u8, version.Version);
+                    json.WriteEndObject();
+                }
 
-        json.WriteEndArray();
-    });
+                json.WriteEndArray();
+            });
 
     /// <summary>The versions of all subjects, or the latest of each.</summary>
     public async Task ListAsync(HttpContext context)
@@ -64,8 +78,15 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
         string prefix = context.Request.Query["subjectPrefix"].ToString();
         bool isLatestOnly = RegistryRequest.Flag(context, "latestOnly");
         bool includesDeleted = RegistryRequest.Flag(context, "deleted");
-        IEnumerable<(SubjectImage Subject, SubjectVersion Version)> all = registry.All.Where(subject => subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.IsVisible(context, ResourceKind.Schema, subject.Name))
-            .SelectMany(subject => (includesDeleted ? subject.Versions : subject.Live).TakeLast(isLatestOnly ? 1 : int.MaxValue).Select(version => (subject, version)))
+        IEnumerable<(SubjectImage Subject, SubjectVersion Version)> all = registry
+            .All.Where(subject =>
+                subject.Name.StartsWith(prefix, StringComparison.Ordinal) && access.IsVisible(context, ResourceKind.Schema, subject.Name)
+            )
+            .SelectMany(subject =>
+                (includesDeleted ? subject.Versions : subject.Live)
+                    .TakeLast(isLatestOnly ? 1 : int.MaxValue)
+                    .Select(version => (subject, version))
+            )
             .Skip(RegistryRequest.Number(context, "offset", 0))
             .Take(RegistryRequest.Number(context, "limit", 1000));
         await RegistryReply.SendAsync(context, json =>
@@ -83,17 +104,20 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
         });
     }
 
-    public Task ListTypesAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Enum.GetValues<SchemaType>().Select(SchemaNames.Of)));
+    public Task ListTypesAsync(HttpContext context) =>
+        RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Enum.GetValues<SchemaType>().Select(SchemaNames.Of)));
 
     /// <summary>Lists the contexts. Only the default context exists.</summary>
     public Task ListContextsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, ["."]));
 
     /// <summary>Returns an empty list. Clients query a topic's subject associations before using the default subject names.</summary>
-    public Task ListAssociationsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));
+    public Task ListAssociationsAsync(HttpContext context) =>
+        RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));
 
-    private Task RespondAsync(HttpContext context, SchemaImage schema) => TextOf(broker, context, schema).TryGet(out string? text, out Error error)
-        ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, schema, text))
-        : RegistryReply.RefuseAsync(context, error);
+    private Task RespondAsync(HttpContext context, SchemaImage schema) =>
+        TextOf(broker, context, schema).TryGet(out string? text, out Error error)
+            ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, schema, text))
+            : RegistryReply.RefuseAsync(context, error);
 
     private async Task WithSchemaAsync(HttpContext context, Func<SchemaImage, Task> answer)
     {
@@ -105,15 +129,31 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
     }
 
     /// <summary>Returns whether the caller may see any subject that uses the schema.</summary>
-    private bool IsVisible(HttpContext context, SchemaImage schema) => !access.IsOn || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.IsVisible(context, ResourceKind.Schema, place.Subject.Name));
+    private bool IsVisible(HttpContext context, SchemaImage schema) =>
+        !access.IsOn
+        || broker.Image.Schemas.VersionsOf(schema.Id).Any(place => access.IsVisible(context, ResourceKind.Schema, place.Subject.Name));
 
-    private Task WithVersionsAsync(HttpContext context, Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write) =>
-        WithSchemaAsync(context, async schema =>
+    private Task WithVersionsAsync(
+        HttpContext context,
+        Func<IEnumerable<(SubjectImage Subject, SubjectVersion Version)>, Action<System.Text.Json.Utf8JsonWriter>> write
+    ) => WithSchemaAsync(context, async schema =>
         {
             Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
             bool includesDeleted = RegistryRequest.Flag(context, "deleted");
-            await (registry.IsOk
-                ? RegistryReply.SendAsync(context, write(registry.Value.VersionsOf(schema.Id).Where(place => (includesDeleted || !place.Version.IsDeleted) && access.IsVisible(context, ResourceKind.Schema, place.Subject.Name))))
-                : RegistryReply.RefuseAsync(context, registry.Error));
+            await (
+                registry.IsOk
+                    ? RegistryReply.SendAsync(
+                        context,
+                        write(
+                            registry
+                                .Value.VersionsOf(schema.Id)
+                                .Where(place =>
+                                    (includesDeleted || !place.Version.IsDeleted)
+                                    && access.IsVisible(context, ResourceKind.Schema, place.Subject.Name)
+                                )
+                        )
+                    )
+                    : RegistryReply.RefuseAsync(context, registry.Error)
+            );
         });
 }

@@ -9,7 +9,14 @@ namespace GoQueue.Server.Api.Schemas;
 internal static class SchemaJson
 {
     /// <summary>Writes a schema, with its subject and version if given.</summary>
-    public static void Write(Utf8JsonWriter json, HttpContext context, SchemaImage schema, string text, string? subject = null, int version = 0)
+    public static void Write(
+        Utf8JsonWriter json,
+        HttpContext context,
+        SchemaImage schema,
+        string text,
+        string? subject = null,
+        int version = 0
+    )
     {
         json.WriteStartObject();
         if (subject is not null)

@@ -25,8 +25,12 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
         string prefix = context.Request.Query["subjectPrefix"].ToString() is { Length: > 0 } asked && asked != ":*:" ? asked : string.Empty;
         bool includesDeleted = RegistryRequest.Flag(context, "deleted");
         bool isDeletedOnly = RegistryRequest.Flag(context, "deletedOnly");
-        IEnumerable<string> names = registry.All
-            .Where(subject => subject.Versions.Count > 0 && subject.Name.StartsWith(prefix, StringComparison.Ordinal) && (isDeletedOnly ? !subject.IsLive : includesDeleted || subject.IsLive))
+        IEnumerable<string> names = registry
+            .All.Where(subject =>
+                subject.Versions.Count > 0
+                && subject.Name.StartsWith(prefix, StringComparison.Ordinal)
+                && (isDeletedOnly ? !subject.IsLive : includesDeleted || subject.IsLive)
+            )
             .Select(static subject => subject.Name)
             .Where(name => access.IsVisible(context, ResourceKind.Schema, name))
             .Skip(RegistryRequest.Number(context, "offset", 0))
@@ -37,7 +41,9 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
     public async Task RegisterAsync(HttpContext context)
     {
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
-        Result<RegisteredSchema> registered = draft.IsOk ? await broker.Api.Schemas.RegisterAsync(RegistryRequest.SubjectOf(context), draft.Value, context.RequestAborted) : draft.Error;
+        Result<RegisteredSchema> registered = draft.IsOk
+            ? await broker.Api.Schemas.RegisterAsync(RegistryRequest.SubjectOf(context), draft.Value, context.RequestAborted)
+            : draft.Error;
         await RespondAsync(context, registered);
     }
 
@@ -45,7 +51,12 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
     {
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
         Result<RegisteredSchema> found = draft.IsOk
-            ? await broker.Api.Schemas.LookUpAsync(RegistryRequest.SubjectOf(context), draft.Value, RegistryRequest.Flag(context, "deleted"), context.RequestAborted)
+            ? await broker.Api.Schemas.LookUpAsync(
+                RegistryRequest.SubjectOf(context),
+                draft.Value,
+                RegistryRequest.Flag(context, "deleted"),
+                context.RequestAborted
+            )
             : draft.Error;
         await RespondAsync(context, found);
     }
@@ -54,28 +65,50 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
     {
         bool includesDeleted = RegistryRequest.Flag(context, "deleted");
         Result<SubjectImage> subject = await FindAsync(context, includesDeleted);
-        await (subject.IsOk
-            ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, subject.Value.Versions.Where(version => includesDeleted || !version.IsDeleted).Select(static version => version.Version)))
-            : RegistryReply.RefuseAsync(context, subject.Error));
+        await (
+            subject.IsOk
+                ? RegistryReply.SendAsync(context, json =>
+                    SchemaJson.Write(
+                        json,
+                        subject
+                            .Value.Versions.Where(version => includesDeleted || !version.IsDeleted)
+                            .Select(static version => version.Version)
+                    )
+                )
+                : RegistryReply.RefuseAsync(context, subject.Error)
+        );
     }
 
     public Task GetAsync(HttpContext context) => WithVersionAsync(context, found => RespondAsync(context, found));
 
-    public Task GetTextAsync(HttpContext context) => WithVersionAsync(context, found => SchemaEndpoints.SendTextAsync(context, found.Schema.Text));
+    public Task GetTextAsync(HttpContext context) =>
+        WithVersionAsync(context, found => SchemaEndpoints.SendTextAsync(context, found.Schema.Text));
 
     /// <summary>Lists the IDs of the schemas that reference this version.</summary>
     public Task ListReferencedByAsync(HttpContext context) => WithVersionAsync(context, async found =>
-    {
-        Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
-        await (registry.IsOk
-            ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, registry.Value.ReferencesTo(found.Subject, found.Version.Version).Select(static schema => schema.Id)))
-            : RegistryReply.RefuseAsync(context, registry.Error));
-    });
+        {
+            Result<SchemaRegistry> registry = await broker.Api.Schemas.ReadAsync(context.RequestAborted);
+            await (
+                registry.IsOk
+                    ? RegistryReply.SendAsync(context, json =>
+                        SchemaJson.Write(
+                            json,
+                            registry.Value.ReferencesTo(found.Subject, found.Version.Version).Select(static schema => schema.Id)
+                        )
+                    )
+                    : RegistryReply.RefuseAsync(context, registry.Error)
+            );
+        });
 
-    public Task DeleteAsync(HttpContext context) => DeleteAsync(context, RegistryRequest.SubjectOf(context), null, static (json, versions) => SchemaJson.Write(json, versions));
+    public Task DeleteAsync(HttpContext context) =>
+        DeleteAsync(context, RegistryRequest.SubjectOf(context), null, static (json, versions) => SchemaJson.Write(json, versions));
 
     public Task DeleteVersionAsync(HttpContext context) =>
-        WithVersionAsync(context, found => DeleteAsync(context, found.Subject, found.Version.Version, (json, _) => json.WriteNumberValue(found.Version.Version)), includesDeleted: true);
+        WithVersionAsync(
+            context,
+            found => DeleteAsync(context, found.Subject, found.Version.Version, (json, _) => json.WriteNumberValue(found.Version.Version)),
+            includesDeleted: true
+        );
 
     public async Task CheckAsync(HttpContext context)
     {
@@ -100,7 +133,9 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
         }
 
         Result<SchemaDraft> draft = await RegistryRequest.ReadSchemaAsync(rest, context);
-        Result<IReadOnlyList<string>> reasons = draft.IsOk ? await broker.Api.Schemas.CheckAsync(subject, version, draft.Value, context.RequestAborted) : draft.Error;
+        Result<IReadOnlyList<string>> reasons = draft.IsOk
+            ? await broker.Api.Schemas.CheckAsync(subject, version, draft.Value, context.RequestAborted)
+            : draft.Error;
         if (!reasons.IsOk)
         {
             await RegistryReply.RefuseAsync(context, reasons.Error);
@@ -125,16 +160,26 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
     {
         PlanChoice choice = new();
         bool isPermanent = RegistryRequest.Flag(context, "permanent");
-        Result<Planned<IReadOnlyList<int>>> ran = PlannedCall.Read(context, choice) is { } error ? error
-            : await plans.RunAsync(choice, acts => acts.Schemas.DeleteAsync(subject, version, isPermanent, context.RequestAborted), context.RequestAborted);
-        await (!ran.IsOk ? RegistryReply.RefuseAsync(context, ran.Error, isVersion: version is not null)
+        Result<Planned<IReadOnlyList<int>>> ran = PlannedCall.Read(context, choice) is { } error
+            ? error
+            : await plans.RunAsync(
+                choice,
+                acts => acts.Schemas.DeleteAsync(subject, version, isPermanent, context.RequestAborted),
+                context.RequestAborted
+            );
+        await (
+            !ran.IsOk ? RegistryReply.RefuseAsync(context, ran.Error, isVersion: version is not null)
             : ran.Value.Plan is { } plan ? RegistryReply.SendAsync(context, plan)
-            : RegistryReply.SendAsync(context, json => write(json, ran.Value.Applied!)));
+            : RegistryReply.SendAsync(context, json => write(json, ran.Value.Applied!))
+        );
     }
 
     private Task RespondAsync(HttpContext context, Result<RegisteredSchema> found) =>
         !found.IsOk ? RegistryReply.RefuseAsync(context, found.Error)
-        : SchemaEndpoints.TextOf(broker, context, found.Value.Schema).TryGet(out string? text, out Error error) ? RegistryReply.SendAsync(context, json => SchemaJson.Write(json, context, found.Value.Schema, text, found.Value.Subject, found.Value.Version.Version))
+        : SchemaEndpoints.TextOf(broker, context, found.Value.Schema).TryGet(out string? text, out Error error)
+            ? RegistryReply.SendAsync(context, json =>
+                SchemaJson.Write(json, context, found.Value.Schema, text, found.Value.Subject, found.Value.Version.Version)
+            )
         : RegistryReply.RefuseAsync(context, error);
 
     private async Task WithVersionAsync(HttpContext context, Func<RegisteredSchema, Task> answer, bool includesDeleted = false)
@@ -153,7 +198,8 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
     {
         string name = RegistryRequest.SubjectOf(context);
         return !(await broker.Api.Schemas.ReadAsync(context.RequestAborted)).TryGet(out SchemaRegistry? registry, out Error error) ? error
-            : registry.TryGetSubject(name, out SubjectImage? subject) && (includesDeleted ? subject.Versions.Count > 0 : subject.IsLive) ? subject
+            : registry.TryGetSubject(name, out SubjectImage? subject) && (includesDeleted ? subject.Versions.Count > 0 : subject.IsLive)
+                ? subject
             : new Error(ErrorCode.UnknownSubject, $"subject '{name}' does not exist");
     }
 
@@ -165,8 +211,12 @@ internal sealed class SubjectEndpoints(RestContext rest, BrokerPorts broker, Pla
         }
 
         int asked = RegistryRequest.VersionOf(context)!.Value;
-        SubjectVersion version = (includesDeleted ? subject.Versions : subject.Live).LastOrDefault(known => asked == 0 || known.Version == asked);
-        return version.Version > 0 && (await broker.Api.Schemas.FindAsync(version.SchemaId, context.RequestAborted)).TryGet(out SchemaImage? schema, out _)
+        SubjectVersion version = (includesDeleted ? subject.Versions : subject.Live).LastOrDefault(known =>
+            asked == 0 || known.Version == asked
+        );
+        return
+            version.Version > 0
+            && (await broker.Api.Schemas.FindAsync(version.SchemaId, context.RequestAborted)).TryGet(out SchemaImage? schema, out _)
             ? new RegisteredSchema(subject.Name, version, schema)
             : new Error(ErrorCode.UnknownSchemaVersion, $"subject '{subject.Name}' has no version {asked}");
     }

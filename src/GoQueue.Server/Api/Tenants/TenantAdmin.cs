@@ -16,15 +16,32 @@ namespace GoQueue.Server.Api.Tenants;
 /// </summary>
 internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProvider time)
 {
-    public async ValueTask<Result<V1.TenantsCreateResponse>> CreateAsync(V1.TenantsCreateRequest request, CancellationToken cancellationToken) =>
-        await ChangeAsync(new TenantChange.Create(request.Name, UnixMillis.From(time)), cancellationToken) is { } error ? error
-        : new V1.TenantsCreateResponse { Tenant = Describe()[request.Name] };
+    public async ValueTask<Result<V1.TenantsCreateResponse>> CreateAsync(
+        V1.TenantsCreateRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        await ChangeAsync(new TenantChange.Create(request.Name, UnixMillis.From(time)), cancellationToken) is { } error
+            ? error
+            : new V1.TenantsCreateResponse { Tenant = Describe()[request.Name] };
 
-    public async ValueTask<Result<V1.TenantsDeleteResponse>> DeleteAsync(V1.TenantsDeleteRequest request, CancellationToken cancellationToken) =>
-        (await plans.RunAsync(request, acts => acts.Cluster.AlterTenantAsync(new AlterTenantCommand(new TenantChange.Delete(request.Name)), cancellationToken), cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
-            ? new V1.TenantsDeleteResponse { Plan = plan } : error;
+    public async ValueTask<Result<V1.TenantsDeleteResponse>> DeleteAsync(
+        V1.TenantsDeleteRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await plans.RunAsync(
+                request,
+                acts => acts.Cluster.AlterTenantAsync(new AlterTenantCommand(new TenantChange.Delete(request.Name)), cancellationToken),
+                cancellationToken
+            )
+        ).TryGet(out V1.Plan? plan, out Error error)
+            ? new V1.TenantsDeleteResponse { Plan = plan }
+            : error;
 
-    public async ValueTask<Result<V1.TenantsSetQuotaResponse>> SetQuotaAsync(V1.TenantsSetQuotaRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.TenantsSetQuotaResponse>> SetQuotaAsync(
+        V1.TenantsSetQuotaRequest request,
+        CancellationToken cancellationToken
+    )
     {
         V1.Quota asked = request.Quota ?? new V1.Quota();
         QuotaSubject[] named =
@@ -44,11 +61,25 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
             async acts =>
             {
                 Quota quota = QuotaMapping.Change(acts.Image.Quotas.Of(subject), asked);
-                return await acts.Cluster.AlterTenantAsync(new AlterTenantCommand(new TenantChange.SetQuota(subject, quota)), cancellationToken) is { } refused ? refused : quota;
+                return
+                    await acts.Cluster.AlterTenantAsync(
+                        new AlterTenantCommand(new TenantChange.SetQuota(subject, quota)),
+                        cancellationToken
+                    )
+                        is { } refused
+                    ? refused
+                    : quota;
             },
             cancellationToken,
-            isBasedOnImage: true);
-        return ran.TryGet(out Planned<Quota> set, out Error error) ? new V1.TenantsSetQuotaResponse { Plan = set.Plan, Quota = set.Applied is { } limits ? QuotaMapping.ToWire(subject, limits) : null } : error;
+            isBasedOnImage: true
+        );
+        return ran.TryGet(out Planned<Quota> set, out Error error)
+            ? new V1.TenantsSetQuotaResponse
+            {
+                Plan = set.Plan,
+                Quota = set.Applied is { } limits ? QuotaMapping.ToWire(subject, limits) : null,
+            }
+            : error;
     }
 
     /// <summary>Lists all quotas with their current usage.</summary>
@@ -56,15 +87,19 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
     {
         MetadataImage image = broker.Image;
         IQuotas? counted = broker.IfOpen?.Quotas;
-        return new V1.TenantsListQuotasResponse { Quotas = { image.Quotas.All.Select(pair => QuotaMapping.ToWire(pair.Key, pair.Value, resource => UsedBy(pair.Key, resource))) } };
-
-        long UsedBy(QuotaSubject subject, QuotaResource resource) => resource switch
+        return new V1.TenantsListQuotasResponse
         {
-            QuotaResource.Topics => image.CountTopics(subject).Topics,
-            QuotaResource.Partitions => image.CountTopics(subject).Partitions,
-            QuotaResource.OpenTransactions => image.Transactions.Open.Count(transaction => image.IsHeldBy(subject, transaction)),
-            _ => counted?.UsedBy(subject, resource) ?? 0,
+            Quotas = { image.Quotas.All.Select(pair => QuotaMapping.ToWire(pair.Key, pair.Value, resource => UsedBy(pair.Key, resource))) },
         };
+
+        long UsedBy(QuotaSubject subject, QuotaResource resource) =>
+            resource switch
+            {
+                QuotaResource.Topics => image.CountTopics(subject).Topics,
+                QuotaResource.Partitions => image.CountTopics(subject).Partitions,
+                QuotaResource.OpenTransactions => image.Transactions.Open.Count(transaction => image.IsHeldBy(subject, transaction)),
+                _ => counted?.UsedBy(subject, resource) ?? 0,
+            };
     }
 
     public V1.TenantsListResponse List() => new() { Tenants = { Describe().Values } };
@@ -73,7 +108,10 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
     private Dictionary<string, V1.Tenant> Describe()
     {
         MetadataImage image = broker.Image;
-        Dictionary<string, V1.Tenant> tenants = new(StringComparer.Ordinal) { [TenantName.Default] = new V1.Tenant { Name = TenantName.Default } };
+        Dictionary<string, V1.Tenant> tenants = new(StringComparer.Ordinal)
+        {
+            [TenantName.Default] = new V1.Tenant { Name = TenantName.Default },
+        };
         foreach (TenantImage tenant in image.Tenants.All)
         {
             tenants.Add(tenant.Name, new V1.Tenant { Name = tenant.Name, CreatedMs = tenant.Created.Value });
@@ -96,7 +134,11 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
             tenants[key].KeyCount++;
         }
 
-        foreach (string transaction in image.Transactions.Open.Select(static transaction => transaction.Name).Where(static name => !TransactionName.IsInternal(name)))
+        foreach (
+            string transaction in image
+                .Transactions.Open.Select(static transaction => transaction.Name)
+                .Where(static name => !TransactionName.IsInternal(name))
+        )
         {
             tenants[image.Tenants.OwnerOf(transaction)].OpenTransactionCount++;
         }
@@ -104,7 +146,8 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
         return tenants;
     }
 
-    private async ValueTask<Error?> ChangeAsync(TenantChange change, CancellationToken cancellationToken) => broker.IfOpen?.Cluster is { } cluster
-        ? await cluster.AlterTenantAsync(new AlterTenantCommand(change), cancellationToken)
-        : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
+    private async ValueTask<Error?> ChangeAsync(TenantChange change, CancellationToken cancellationToken) =>
+        broker.IfOpen?.Cluster is { } cluster
+            ? await cluster.AlterTenantAsync(new AlterTenantCommand(change), cancellationToken)
+            : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry shortly");
 }

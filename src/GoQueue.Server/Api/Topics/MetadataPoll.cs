@@ -20,8 +20,10 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
     {
         if (request.WaitMs < 0 || request.KnownVersion < 0 || request.Topics.Count > MaxTopics)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"known_version and wait_ms must not be negative, and at most {MaxTopics} topics can be specified");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"known_version and wait_ms must not be negative, and at most {MaxTopics} topics can be specified"
+            );
         }
 
         MetadataImage image = metadata.Image;
@@ -34,7 +36,11 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
     }
 
     /// <summary>Returns the first image with a relevant change, or the current image on timeout.</summary>
-    private async ValueTask<MetadataImage> WaitAsync(V1.GetMetadataRequest request, MetadataImage image, CancellationToken cancellationToken)
+    private async ValueTask<MetadataImage> WaitAsync(
+        V1.GetMetadataRequest request,
+        MetadataImage image,
+        CancellationToken cancellationToken
+    )
     {
         TimeSpan wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, limits.MaxFetchWait.TotalMilliseconds));
         using CancellationTokenSource over = new(wait, time);
@@ -81,11 +87,24 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
 
     private V1.GetMetadataResponse Describe(V1.GetMetadataRequest request, MetadataImage image)
     {
-        V1.GetMetadataResponse response = new() { ClusterId = image.ClusterId ?? string.Empty, Node = metadata.Self.Value, Version = image.Version };
+        V1.GetMetadataResponse response = new()
+        {
+            ClusterId = image.ClusterId ?? string.Empty,
+            Node = metadata.Self.Value,
+            Version = image.Version,
+        };
         foreach (BrokerImage broker in image.Brokers)
         {
             Metadata.Brokers.Endpoint grpc = broker.Endpoints.Grpc;
-            response.Nodes.Add(new V1.Node { Id = broker.Node.Value, Endpoint = grpc.Port == 0 ? string.Empty : grpc.ToString(), Rack = broker.Rack ?? string.Empty, Available = broker.MayLead });
+            response.Nodes.Add(
+                new V1.Node
+                {
+                    Id = broker.Node.Value,
+                    Endpoint = grpc.Port == 0 ? string.Empty : grpc.ToString(),
+                    Rack = broker.Rack ?? string.Empty,
+                    Available = broker.MayLead,
+                }
+            );
         }
 
         foreach (string name in request.Topics)

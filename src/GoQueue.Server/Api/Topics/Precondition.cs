@@ -19,14 +19,23 @@ internal sealed record Precondition(IReadOnlyList<long>? Versions)
             return new Precondition(asked);
         }
 
-        if (!EntityTagHeaderValue.TryParseStrictList(request.Headers.IfMatch, out IList<EntityTagHeaderValue>? tags) || tags.Count > MaxVersions)
+        if (
+            !EntityTagHeaderValue.TryParseStrictList(request.Headers.IfMatch, out IList<EntityTagHeaderValue>? tags)
+            || tags.Count > MaxVersions
+        )
         {
-            return new Error(ErrorCode.InvalidArgument,
-                $"If-Match must be an ETag (a version in quotes) or a list of at most {MaxVersions} ETags");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"If-Match must be an ETag (a version in quotes) or a list of at most {MaxVersions} ETags"
+            );
         }
 
         // Weak and non-numeric ETags never match.
-        long[] versions = [.. tags.Where(tag => !tag.IsWeak && long.TryParse(tag.Tag.AsSpan().Trim('"'), out _)).Select(tag => long.Parse(tag.Tag.AsSpan().Trim('"')))];
+        long[] versions =
+        [
+            .. tags.Where(tag => !tag.IsWeak && long.TryParse(tag.Tag.AsSpan().Trim('"'), out _))
+                .Select(tag => long.Parse(tag.Tag.AsSpan().Trim('"'))),
+        ];
         return inBody is { } other && !versions.Contains(other)
             ? new Error(ErrorCode.InvalidArgument, $"If-Match specifies {request.Headers.IfMatch}, but expectedVersion specifies {other}")
             : new Precondition(asked ?? versions);

@@ -19,10 +19,12 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
 
     public static SettingTextFormat Of(Type type) => type.IsEnum ? OfEnum([.. Enum.GetValues(type).Cast<object>()]) : Parsed[type];
 
-    private static SettingTextFormat OfEnum(object[] values) => new(
-        NameOf,
-        text => Array.Find(values, value => NameOf(value).Equals(text.Trim(), StringComparison.OrdinalIgnoreCase)),
-        $"use {string.Join(" or ", values.Select(NameOf))}");
+    private static SettingTextFormat OfEnum(object[] values) =>
+        new(
+            NameOf,
+            text => Array.Find(values, value => NameOf(value).Equals(text.Trim(), StringComparison.OrdinalIgnoreCase)),
+            $"use {string.Join(" or ", values.Select(NameOf))}"
+        );
 
     private static SettingTextFormat OfParser<T>(TryParse<T> parse, string expected)
         where T : struct => new(static value => value.ToString()!, text => parse(text, out T value) ? value : null, expected);

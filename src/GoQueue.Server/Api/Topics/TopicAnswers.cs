@@ -28,30 +28,34 @@ internal sealed record TopicAnswer
 
     public required IReadOnlyList<PartitionAnswer> Partitions { get; init; }
 
-    public static TopicAnswer Of(TopicImage topic) => new()
-    {
-        Name = topic.Name,
-        Id = topic.Id.ToString(),
-        Version = topic.Version,
-        CreatedMs = topic.Created.Value,
-        Settings = TopicSettingsJson.ToBody(topic.Settings),
-        Partitions = [.. topic.Partitions.Select(partition => new PartitionAnswer
+    public static TopicAnswer Of(TopicImage topic) =>
+        new()
         {
-            Partition = partition.Index.Value,
-            FirstHash = partition.Keys.First,
-            LastHash = partition.Keys.Last,
-            Leader = partition.Leader?.Value,
-            LeaderEpoch = partition.LeaderEpoch.Value,
-            Replicas = Names(partition.Replicas),
-            InSync = Names(partition.InSync),
-            EligibleLeaders = Names(partition.EligibleLeaders),
-            PartitionEpoch = partition.PartitionEpoch.Value,
-            Adding = partition.Adding.Count > 0 ? Names(partition.Adding) : null,
-            Removing = partition.Removing.Count > 0 ? Names(partition.Removing) : null,
-            Parent = partition.Origin?.Parent.Value,
-            ParentEnd = partition.Origin is { End.IsNone: false } origin ? origin.End.Value : null,
-        })],
-    };
+            Name = topic.Name,
+            Id = topic.Id.ToString(),
+            Version = topic.Version,
+            CreatedMs = topic.Created.Value,
+            Settings = TopicSettingsJson.ToBody(topic.Settings),
+            Partitions =
+            [
+                .. topic.Partitions.Select(partition => new PartitionAnswer
+                {
+                    Partition = partition.Index.Value,
+                    FirstHash = partition.Keys.First,
+                    LastHash = partition.Keys.Last,
+                    Leader = partition.Leader?.Value,
+                    LeaderEpoch = partition.LeaderEpoch.Value,
+                    Replicas = Names(partition.Replicas),
+                    InSync = Names(partition.InSync),
+                    EligibleLeaders = Names(partition.EligibleLeaders),
+                    PartitionEpoch = partition.PartitionEpoch.Value,
+                    Adding = partition.Adding.Count > 0 ? Names(partition.Adding) : null,
+                    Removing = partition.Removing.Count > 0 ? Names(partition.Removing) : null,
+                    Parent = partition.Origin?.Parent.Value,
+                    ParentEnd = partition.Origin is { End.IsNone: false } origin ? origin.End.Value : null,
+                }),
+            ],
+        };
 
     private static string[] Names(NodeList nodes) => [.. nodes.Select(static node => node.Value)];
 }
@@ -95,7 +99,8 @@ internal sealed record PartitionAnswer
 
     [Description(
         "The parent partition has none of these keys at or after this offset. Absent until it is determined, a few seconds after the "
-        + "partition was added.")]
+            + "partition was added."
+    )]
     public long? ParentEnd { get; init; }
 }
 

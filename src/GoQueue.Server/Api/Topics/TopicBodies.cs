@@ -35,16 +35,19 @@ internal record TopicSettingsBody
     public long? FlushIntervalMs { get; init; }
 
     [Description(
-        "Replicas of each partition, 1 to 8; applied when partitions are placed. Default 3, or the number of nodes if that is lower.")]
+        "Replicas of each partition, 1 to 8; applied when partitions are placed. Default 3, or the number of nodes if that is lower."
+    )]
     public int? ReplicationFactor { get; init; }
 
     [Description(
         "Publishing with acks=all is rejected if fewer replicas are in sync; 1 to replicationFactor. Default 2 with three or more "
-        + "replicas, otherwise 1.")]
+            + "replicas, otherwise 1."
+    )]
     public int? MinInSyncReplicas { get; init; }
 
     [Description(
-        "Whether a replica that may lack acknowledged messages can become the leader if no other replica is available. Default false.")]
+        "Whether a replica that may lack acknowledged messages can become the leader if no other replica is available. Default false."
+    )]
     public bool? UncleanLeaderElection { get; init; }
 
     [Description("Maximum failed deliveries to a group before a message is dead-lettered, 1 to 1000. Default 3.")]
@@ -55,7 +58,8 @@ internal record TopicSettingsBody
 
     [Description(
         "Retry backoff after the first failure, in milliseconds; 0 to 43200000. It grows with each further failure, up to one minute "
-        + "or this value, whichever is longer. Default 1000.")]
+            + "or this value, whichever is longer. Default 1000."
+    )]
     public int? RetryBackoffMs { get; init; }
 
     [Description("How the backoff grows: exponential (1, 2, 4, 8 s) or linear (1, 2, 3, 4 s). Default exponential.")]
@@ -63,27 +67,32 @@ internal record TopicSettingsBody
 
     [Description(
         "Whether rejected messages and messages that exhaust their attempts are stored in the dead-letter topic, which has the topic's "
-        + "name with the suffix .dlq. Default true.")]
+            + "name with the suffix .dlq. Default true."
+    )]
     public bool? DeadLetter { get; init; }
 
     [Description(
         "Whether messages whose goqueue-ttl-ms expires before delivery to a group are also dead-lettered. Default false: they are "
-        + "dropped.")]
+            + "dropped."
+    )]
     public bool? DeadLetterExpired { get; init; }
 
     [Description(
         "Source of message timestamps: create (the producer's clock) or append (the server's clock when the message is stored). "
-        + "Default create.")]
+            + "Default create."
+    )]
     public string? TimestampType { get; init; }
 
     [Description(
         "Maximum difference between a producer's timestamp and the server's clock, in milliseconds; other messages are rejected. At "
-        + "least 1000, or -1 for no limit. Default -1.")]
+            + "least 1000, or -1 for no limit. Default -1."
+    )]
     public long? TimestampDifferenceMs { get; init; }
 
     [Description(
         "How long message ids are retained for deduplication: a number with ms, s, m, h or d, such as 24h. At most 30d; 0 disables "
-        + "deduplication. Default 10m.")]
+            + "deduplication. Default 10m."
+    )]
     public string? DeduplicationWindow { get; init; }
 
     [Description("The deduplication window in milliseconds.")]
@@ -91,7 +100,8 @@ internal record TopicSettingsBody
 
     [Description(
         "How queues share deliveries among priorities when there is a backlog: weights of 1 to 1000 for critical, high, normal, low "
-        + "and background, or strict. Default 50/25/15/7/3.")]
+            + "and background, or strict. Default 50/25/15/7/3."
+    )]
     public string? PriorityWeights { get; init; }
 
     [Description("Unit of the priority weights: bytes or messages. Default bytes.")]
@@ -99,22 +109,26 @@ internal record TopicSettingsBody
 
     [Description(
         "Whether messages are validated against the schema that they specify: off, warn (invalid messages are marked) or enforce "
-        + "(invalid messages are rejected). Default off.")]
+            + "(invalid messages are rejected). Default off."
+    )]
     public string? SchemaValidation { get; init; }
 
     [Description(
         "Subject under which the schema of a validated message must be registered: any, topic-name (TOPIC-value), record-name, "
-        + "topic-record-name, or subject:NAME. Default any.")]
+            + "topic-record-name, or subject:NAME. Default any."
+    )]
     public string? SchemaSubject { get; init; }
 
     [Description(
         "How keys map to partitions: ranges (hash ranges; adding partitions moves few keys) or murmur2 (as in Kafka's Java client and "
-        + "kafkajs). Default ranges.")]
+            + "kafkajs). Default ranges."
+    )]
     public string? Partitioner { get; init; }
 
     [Description(
         "Which messages are traced, for GET /v1/traces: failures, a percentage such as 1%, flagged (messages that the producer "
-        + "traces), or flagged+1%. Default failures.")]
+            + "traces), or flagged+1%. Default failures."
+    )]
     public string? Tracing { get; init; }
 }
 

@@ -12,7 +12,13 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The REST adapters of the topic calls. Their JSON differs from the protobuf messages, and they support ETags.</summary>
-internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, TopicService service, TopicChanges changes, TopicDeletion deletion)
+internal sealed class TopicEndpoints(
+    RestContext rest,
+    BrokerPorts broker,
+    TopicService service,
+    TopicChanges changes,
+    TopicDeletion deletion
+)
 {
     public async Task CreateAsync(HttpContext context)
     {
@@ -47,7 +53,12 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         NamePageContent<TopicImage> content = service.List(page, context);
-        TopicListAnswer response = new() { Topics = [.. content.Page.Select(topic => Shown(context, topic))], NextPageToken = content.Next, Total = page.Size is null ? null : content.Total };
+        TopicListAnswer response = new()
+        {
+            Topics = [.. content.Page.Select(topic => Shown(context, topic))],
+            NextPageToken = content.Next,
+            Total = page.Size is null ? null : content.Total,
+        };
         return SendAsync(context, StatusCodes.Status200OK, response, TopicJson.Strict.TopicListAnswer);
     }
 
@@ -60,15 +71,19 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             return;
         }
 
-        if (!Precondition.Read(context.Request, body.ExpectedVersion).TryGet(out Precondition? expected, out Error error)
+        if (
+            !Precondition.Read(context.Request, body.ExpectedVersion).TryGet(out Precondition? expected, out Error error)
             || !TopicSettingsJson.ToPatch(body, body.Settings).TryGet(out TopicSettingsPatch? settings, out error)
-            || !UnsetSettings.MergeDefaults(settings, body.Unset ?? [], rest.Topics.Defaults).TryGet(out settings, out error))
+            || !UnsetSettings.MergeDefaults(settings, body.Unset ?? [], rest.Topics.Defaults).TryGet(out settings, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        await ChangeAsync(context, expected, (name, choice, version) => changes.AlterAsync(choice, name, settings, version, context.RequestAborted));
+        await ChangeAsync(context, expected, (name, choice, version) =>
+            changes.AlterAsync(choice, name, settings, version, context.RequestAborted)
+        );
     }
 
     public async Task AddPartitionsAsync(HttpContext context)
@@ -84,19 +99,34 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             return;
         }
 
-        await ChangeAsync(context, expected, (name, choice, version) => changes.AddPartitionsAsync(choice, name, body.Total, version, context.RequestAborted));
+        await ChangeAsync(context, expected, (name, choice, version) =>
+            changes.AddPartitionsAsync(choice, name, body.Total, version, context.RequestAborted)
+        );
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
         // Unknown query parameters are ignored for backward compatibility.
         QueryReader query = new(context.Request.Query, ["now", "dryRun", "expectedVersion", .. context.Request.Query.Keys]);
-        V1.DeleteTopicRequest request = new() { Name = (string)context.Request.RouteValues["topic"]!, Now = query.Flag("now"), DryRun = query.Flag("dryRun") };
+        V1.DeleteTopicRequest request = new()
+        {
+            Name = (string)context.Request.RouteValues["topic"]!,
+            Now = query.Flag("now"),
+            DryRun = query.Flag("dryRun"),
+        };
         long? version = query.Has("expectedVersion") ? query.NonNegativeInt64("expectedVersion", 0) : null;
-        Error? error = query.Error ?? PlannedCall.FindMisspelled(context)
-            ?? (query.Has("plan") ? new Error(ErrorCode.InvalidArgument,
-                "to delete a topic as shown by a dry run, send the expectedVersion from the dry run's response") : null);
-        Result<V1.DeleteTopicResponse> deleted = error is { } wrong ? wrong
+        Error? error = query.Error
+            ?? PlannedCall.FindMisspelled(context)
+            ?? (
+                query.Has("plan")
+                    ? new Error(
+                        ErrorCode.InvalidArgument,
+                        "to delete a topic as shown by a dry run, send the expectedVersion from the dry run's response"
+                    )
+                    : null
+            );
+        Result<V1.DeleteTopicResponse> deleted =
+            error is { } wrong ? wrong
             : !Precondition.Read(context.Request, version).TryGet(out Precondition? expected, out Error noTag) ? noTag
             : await expected.ChangeAsync(one =>
             {
@@ -130,17 +160,32 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
             return;
         }
 
-        await (DeletedTopicMapping.FromWire(request).TryGet(out RestoreTopic? restore, out Error wrong)
-            ? RespondAsync(context, await broker.Api.DeletedTopics.RestoreAsync(restore, context.RequestAborted), StatusCodes.Status200OK)
-            : Problem.WriteAsync(context, wrong));
+        await (
+            DeletedTopicMapping.FromWire(request).TryGet(out RestoreTopic? restore, out Error wrong)
+                ? RespondAsync(
+                    context,
+                    await broker.Api.DeletedTopics.RestoreAsync(restore, context.RequestAborted),
+                    StatusCodes.Status200OK
+                )
+                : Problem.WriteAsync(context, wrong)
+        );
     }
 
-    private async Task ChangeAsync(HttpContext context, Precondition expected, Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change)
+    private async Task ChangeAsync(
+        HttpContext context,
+        Precondition expected,
+        Func<string, PlanChoice, long?, ValueTask<Result<Planned<TopicImage>>>> change
+    )
     {
         PlanChoice choice = new();
-        Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } error ? error
+        Result<Planned<TopicImage>> ran = PlannedCall.Read(context, choice) is { } error
+            ? error
             : await expected.ChangeAsync(version => change((string)context.Request.RouteValues["topic"]!, choice, version));
-        await (ran is { IsOk: true, Value.Plan: { } plan } ? JsonReply.RespondAsync<V1.Plan>(context, plan, static shown => shown) : RespondAsync(context, ran.IsOk ? ran.Value.Applied! : ran.Error, StatusCodes.Status200OK));
+        await (
+            ran is { IsOk: true, Value.Plan: { } plan }
+                ? JsonReply.RespondAsync<V1.Plan>(context, plan, static shown => shown)
+                : RespondAsync(context, ran.IsOk ? ran.Value.Applied! : ran.Error, StatusCodes.Status200OK)
+        );
     }
 
     private Task RespondAsync(HttpContext context, Result<TopicImage> result, int status)
@@ -151,11 +196,25 @@ internal sealed class TopicEndpoints(RestContext rest, BrokerPorts broker, Topic
         }
 
         context.Response.Headers.ETag = $"\"{topic.Version}\"";
-        return SendAsync(context, status, Shown(context, topic) with { Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults) }, TopicJson.Strict.TopicAnswer);
+        return SendAsync(
+            context,
+            status,
+            Shown(context, topic) with
+            {
+                Defaults = TopicSettingsJson.ToBody(rest.Topics.Defaults),
+            },
+            TopicJson.Strict.TopicAnswer
+        );
     }
 
-    private static TopicAnswer Shown(HttpContext context, TopicImage topic) => TopicAnswer.Of(topic) with { Name = context.ToExternal(topic.Name) };
+    private static TopicAnswer Shown(HttpContext context, TopicImage topic) =>
+        TopicAnswer.Of(topic) with
+        {
+            Name = context.ToExternal(topic.Name),
+        };
 
     private static Task SendAsync<T>(HttpContext context, int status, T answer, JsonTypeInfo<T> type) =>
-        JsonReply.SendAsync(context, status, (answer, type), static (json, in given) => JsonSerializer.Serialize(json, given.answer, given.type));
+        JsonReply.SendAsync(context, status, (answer, type), static (json, in given) =>
+            JsonSerializer.Serialize(json, given.answer, given.type)
+        );
 }

@@ -1,8 +1,8 @@
 using System.Globalization;
+using Google.Protobuf.Reflection;
 using GoQueue.Contracts.Json;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
-using Google.Protobuf.Reflection;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
@@ -15,7 +15,8 @@ internal static class TopicMapping
         from setting in TopicSetting.All
         where setting.Field.FieldType == FieldType.Enum
         from value in setting.Field.EnumType.Values
-        select KeyValuePair.Create((setting, MessageJson.NameOf(value)), Enum.ToObject(setting.Field.EnumType.ClrType, value.Number)));
+        select KeyValuePair.Create((setting, MessageJson.NameOf(value)), Enum.ToObject(setting.Field.EnumType.ClrType, value.Number))
+    );
 
     public static V1.Topic ToWire(TopicImage topic)
     {

@@ -11,9 +11,19 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Topics;
 
 /// <summary>The handlers of the topic calls.</summary>
-internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequests> deleted, TopicChanges changes, MetadataPoll metadata, Authorizer access)
+internal sealed class TopicService(
+    ITopicRequests topics,
+    Func<IDeletedTopicRequests> deleted,
+    TopicChanges changes,
+    MetadataPoll metadata,
+    Authorizer access
+)
 {
-    public async ValueTask<Result<V1.CreateTopicResponse>> CreateTopicAsync(V1.CreateTopicRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.CreateTopicResponse>> CreateTopicAsync(
+        V1.CreateTopicRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         TopicSettingsPatch settings = TopicMapping.ToPatch(request.Settings).OrThrowRpc();
         int? count = request.Partitions == 0 ? null : request.Partitions;
@@ -22,8 +32,12 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
 
     /// <param name="count">The number of partitions; null uses the default.</param>
     public ValueTask<Result<TopicImage>> CreateAsync(
-        string name, int? count, TopicSettingsPatch settings, HttpContext http, CancellationToken cancellationToken) =>
-        topics.CreateAsync(new CreateTopic(name, count, settings) { Creator = http.Caller().Creator }, cancellationToken);
+        string name,
+        int? count,
+        TopicSettingsPatch settings,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) => topics.CreateAsync(new CreateTopic(name, count, settings) { Creator = http.Caller().Creator }, cancellationToken);
 
     public Result<V1.GetTopicResponse> GetTopic(V1.GetTopicRequest request) =>
         new V1.GetTopicResponse { Topic = Topic(topics.Describe(request.Name)), Defaults = TopicMapping.ToWire(topics.Defaults) };
@@ -49,13 +63,21 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
 
     public async ValueTask<Result<V1.AlterTopicResponse>> AlterTopicAsync(V1.AlterTopicRequest request, CancellationToken cancellationToken)
     {
-        TopicSettingsPatch settings = UnsetSettings.MergeDefaults(TopicMapping.ToPatch(request.Settings).OrThrowRpc(), request.Unset, topics.Defaults).OrThrowRpc();
+        TopicSettingsPatch settings = UnsetSettings
+            .MergeDefaults(TopicMapping.ToPatch(request.Settings).OrThrowRpc(), request.Unset, topics.Defaults)
+            .OrThrowRpc();
         long? expectedVersion = request.HasExpectedVersion ? request.ExpectedVersion : null;
-        Planned<TopicImage> ran = (await changes.AlterAsync(request, request.Name, settings, expectedVersion, cancellationToken)).OrThrowRpc();
+        Planned<TopicImage> ran = (
+            await changes.AlterAsync(request, request.Name, settings, expectedVersion, cancellationToken)
+        ).OrThrowRpc();
         return new V1.AlterTopicResponse { Plan = ran.Plan, Topic = ran.Applied is { } topic ? TopicMapping.ToWire(topic) : null };
     }
 
-    public async ValueTask<Result<V1.RestoreTopicResponse>> RestoreTopicAsync(V1.RestoreTopicRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.RestoreTopicResponse>> RestoreTopicAsync(
+        V1.RestoreTopicRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         RestoreTopic restore = DeletedTopicMapping.FromWire(request).OrThrowRpc();
         if (DeletedTopicMapping.AuthorizeNewName(access, http, request) is { } rejection)
@@ -66,20 +88,31 @@ internal sealed class TopicService(ITopicRequests topics, Func<IDeletedTopicRequ
         return new V1.RestoreTopicResponse { Topic = Topic(await deleted().RestoreAsync(restore, cancellationToken)) };
     }
 
-    public async ValueTask<Result<V1.AddPartitionsResponse>> AddPartitionsAsync(V1.AddPartitionsRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.AddPartitionsResponse>> AddPartitionsAsync(
+        V1.AddPartitionsRequest request,
+        CancellationToken cancellationToken
+    )
     {
         long? expectedVersion = request.HasExpectedVersion ? request.ExpectedVersion : null;
-        Planned<TopicImage> ran = (await changes.AddPartitionsAsync(request, request.Name, request.Total, expectedVersion, cancellationToken)).OrThrowRpc();
+        Planned<TopicImage> ran = (
+            await changes.AddPartitionsAsync(request, request.Name, request.Total, expectedVersion, cancellationToken)
+        ).OrThrowRpc();
         return new V1.AddPartitionsResponse { Plan = ran.Plan, Topic = ran.Applied is { } topic ? TopicMapping.ToWire(topic) : null };
     }
 
-    public async ValueTask<Result<V1.GetMetadataResponse>> GetMetadataAsync(V1.GetMetadataRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GetMetadataResponse>> GetMetadataAsync(
+        V1.GetMetadataRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         // Replace hidden topics with invalid names, so that their response and timing match those of nonexistent topics.
         const string Hidden = "?";
         for (int i = 0; access.IsOn && i < request.Topics.Count; i++)
         {
-            request.Topics[i] = access.IsVisible(http, ResourceKind.Topic, request.Topics[i]) ? request.Topics[i] : Hidden + request.Topics[i];
+            request.Topics[i] = access.IsVisible(http, ResourceKind.Topic, request.Topics[i])
+                ? request.Topics[i]
+                : Hidden + request.Topics[i];
         }
 
         V1.GetMetadataResponse response = (await metadata.HandleAsync(request, cancellationToken)).OrThrowRpc();

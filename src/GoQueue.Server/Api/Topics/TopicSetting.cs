@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.Json;
-using GoQueue.Metadata.Topics;
 using Google.Protobuf.Reflection;
+using GoQueue.Metadata.Topics;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Topics;
@@ -33,7 +33,8 @@ internal sealed class TopicSetting
     /// <summary>All settings, in the order of their declaration.</summary>
     public static IReadOnlyList<TopicSetting> All { get; } =
     [
-        .. typeof(TopicSettings).GetProperties(BindingFlags.Public | BindingFlags.Instance)
+        .. typeof(TopicSettings)
+            .GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .OrderBy(static property => property.MetadataToken)
             .Select(static property => new TopicSetting(property)),
     ];

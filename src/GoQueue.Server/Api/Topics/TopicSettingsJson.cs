@@ -14,7 +14,9 @@ internal static class TopicSettingsJson
     private const double MillisPerHour = 3_600_000;
 
     private static readonly PropertyInfo[] Properties =
-        [.. typeof(TopicSettingsBody).GetProperties().OrderBy(static property => property.MetadataToken)];
+    [
+        .. typeof(TopicSettingsBody).GetProperties().OrderBy(static property => property.MetadataToken),
+    ];
 
     public static TopicSettingsBody ToBody(TopicSettings settings)
     {

@@ -54,7 +54,8 @@ internal sealed record TopicStats
 
     [Description(
         "Messages retained in all partitions, including expired ones. Null if a leader did not respond within a second, and for topics "
-        + "after the first 2000 partitions of a page.")]
+            + "after the first 2000 partitions of a page."
+    )]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public long? Messages => counted == Partitions ? messages : null;
 
@@ -64,7 +65,8 @@ internal sealed record TopicStats
 
     [Description(
         "Approximate publish time of the oldest retained message (that of the first batch), in milliseconds since 1970. Also null if "
-        + "there are no messages.")]
+            + "there are no messages."
+    )]
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public long? OldestMs => counted == Partitions && oldest != long.MaxValue ? oldest : null;
 
@@ -73,7 +75,8 @@ internal sealed record TopicStats
 
     [Description(
         "With sort idle: the timestamp of the last write, either a message or group progress, in milliseconds since 1970. Absent if "
-        + "the topic is empty or a leader did not respond.")]
+            + "the topic is empty or a leader did not respond."
+    )]
     public long? LastUsedMs { get; init; }
 
     /// <summary>Adds one partition's values. Thread-safe.</summary>

@@ -10,10 +10,23 @@ internal sealed class TopicStatsCall(TopicStatsCollector collector)
 {
     public async ValueTask<Result<V1.ListTopicStatsResponse>> HandleAsync(V1.ListTopicStatsRequest request, HttpContext http)
     {
-        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order) ? (TopicOrder)request.Order : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
-        NamePage page = NamePage.Of(request.Search, request.HasPageSize ? request.PageSize : TopicStatsCollector.DefaultPageSize, request.PageToken).OrThrowRpc() with { Prefix = request.Prefix };
+        TopicOrder order = Enum.IsDefined((TopicOrder)request.Order)
+            ? (TopicOrder)request.Order
+            : throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"unknown sort order {(int)request.Order}");
+        NamePage page = NamePage
+            .Of(request.Search, request.HasPageSize ? request.PageSize : TopicStatsCollector.DefaultPageSize, request.PageToken)
+            .OrThrowRpc() with
+        {
+            Prefix = request.Prefix,
+        };
         TopicStatsAnswer found = (await collector.ListAsync(http, page, order, only: null)).OrThrowRpc();
-        return new V1.ListTopicStatsResponse { Topics = { found.Topics.Select(ToWire) }, NextPageToken = found.NextPageToken ?? string.Empty, Total = found.Total, Unmeasured = found.Unmeasured };
+        return new V1.ListTopicStatsResponse
+        {
+            Topics = { found.Topics.Select(ToWire) },
+            NextPageToken = found.NextPageToken ?? string.Empty,
+            Total = found.Total,
+            Unmeasured = found.Unmeasured,
+        };
     }
 
     private static V1.TopicStats ToWire(TopicStats line)

@@ -18,7 +18,13 @@ namespace GoQueue.Server.Api.Topics;
 /// Lists topic statistics for REST and gRPC. Queries the leaders of the page's partitions, or of all partitions if the sort order requires
 /// it.
 /// </summary>
-internal sealed class TopicStatsCollector(BrokerPorts broker, ITopicRequests topics, PartitionStatsReader reader, Authorizer access, TimeProvider time)
+internal sealed class TopicStatsCollector(
+    BrokerPorts broker,
+    ITopicRequests topics,
+    PartitionStatsReader reader,
+    Authorizer access,
+    TimeProvider time
+)
 {
     public const int DefaultPageSize = 100;
 
@@ -52,31 +58,72 @@ internal sealed class TopicStatsCollector(BrokerPorts broker, ITopicRequests top
             return new Error(ErrorCode.InvalidArgument, "pageToken must be the nextPageToken of a list with the same sort order");
         }
 
-        TopicImage[] shown = [.. topics.List().Where(topic => (only is null || topic.Name == only) && access.IsVisible(http, ResourceKind.Topic, topic.Name) && page.Matches(http.ToExternal(topic.Name)))];
+        TopicImage[] shown =
+        [
+            .. topics
+                .List()
+                .Where(topic =>
+                    (only is null || topic.Name == only)
+                    && access.IsVisible(http, ResourceKind.Topic, topic.Name)
+                    && page.Matches(http.ToExternal(topic.Name))
+                ),
+        ];
         long now = UnixMillis.From(time).Value;
         Measures? measures = order switch
         {
-            TopicOrder.Size => await MeasureAsync(shown, reader.SizeAsync, static (one, other) => one + other, QueryTimeout, http.RequestAborted),
-            TopicOrder.Busy => await MeasureAsync(shown, (partition, token) => reader.CountSinceAsync(partition, new UnixMillis(now - MillisPerHour), token), static (one, other) => one + other, ActivityQueryTimeout, http.RequestAborted),
+            TopicOrder.Size => await MeasureAsync(
+                shown,
+                reader.SizeAsync,
+                static (one, other) => one + other,
+                QueryTimeout,
+                http.RequestAborted
+            ),
+            TopicOrder.Busy => await MeasureAsync(
+                shown,
+                (partition, token) => reader.CountSinceAsync(partition, new UnixMillis(now - MillisPerHour), token),
+                static (one, other) => one + other,
+                ActivityQueryTimeout,
+                http.RequestAborted
+            ),
             TopicOrder.Idle => await MeasureAsync(shown, reader.LastWrittenAsync, Math.Max, ActivityQueryTimeout, http.RequestAborted),
             _ => null,
         };
         Func<TopicImage, long>? rankOf = order switch
         {
             TopicOrder.Size or TopicOrder.Busy => topic => measures!.GetValueOrDefault(topic.Id).Value,
-            TopicOrder.Idle => topic => measures!.OfWhole(topic) is { } last ? Math.Max(1, long.MaxValue - 1 - (last >= 0 ? last : EmptySince(topic, now))) : 0,
+            TopicOrder.Idle => topic =>
+                measures!.OfWhole(topic) is { } last ? Math.Max(1, long.MaxValue - 1 - (last >= 0 ? last : EmptySince(topic, now))) : 0,
             TopicOrder.Partitions => static topic => topic.Partitions.Count,
             TopicOrder.Created => static topic => topic.Created.Value,
             _ => null,
         };
         NamePageContent<TopicImage> content = page.Of(http, shown, static topic => topic.Name, rankOf);
-        TopicStats[] lines = [.. content.Page.Select(topic => StatsOf(topic) with
+        TopicStats[] lines =
+        [
+            .. content.Page.Select(topic =>
+                StatsOf(topic) with
+                {
+                    LastHourMessages = order == TopicOrder.Busy ? measures!.OfWhole(topic) : null,
+                    LastUsedMs = order == TopicOrder.Idle && measures!.OfWhole(topic) is >= 0 and long last ? last : null,
+                }
+            ),
+        ];
+        await QueryAsync(
+            lines
+                .Zip(content.Page)
+                .SelectMany(static pair => Led(pair.Second).Select(partition => (Line: pair.First, Partition: partition)))
+                .Take(MaxCounted),
+            (one, token) => CountAsync(one.Line, one.Partition, token),
+            QueryTimeout,
+            http.RequestAborted
+        );
+        return new TopicStatsAnswer
         {
-            LastHourMessages = order == TopicOrder.Busy ? measures!.OfWhole(topic) : null,
-            LastUsedMs = order == TopicOrder.Idle && measures!.OfWhole(topic) is >= 0 and long last ? last : null,
-        })];
-        await QueryAsync(lines.Zip(content.Page).SelectMany(static pair => Led(pair.Second).Select(partition => (Line: pair.First, Partition: partition))).Take(MaxCounted), (one, token) => CountAsync(one.Line, one.Partition, token), QueryTimeout, http.RequestAborted);
-        return new TopicStatsAnswer { Topics = lines, NextPageToken = content.Next, Total = content.Total, Unmeasured = measures is null ? 0 : shown.Count(topic => measures.OfWhole(topic) is null) };
+            Topics = lines,
+            NextPageToken = content.Next,
+            Total = content.Total,
+            Unmeasured = measures is null ? 0 : shown.Count(topic => measures.OfWhole(topic) is null),
+        };
     }
 
     /// <summary>
@@ -84,13 +131,22 @@ internal sealed class TopicStatsCollector(BrokerPorts broker, ITopicRequests top
     /// pagination stable.
     /// </summary>
     private static long EmptySince(TopicImage topic, long now) =>
-        Math.Max(topic.Created.Value, topic.Settings.RetentionMillis < 0 ? 0 : now - (now % MillisPerHour) - topic.Settings.RetentionMillis);
+        Math.Max(
+            topic.Created.Value,
+            topic.Settings.RetentionMillis < 0 ? 0 : now - (now % MillisPerHour) - topic.Settings.RetentionMillis
+        );
 
-    private static IEnumerable<TopicPartition> Led(TopicImage topic) => topic.Partitions.Where(static partition => partition.Leader is not null).Select(partition => new TopicPartition(topic.Id, partition.Index));
+    private static IEnumerable<TopicPartition> Led(TopicImage topic) =>
+        topic
+            .Partitions.Where(static partition => partition.Leader is not null)
+            .Select(partition => new TopicPartition(topic.Id, partition.Index));
 
     private TopicStats StatsOf(TopicImage topic)
     {
-        IReadOnlyList<PartitionInfo> partitions = broker.IfOpen?.Cluster?.Partitions(new PartitionFilter { Topic = topic.Name }) is { IsOk: true } known ? known.Value : [];
+        IReadOnlyList<PartitionInfo> partitions = broker.IfOpen?.Cluster?.Partitions(new PartitionFilter { Topic = topic.Name })
+            is { IsOk: true } known
+            ? known.Value
+            : [];
         return new TopicStats
         {
             Name = topic.Name,
@@ -115,27 +171,47 @@ internal sealed class TopicStatsCollector(BrokerPorts broker, ITopicRequests top
     }
 
     /// <param name="join">Combines partition values into the topic's value.</param>
-    private async Task<Measures> MeasureAsync(IEnumerable<TopicImage> all, Func<TopicPartition, CancellationToken, ValueTask<Result<long>>> measure, Func<long, long, long> join, TimeSpan timeout, CancellationToken gone)
+    private async Task<Measures> MeasureAsync(
+        IEnumerable<TopicImage> all,
+        Func<TopicPartition, CancellationToken, ValueTask<Result<long>>> measure,
+        Func<long, long, long> join,
+        TimeSpan timeout,
+        CancellationToken gone
+    )
     {
         Measures measures = new();
-        await QueryAsync(all.SelectMany(Led).Take(MaxMeasured), async (partition, token) =>
-        {
-            if ((await measure(partition, token)).TryGet(out long value, out _))
+        await QueryAsync(
+            all.SelectMany(Led).Take(MaxMeasured),
+            async (partition, token) =>
             {
-                measures.AddOrUpdate(partition.Topic, (value, 1), (_, others) => (join(others.Value, value), others.Partitions + 1));
-            }
-        }, timeout, gone);
+                if ((await measure(partition, token)).TryGet(out long value, out _))
+                {
+                    measures.AddOrUpdate(partition.Topic, (value, 1), (_, others) => (join(others.Value, value), others.Partitions + 1));
+                }
+            },
+            timeout,
+            gone
+        );
         return measures;
     }
 
     /// <summary>Runs queries with bounded concurrency. Values still missing at the timeout are reported as unknown.</summary>
-    private async Task QueryAsync<T>(IEnumerable<T> all, Func<T, CancellationToken, ValueTask> ask, TimeSpan timeout, CancellationToken gone)
+    private async Task QueryAsync<T>(
+        IEnumerable<T> all,
+        Func<T, CancellationToken, ValueTask> ask,
+        TimeSpan timeout,
+        CancellationToken gone
+    )
     {
         using CancellationTokenSource over = new(timeout, time);
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(gone, over.Token);
         try
         {
-            await Parallel.ForEachAsync(all, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = end.Token }, ask);
+            await Parallel.ForEachAsync(
+                all,
+                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = end.Token },
+                ask
+            );
         }
         catch (OperationCanceledException) when (!gone.IsCancellationRequested)
         {
@@ -147,6 +223,9 @@ internal sealed class TopicStatsCollector(BrokerPorts broker, ITopicRequests top
     private sealed class Measures : ConcurrentDictionary<TopicId, (long Value, int Partitions)>
     {
         /// <summary>Returns the topic's value, or null unless all its partitions responded.</summary>
-        public long? OfWhole(TopicImage topic) => TryGetValue(topic.Id, out (long Value, int Partitions) known) && known.Partitions == topic.Partitions.Count ? known.Value : null;
+        public long? OfWhole(TopicImage topic) =>
+            TryGetValue(topic.Id, out (long Value, int Partitions) known) && known.Partitions == topic.Partitions.Count
+                ? known.Value
+                : null;
     }
 }

@@ -29,14 +29,22 @@ internal sealed class TopicStatsEndpoint(TopicStatsCollector collector)
             query.Refuse("sort", "name, size, partitions, created, busy or idle");
         }
 
-        if (query.Error is { } error || !(await collector.ListAsync(context, page, order!.Value, only)).TryGet(out TopicStatsAnswer? found, out error))
+        if (
+            query.Error is { } error
+            || !(await collector.ListAsync(context, page, order!.Value, only)).TryGet(out TopicStatsAnswer? found, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        TopicStatsAnswer response = found with { Topics = [.. found.Topics.Select(topic => topic with { Name = context.ToExternal(topic.Name) })] };
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) => JsonSerializer.Serialize(json, given, TopicJson.Strict.TopicStatsAnswer));
+        TopicStatsAnswer response = found with
+        {
+            Topics = [.. found.Topics.Select(topic => topic with { Name = context.ToExternal(topic.Name) })],
+        };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, response, static (json, in given) =>
+            JsonSerializer.Serialize(json, given, TopicJson.Strict.TopicStatsAnswer)
+        );
     }
 }

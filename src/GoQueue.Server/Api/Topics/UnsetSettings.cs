@@ -12,7 +12,11 @@ internal static class UnsetSettings
     /// </summary>
     /// <param name="names">JSON or protobuf field names, case-insensitive.</param>
     /// <param name="defaults">The current defaults for new topics.</param>
-    public static Result<TopicSettingsPatch> MergeDefaults(TopicSettingsPatch changes, IReadOnlyCollection<string> names, TopicSettings defaults)
+    public static Result<TopicSettingsPatch> MergeDefaults(
+        TopicSettingsPatch changes,
+        IReadOnlyCollection<string> names,
+        TopicSettings defaults
+    )
     {
         if (names.Count == 0)
         {
@@ -24,15 +28,20 @@ internal static class UnsetSettings
         {
             if (TopicSetting.All.FirstOrDefault(setting => Plain(setting.Name) == Plain(name)) is not { } known)
             {
-                return new Error(ErrorCode.InvalidConfiguration,
+                return new Error(
+                    ErrorCode.InvalidConfiguration,
                     $"a topic has no setting '{name}' to unset; the settings are "
-                    + $"{string.Join(", ", V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().Select(static field => field.JsonName))}");
+                        + $"{string.Join(", ", V1.TopicSettings.Descriptor.Fields.InFieldNumberOrder().Select(static field => field.JsonName))}"
+                );
             }
 
             known.Copy(defaults, unset);
         }
 
-        return changes with { Below = unset };
+        return changes with
+        {
+            Below = unset,
+        };
     }
 
     private static string Plain(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();

@@ -42,12 +42,13 @@ internal sealed class MessageSpans : IDisposable
 
     public void Dispose() => source.Dispose();
 
-    private static string NameOf(TraceStep step) => step switch
-    {
-        TraceStep.Acked or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut => "deliver",
-        TraceStep.DeadLettered or TraceStep.Discarded => "give up",
-        _ => "schedule",
-    };
+    private static string NameOf(TraceStep step) =>
+        step switch
+        {
+            TraceStep.Acked or TraceStep.Nacked or TraceStep.Rejected or TraceStep.TimedOut => "deliver",
+            TraceStep.DeadLettered or TraceStep.Discarded => "give up",
+            _ => "schedule",
+        };
 
     private ActivityContext Emit(TraceLine step, long offset, Known entry, string operation, long started, TraceLine? lease = null)
     {
@@ -75,7 +76,13 @@ internal sealed class MessageSpans : IDisposable
             new("messaging.goqueue.attempt", step.Attempt > 0 ? step.Attempt : null),
         ];
         using Activity? span = source.StartActivity(
-            $"{operation} {step.Topic}", ActivityKind.Internal, entry.Parent, tags.Where(static tag => tag.Value is not null), links, DateTimeOffset.FromUnixTimeMilliseconds(started));
+            $"{operation} {step.Topic}",
+            ActivityKind.Internal,
+            entry.Parent,
+            tags.Where(static tag => tag.Value is not null),
+            links,
+            DateTimeOffset.FromUnixTimeMilliseconds(started)
+        );
         if (span is null)
         {
             return entry.Parent;
@@ -121,7 +128,9 @@ internal sealed class MessageSpans : IDisposable
 
     /// <param name="place">The message's log and offset, encoded as a trace ID.</param>
     private Known? FindBefore(string place) =>
-        place.Length == 32 && long.TryParse(place[16..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long offset) ? messages.GetValueOrDefault((place[..16], offset)) : null;
+        place.Length == 32 && long.TryParse(place[16..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long offset)
+            ? messages.GetValueOrDefault((place[..16], offset))
+            : null;
 
     /// <summary>The state kept for a message between spans.</summary>
     /// <param name="own">The trace ID to use if the producer supplied none.</param>

@@ -14,23 +14,43 @@ internal sealed class TraceAdmin(BrokerPorts broker, Authorizer access)
 {
     public const int DefaultLimit = 20;
 
-    public async ValueTask<Result<V1.TracesGetResponse>> GetAsync(V1.TracesGetRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.TracesGetResponse>> GetAsync(
+        V1.TracesGetRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        if (request.TraceId.Length != 32 || !request.TraceId.All(static digit => char.IsAsciiHexDigitLower(digit) || char.IsAsciiDigit(digit)))
+        if (
+            request.TraceId.Length != 32
+            || !request.TraceId.All(static digit => char.IsAsciiHexDigitLower(digit) || char.IsAsciiDigit(digit))
+        )
         {
-            return new Error(ErrorCode.InvalidArgument,
-                "a trace id must be 32 lowercase hexadecimal digits, as in the second part of a traceparent");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                "a trace id must be 32 lowercase hexadecimal digits, as in the second part of a traceparent"
+            );
         }
 
         TraceQueryResult found = await broker.Api.Traces.GetAsync(request.TraceId, MaySee(http), cancellationToken);
-        return new V1.TracesGetResponse { Messages = { found.Messages.Select(ToWire) }, SilentNodes = { found.Silent.Select(static node => node.Value) } };
+        return new V1.TracesGetResponse
+        {
+            Messages = { found.Messages.Select(ToWire) },
+            SilentNodes = { found.Silent.Select(static node => node.Value) },
+        };
     }
 
-    public async ValueTask<Result<V1.TracesSearchResponse>> SearchAsync(V1.TracesSearchRequest request, HttpContext http, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.TracesSearchResponse>> SearchAsync(
+        V1.TracesSearchRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
-        string? wrong = request.Limit is < 0 or > TraceSearch.MaxLimit ? $"limit must be 1 to {TraceSearch.MaxLimit}"
-            : request.HasOffset && (request.Topic.Length == 0 || !request.HasPartition) ? "an offset identifies a message only together with a topic and partition"
-            : request is { HasOffset: true, Offset: < 0 } or { HasPartition: true, Partition: < 0 } ? "partition and offset must be 0 or more"
+        string? wrong =
+            request.Limit is < 0 or > TraceSearch.MaxLimit ? $"limit must be 1 to {TraceSearch.MaxLimit}"
+            : request.HasOffset && (request.Topic.Length == 0 || !request.HasPartition)
+                ? "an offset identifies a message only together with a topic and partition"
+            : request is { HasOffset: true, Offset: < 0 } or { HasPartition: true, Partition: < 0 }
+                ? "partition and offset must be 0 or more"
             : request.FromMs < 0 || request.ToMs < 0 || request.MinDurationMs < 0 ? "times must be 0 or more"
             : !Enum.IsDefined(request.Status) ? $"unknown status {(int)request.Status}"
             : null;
@@ -63,26 +83,32 @@ internal sealed class TraceAdmin(BrokerPorts broker, Authorizer access)
                 MinDuration = TimeSpan.FromMilliseconds(Math.Min(request.MinDurationMs, int.MaxValue)),
                 Limit = request.Limit == 0 ? DefaultLimit : request.Limit,
             },
-            cancellationToken);
-        return new V1.TracesSearchResponse { Messages = { found.Messages.Select(ToWire) }, SilentNodes = { found.Silent.Select(static node => node.Value) } };
+            cancellationToken
+        );
+        return new V1.TracesSearchResponse
+        {
+            Messages = { found.Messages.Select(ToWire) },
+            SilentNodes = { found.Silent.Select(static node => node.Value) },
+        };
     }
 
-    public async ValueTask<Result<V1.TracesDescribeResponse>> DescribeAsync(CancellationToken cancellationToken) => new V1.TracesDescribeResponse
-    {
-        Nodes =
+    public async ValueTask<Result<V1.TracesDescribeResponse>> DescribeAsync(CancellationToken cancellationToken) =>
+        new V1.TracesDescribeResponse
         {
-            (await broker.Api.Traces.DescribeAsync(cancellationToken)).Select(static node => new V1.NodeTraces
+            Nodes =
             {
-                Node = node.Node.Value,
-                IsKnown = node.IsKnown,
-                Bytes = node.Bytes,
-                MaxBytes = node.MaxBytes,
-                Recorded = node.Recorded,
-                Dropped = node.Dropped,
-                OldestMs = Math.Max(0, node.Oldest.Value),
-            }),
-        },
-    };
+                (await broker.Api.Traces.DescribeAsync(cancellationToken)).Select(static node => new V1.NodeTraces
+                {
+                    Node = node.Node.Value,
+                    IsKnown = node.IsKnown,
+                    Bytes = node.Bytes,
+                    MaxBytes = node.MaxBytes,
+                    Recorded = node.Recorded,
+                    Dropped = node.Dropped,
+                    OldestMs = Math.Max(0, node.Oldest.Value),
+                }),
+            },
+        };
 
     /// <summary>Returns the caller's topic filter, or null if all topics are visible.</summary>
     private Func<string, bool>? MaySee(HttpContext http) =>
@@ -119,7 +145,11 @@ internal sealed class TraceAdmin(BrokerPorts broker, Authorizer access)
     {
         V1.TraceEvent wire = new()
         {
-            TimeMs = one.Time.Value, Step = (V1.TraceStep)((int)one.Step + 1), Topic = one.Place.Topic, Partition = one.Place.Partition.Value, Offset = one.Place.Offset.Value,
+            TimeMs = one.Time.Value,
+            Step = (V1.TraceStep)((int)one.Step + 1),
+            Topic = one.Place.Topic,
+            Partition = one.Place.Partition.Value,
+            Offset = one.Place.Offset.Value,
         };
         if (one.Node.Length > 0)
         {

@@ -58,9 +58,7 @@ internal abstract class TraceOutput : ITraceExporter, IDisposable
     /// <param name="lines">JSON objects, each ended by a line feed.</param>
     protected abstract void Write(byte[] lines);
 
-    protected virtual void Close()
-    {
-    }
+    protected virtual void Close() { }
 
     private void Run()
     {

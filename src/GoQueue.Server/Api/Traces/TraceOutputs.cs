@@ -22,14 +22,24 @@ internal sealed class TraceOutputs
         if (options.Collector is { } collector)
         {
             bool isHttp = options.Protocol == CollectorProtocol.Http;
-            all.Add(new SpanOutput(isHttp && collector.AbsolutePath == "/" ? new Uri(collector, HttpPath) : collector, isHttp ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc, node.Value));
+            all.Add(
+                new SpanOutput(
+                    isHttp && collector.AbsolutePath == "/" ? new Uri(collector, HttpPath) : collector,
+                    isHttp ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc,
+                    node.Value
+                )
+            );
         }
 
         All = all;
-        metrics.ObserveCount("goqueue.tracing.exported",
-            "Trace events exported to standard output or to a collector.", () => All.Sum(static output => output.Passed));
-        metrics.ObserveCount("goqueue.tracing.export.dropped",
-            "Trace events dropped because the destination was slow or unavailable.", () => All.Sum(static output => output.Dropped));
+        metrics.ObserveCount("goqueue.tracing.exported", "Trace events exported to standard output or to a collector.", () =>
+            All.Sum(static output => output.Passed)
+        );
+        metrics.ObserveCount(
+            "goqueue.tracing.export.dropped",
+            "Trace events dropped because the destination was slow or unavailable.",
+            () => All.Sum(static output => output.Dropped)
+        );
     }
 
     public IReadOnlyList<TraceOutput> All { get; }

@@ -11,9 +11,26 @@ namespace GoQueue.Server.Api.Traces;
 /// <summary>Reads a trace search from the query parameters of a REST request.</summary>
 internal static class TraceQueryString
 {
-    public static readonly string[] SearchParameters = ["topic", "partition", "offset", "key", "from", "to", "status", "minDuration", "limit"];
+    public static readonly string[] SearchParameters =
+    [
+        "topic",
+        "partition",
+        "offset",
+        "key",
+        "from",
+        "to",
+        "status",
+        "minDuration",
+        "limit",
+    ];
 
-    private static readonly string[] Statuses = [.. V1.TracesReflection.Descriptor.EnumTypes.Single(static type => type.Name == nameof(V1.MessageStatus)).Values.Skip(1).Select(MessageJson.NameOf)];
+    private static readonly string[] Statuses =
+    [
+        .. V1
+            .TracesReflection.Descriptor.EnumTypes.Single(static type => type.Name == nameof(V1.MessageStatus))
+            .Values.Skip(1)
+            .Select(MessageJson.NameOf),
+    ];
 
     public static void ReadLimit(V1.TracesSearchRequest request, QueryReader query) =>
         request.Limit = query.Number("limit", TraceAdmin.DefaultLimit, 1, TraceSearch.MaxLimit);

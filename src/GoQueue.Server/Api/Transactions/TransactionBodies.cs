@@ -12,7 +12,8 @@ internal sealed record BeginBody
 {
     [Description(
         "1 to 249 printable ASCII characters. Use an id that is stable across restarts and unique to each running instance. The "
-        + "previous producer with this id is fenced.")]
+            + "previous producer with this id is fenced."
+    )]
     [JsonRequired]
     public required string TransactionalId { get; init; }
 
@@ -32,7 +33,8 @@ internal record TransactionBody
     [JsonRequired]
     public required int Epoch { get; init; }
 
-    public TransactionReference ToReference() => new(TransactionalId, new ProducerIdentity(new ProducerId(ProducerId), (short)Math.Clamp(Epoch, -1, short.MaxValue)));
+    public TransactionReference ToReference() =>
+        new(TransactionalId, new ProducerIdentity(new ProducerId(ProducerId), (short)Math.Clamp(Epoch, -1, short.MaxValue)));
 }
 
 /// <summary>Body of POST /v1/transactions/ack.</summary>
@@ -42,7 +44,8 @@ internal record TransactionAckBody : TransactionBody
     public required string Group { get; init; }
 
     [Description(
-        "1 to 10000 receipts from poll responses, for messages, ranges, or both. The messages stay leased until the transaction ends.")]
+        "1 to 10000 receipts from poll responses, for messages, ranges, or both. The messages stay leased until the transaction ends."
+    )]
     [JsonRequired]
     public required IReadOnlyList<string> Receipts { get; init; }
 }

@@ -13,37 +13,64 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Transactions;
 
 /// <summary>The REST adapters of the transaction calls.</summary>
-internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker, SettleEndpoints settling, TransactionService transactions, ProducerService producers, GroupMapping groups)
+internal sealed class TransactionEndpoints(
+    RestContext rest,
+    BrokerPorts broker,
+    SettleEndpoints settling,
+    TransactionService transactions,
+    ProducerService producers,
+    GroupMapping groups
+)
 {
     public async Task BeginAsync(HttpContext context)
     {
         if (await rest.ReadAsync(context, TransactionJson.Strict.BeginBody) is { } body)
         {
-            Result<TransactionImage> begun =
-                await transactions.BeginAsync(body.TransactionalId, TimeOf(body.TimeoutMs), isOpened: true, context, context.RequestAborted);
+            Result<TransactionImage> begun = await transactions.BeginAsync(
+                body.TransactionalId,
+                TimeOf(body.TimeoutMs),
+                isOpened: true,
+                context,
+                context.RequestAborted
+            );
             await JsonReply.RespondAsync(context, begun, Named);
         }
     }
 
     /// <summary>Returns only the identifying fields, so that scripts can extend the response and send it as a request body.</summary>
-    private static V1.Transaction Named(TransactionImage begun) => new() { TransactionalId = begun.Name, ProducerId = begun.ProducerId.Value, Epoch = begun.Epoch };
+    private static V1.Transaction Named(TransactionImage begun) =>
+        new()
+        {
+            TransactionalId = begun.Name,
+            ProducerId = begun.ProducerId.Value,
+            Epoch = begun.Epoch,
+        };
 
     public Task CommitAsync(HttpContext context) => EndAsync(context, isCommit: true);
 
     public Task AbortAsync(HttpContext context) => EndAsync(context, isCommit: false);
 
     public Task AckAsync(HttpContext context) =>
-        SettleAsync(context, TransactionJson.Strict.TransactionAckBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Acknowledge, receipts));
+        SettleAsync(context, TransactionJson.Strict.TransactionAckBody, static (body, receipts) =>
+            new SettleRequest(body.Group, Settlement.Acknowledge, receipts)
+        );
 
     public Task NackAsync(HttpContext context) =>
-        SettleAsync(context, TransactionJson.Strict.TransactionNackBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Return, receipts, TimeOf(body.DelayMs), body.Reason));
+        SettleAsync(context, TransactionJson.Strict.TransactionNackBody, static (body, receipts) =>
+            new SettleRequest(body.Group, Settlement.Return, receipts, TimeOf(body.DelayMs), body.Reason)
+        );
 
     public Task RejectAsync(HttpContext context) =>
-        SettleAsync(context, TransactionJson.Strict.TransactionRejectBody, static (body, receipts) => new SettleRequest(body.Group, Settlement.Reject, receipts, Reason: body.Reason));
+        SettleAsync(context, TransactionJson.Strict.TransactionRejectBody, static (body, receipts) =>
+            new SettleRequest(body.Group, Settlement.Reject, receipts, Reason: body.Reason)
+        );
 
     public async Task OffsetsAsync(HttpContext context)
     {
-        if (await rest.ReadAsync(context, TransactionJson.Strict.TransactionOffsetsBody) is not { } body || !await EnterAsync(context, body))
+        if (
+            await rest.ReadAsync(context, TransactionJson.Strict.TransactionOffsetsBody) is not { } body
+            || !await EnterAsync(context, body)
+        )
         {
             return;
         }
@@ -54,15 +81,26 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
             return;
         }
 
-        if (!groups.Positions(body.Offsets.Select(static one => (one.Topic, one.TopicId, one.Partition, one.Offset))).TryGet(out IReadOnlyList<CommittedPosition>? positions, out Error error))
+        if (
+            !groups
+                .Positions(body.Offsets.Select(static one => (one.Topic, one.TopicId, one.Partition, one.Offset)))
+                .TryGet(out IReadOnlyList<CommittedPosition>? positions, out Error error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
         MemberIdentity? member = body.Member is { } id ? new MemberIdentity(id, body.MemberEpoch!.Value) : null;
-        error = await broker.Api.Groups.CommitAsync(new CommitRequest(body.Group, member, positions) { Transaction = body.ToReference().Producer }, context.RequestAborted);
-        await JsonReply.RespondAsync(context, error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error, static (V1.GroupsCommitResponse done) => done);
+        error = await broker.Api.Groups.CommitAsync(
+            new CommitRequest(body.Group, member, positions) { Transaction = body.ToReference().Producer },
+            context.RequestAborted
+        );
+        await JsonReply.RespondAsync(
+            context,
+            error.Code == ErrorCode.None ? new V1.GroupsCommitResponse() : error,
+            static (V1.GroupsCommitResponse done) => done
+        );
     }
 
     /// <summary>A body without a partition names all partitions of the topic.</summary>
@@ -73,7 +111,12 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
             : Enumerable.Range(0, rest.Topics.Describe(body.Topic).OrThrowRpc().Partitions.Count);
         return new V1.TransactionsAddPartitionsRequest
         {
-            Transaction = new V1.Transaction { TransactionalId = body.TransactionalId, ProducerId = body.ProducerId, Epoch = body.Epoch },
+            Transaction = new V1.Transaction
+            {
+                TransactionalId = body.TransactionalId,
+                ProducerId = body.ProducerId,
+                Epoch = body.Epoch,
+            },
             Partitions = { indexes.Select(index => new V1.TransactionPartition { Topic = body.Topic, Partition = index }) },
         };
     }
@@ -95,8 +138,13 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
 
         if (body.TransactionalId is { } id)
         {
-            Result<TransactionImage> begun =
-                await transactions.BeginAsync(id, TimeOf(body.TimeoutMs), isOpened: false, context, context.RequestAborted);
+            Result<TransactionImage> begun = await transactions.BeginAsync(
+                id,
+                TimeOf(body.TimeoutMs),
+                isOpened: false,
+                context,
+                context.RequestAborted
+            );
             await JsonReply.RespondAsync(context, begun, Named);
             return;
         }
@@ -130,7 +178,12 @@ internal sealed class TransactionEndpoints(RestContext rest, BrokerPorts broker,
     {
         if (await rest.ReadAsync(context, type) is { } body && await EnterAsync(context, body))
         {
-            await settling.SettleAsync(context, body.Receipts, receipts => toRequest(body, receipts) with { Transaction = body.ToReference().Producer });
+            await settling.SettleAsync(context, body.Receipts, receipts =>
+                toRequest(body, receipts) with
+                {
+                    Transaction = body.ToReference().Producer,
+                }
+            );
         }
     }
 

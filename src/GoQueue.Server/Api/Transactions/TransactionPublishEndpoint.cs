@@ -16,7 +16,12 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Api.Transactions;
 
 /// <summary><c>POST /v1/transactions/publish</c>: one message that readers see when the transaction is committed.</summary>
-internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts broker, PartitionChooser chooser, ObjectPool<PublishScratch> scratches)
+internal sealed class TransactionPublishEndpoint(
+    RestContext rest,
+    BrokerPorts broker,
+    PartitionChooser chooser,
+    ObjectPool<PublishScratch> scratches
+)
 {
     public async Task HandleAsync(HttpContext context)
     {
@@ -50,11 +55,25 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
         }
 
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
-            ? await broker.Api.Delayed.In(message.Transaction.Producer).By(context.Caller()).ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
-            : await rest.PublishAsync(new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions });
-        await (receipt.IsOk
-            ? PublishEndpoint.RespondAsync(context, message.Topic, message.Partition.Partition.Value, receipt, Acks.All, message.DeliverAt)
-            : Problem.WritePublishAsync(context, receipt.Error, isRecognised: false));
+            ? await broker
+                .Api.Delayed.In(message.Transaction.Producer)
+                .By(context.Caller())
+                .ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory)])
+            : await rest.PublishAsync(
+                new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions }
+            );
+        await (
+            receipt.IsOk
+                ? PublishEndpoint.RespondAsync(
+                    context,
+                    message.Topic,
+                    message.Partition.Partition.Value,
+                    receipt,
+                    Acks.All,
+                    message.DeliverAt
+                )
+                : Problem.WritePublishAsync(context, receipt.Error, isRecognised: false)
+        );
     }
 
     private Result<PreparedMessage> Prepare(HttpContext context, ReadOnlySpan<byte> body, string? idempotencyKey)
@@ -73,8 +92,20 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             }
 
             (TransactionReference transaction, string name) = named.Named;
-            (transaction, name) = (transaction with { TransactionalId = rest.Access.ToInternal(context, transaction.TransactionalId) }, rest.Access.ToInternal(context, name));
-            if ((rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Transaction, transaction.TransactionalId) ?? rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name)) is { } denied)
+            (transaction, name) = (
+                transaction with
+                {
+                    TransactionalId = rest.Access.ToInternal(context, transaction.TransactionalId),
+                },
+                rest.Access.ToInternal(context, name)
+            );
+            if (
+                (
+                    rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Transaction, transaction.TransactionalId)
+                    ?? rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name)
+                ) is
+                { } denied
+            )
             {
                 return denied;
             }
@@ -90,13 +121,24 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
             scratch.Builder.Reset(lane: message.Lane, isTransactional: deliverAt is null);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes))
             {
-                return new Error(ErrorCode.MessageTooLarge,
-                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+                return new Error(
+                    ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}"
+                );
             }
 
             // A delayed message joins the transaction when it is scheduled. Its batch is not transactional on delivery.
-            SharedBuffer batch = deliverAt is null ? scratch.Builder.Build(transaction.Producer.Id, transaction.Producer.Epoch, -1) : scratch.Builder.Build();
-            return new PreparedMessage(transaction, topic.Name, partition, batch, deliverAt, message.Partition is null ? topic.Partitions.Count : 0);
+            SharedBuffer batch = deliverAt is null
+                ? scratch.Builder.Build(transaction.Producer.Id, transaction.Producer.Epoch, -1)
+                : scratch.Builder.Build();
+            return new PreparedMessage(
+                transaction,
+                topic.Name,
+                partition,
+                batch,
+                deliverAt,
+                message.Partition is null ? topic.Partitions.Count : 0
+            );
         }
         catch (RequestRejectedException refused)
         {
@@ -112,5 +154,12 @@ internal sealed class TransactionPublishEndpoint(RestContext rest, BrokerPorts b
         }
     }
 
-    private readonly record struct PreparedMessage(TransactionReference Transaction, string Topic, TopicPartition Partition, SharedBuffer Batch, UnixMillis? DeliverAt, int KnownPartitions);
+    private readonly record struct PreparedMessage(
+        TransactionReference Transaction,
+        string Topic,
+        TopicPartition Partition,
+        SharedBuffer Batch,
+        UnixMillis? DeliverAt,
+        int KnownPartitions
+    );
 }

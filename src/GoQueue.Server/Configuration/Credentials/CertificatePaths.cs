@@ -11,7 +11,8 @@ namespace GoQueue.Server.Configuration.Credentials;
 internal sealed record CertificatePaths(string Section, string Certificate, string? Key, string? Password, string? Authorities)
 {
     /// <exception cref="CertificateException">A file cannot be read.</exception>
-    public IReadOnlyList<StoredFile?> Read() => [.. new[] { Certificate, Key, Password, Authorities }.Select(static path => path is null ? null : StoredFile.Read(path))];
+    public IReadOnlyList<StoredFile?> Read() =>
+        [.. new[] { Certificate, Key, Password, Authorities }.Select(static path => path is null ? null : StoredFile.Read(path))];
 
     /// <summary>Returns the private key's path if it is world-readable and has no password; otherwise null.</summary>
     public string? FindWorldReadableKey()

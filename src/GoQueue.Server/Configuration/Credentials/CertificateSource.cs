@@ -104,5 +104,6 @@ internal sealed class CertificateSource
         problem = flaw;
     }
 
-    private static string HashOf(IEnumerable<StoredFile?> files) => string.Join('\n', files.Select(static file => file is null ? "none" : Convert.ToHexString(SHA256.HashData(file.Content))));
+    private static string HashOf(IEnumerable<StoredFile?> files) =>
+        string.Join('\n', files.Select(static file => file is null ? "none" : Convert.ToHexString(SHA256.HashData(file.Content))));
 }

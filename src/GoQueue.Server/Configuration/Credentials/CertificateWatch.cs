@@ -3,7 +3,9 @@ using System.Diagnostics.Metrics;
 namespace GoQueue.Server.Configuration.Credentials;
 
 /// <summary>Polls all certificate files and reports their expiry through metrics and health checks.</summary>
-internal sealed class CertificateWatch(ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging) : IHostedService, IAsyncDisposable
+internal sealed class CertificateWatch(ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging)
+    : IHostedService,
+        IAsyncDisposable
 {
     /// <summary>
     /// The polling interval. Certificates are renewed days in advance, and many file systems provide no change notifications.
@@ -41,16 +43,27 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         foreach (CertificateSource source in sources.Where(static source => CheckValidityPeriod(source.Current) is not null))
         {
             bool isOver = source.Current.Expires <= time.GetUtcNow();
-            Log.CertificateNotValid(log, source.Section, isOver ? "expired at" : "is not valid before", isOver ? source.Current.Expires : source.Current.Begins);
+            Log.CertificateNotValid(
+                log,
+                source.Section,
+                isOver ? "expired at" : "is not valid before",
+                isOver ? source.Current.Expires : source.Current.Begins
+            );
         }
 
         Meter meter = meters.Create("GoQueue.Tls");
         meter.CreateObservableGauge(
-            "goqueue.tls.certificate.expiration.timestamp", () => sources.Select(static source => Of(source, source.Current.Expires.ToUnixTimeSeconds())), "s",
-            "Expiry time of the certificate in use, in seconds since 1970, by configuration section.");
+            "goqueue.tls.certificate.expiration.timestamp",
+            () => sources.Select(static source => Of(source, source.Current.Expires.ToUnixTimeSeconds())),
+            "s",
+            "Expiry time of the certificate in use, in seconds since 1970, by configuration section."
+        );
         meter.CreateObservableGauge(
-            "goqueue.tls.certificate.refused", () => sources.Select(static source => Of(source, source.Problem is null ? 0 : 1)), null,
-            "1 if the certificate files cannot be reloaded and the node keeps its current certificate.");
+            "goqueue.tls.certificate.refused",
+            () => sources.Select(static source => Of(source, source.Problem is null ? 0 : 1)),
+            null,
+            "1 if the certificate files cannot be reloaded and the node keeps its current certificate."
+        );
         looking = time.CreateTimer(_ => ReloadAll(), null, PollInterval, PollInterval);
         return Task.CompletedTask;
     }
@@ -92,7 +105,8 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
     }
 
     /// <summary>Returns the whole days until each certificate expires, by section; negative if expired. Null without TLS.</summary>
-    public IReadOnlyDictionary<string, int>? Days() => sources.Count == 0 ? null : sources.ToDictionary(static source => source.Section, DaysLeft, StringComparer.Ordinal);
+    public IReadOnlyDictionary<string, int>? Days() =>
+        sources.Count == 0 ? null : sources.ToDictionary(static source => source.Section, DaysLeft, StringComparer.Ordinal);
 
     private int DaysLeft(CertificateSource source) => (int)Math.Floor((source.Current.Expires - time.GetUtcNow()).TotalDays);
 
@@ -104,5 +118,6 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         }
     }
 
-    private static Measurement<long> Of(CertificateSource source, long value) => new(value, new KeyValuePair<string, object?>("section", source.Section));
+    private static Measurement<long> Of(CertificateSource source, long value) =>
+        new(value, new KeyValuePair<string, object?>("section", source.Section));
 }

@@ -18,16 +18,18 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
     public CertificateSource Source => source;
 
     /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
-    public static ListenerTls Load(CertificatePaths paths, bool isCertificateRequired) => new(new CertificateSource(paths, CertificateWatch.CheckValidityPeriod), isCertificateRequired);
+    public static ListenerTls Load(CertificatePaths paths, bool isCertificateRequired) =>
+        new(new CertificateSource(paths, CertificateWatch.CheckValidityPeriod), isCertificateRequired);
 
     /// <param name="protocols">The ALPN protocols, in order of preference.</param>
     /// <param name="timeout">The handshake timeout.</param>
     /// <param name="log">Logs rejected clients.</param>
-    public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan timeout, ILogger log) => new()
-    {
-        HandshakeTimeout = timeout,
-        OnConnection = context => ValueTask.FromResult(OptionsFor(context.Connection, protocols, log)),
-    };
+    public TlsHandshakeCallbackOptions ToOptions(List<SslApplicationProtocol> protocols, TimeSpan timeout, ILogger log) =>
+        new()
+        {
+            HandshakeTimeout = timeout,
+            OnConnection = context => ValueTask.FromResult(OptionsFor(context.Connection, protocols, log)),
+        };
 
     private SslServerAuthenticationOptions OptionsFor(ConnectionContext connection, List<SslApplicationProtocol> protocols, ILogger log)
     {
@@ -40,7 +42,16 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             AllowRenegotiation = false,
             ClientCertificateRequired = asks,
-            RemoteCertificateValidationCallback = asks ? (_, shown, chain, _) => RecordCheck(connection, shown is null && !isCertificateRequired ? null : credentials.CheckRemoteCertificate(shown, chain, CertificateUse.Client), log) : null,
+            RemoteCertificateValidationCallback = asks
+                ? (_, shown, chain, _) =>
+                    RecordCheck(
+                        connection,
+                        shown is null && !isCertificateRequired
+                            ? null
+                            : credentials.CheckRemoteCertificate(shown, chain, CertificateUse.Client),
+                        log
+                    )
+                : null,
         };
     }
 
@@ -50,7 +61,12 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
         connection.Features.Set(new ClientCertificateCheck(flaw));
         if (flaw is not null)
         {
-            Log.ClientRefused(log, connection.RemoteEndPoint?.ToString() ?? "a client", connection.Features.Get<ListenerMark>()?.Kind.ToString() ?? "TLS", flaw);
+            Log.ClientRefused(
+                log,
+                connection.RemoteEndPoint?.ToString() ?? "a client",
+                connection.Features.Get<ListenerMark>()?.Kind.ToString() ?? "TLS",
+                flaw
+            );
         }
 
         return connection.Features.Get<ClientCertificateCheck>() is not null;

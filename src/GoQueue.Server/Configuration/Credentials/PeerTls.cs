@@ -12,13 +12,16 @@ internal sealed class PeerTls(CertificateSource source)
 {
     /// <summary>Loads the certificate chain, its private key and the CA certificates.</summary>
     /// <exception cref="CertificateException">A file is invalid, or the key does not match the certificate.</exception>
-    public static PeerTls Load(CertificatePaths paths) => new(new CertificateSource(paths, static credentials => credentials.CheckOwnCertificate()));
+    public static PeerTls Load(CertificatePaths paths) =>
+        new(new CertificateSource(paths, static credentials => credentials.CheckOwnCertificate()));
 
     public CertificateSource Source => source;
 
     /// <summary>Returns the cause of a handshake failure. The framework's messages often only refer to the inner exception.</summary>
     public static string ReasonOf(AuthenticationException failure) =>
-        failure.InnerException is { } cause && failure.Message.Contains("see inner exception", StringComparison.Ordinal) ? cause.Message : failure.Message;
+        failure.InnerException is { } cause && failure.Message.Contains("see inner exception", StringComparison.Ordinal)
+            ? cause.Message
+            : failure.Message;
 
     public async Task<SslStream> AcceptAsync(Stream connection, CancellationToken cancellationToken)
     {

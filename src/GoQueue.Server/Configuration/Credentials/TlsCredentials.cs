@@ -14,8 +14,10 @@ internal sealed class TlsCredentials(KeyPair pair, Authorities? authorities)
     public Authorities? Authorities => authorities;
 
     /// <summary>The DNS names that the certificate is issued for.</summary>
-    public HostNames Names { get; } = new(
-        pair.Certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames()));
+    public HostNames Names { get; } =
+        new(
+            pair.Certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())
+        );
 
     public DateTimeOffset Expires { get; } = new(pair.Certificate.NotAfter);
 

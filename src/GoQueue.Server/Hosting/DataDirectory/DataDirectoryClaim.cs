@@ -43,7 +43,9 @@ internal sealed class DataDirectoryClaim : IDisposable
         {
             throw Refused(
                 $"the data directory {options.DataDirectory} cannot be used: {failure.Message} It must be owned by the user "
-                + "that runs the broker: 10001 in the container image (chown -R).", failure);
+                    + "that runs the broker: 10001 in the container image (chown -R).",
+                failure
+            );
         }
         catch (IOException failure)
         {
@@ -63,7 +65,9 @@ internal sealed class DataDirectoryClaim : IDisposable
         {
             throw Refused(
                 $"{inUse.Message}. Only one node can use a data directory at a time: stop the other node, or set --data to "
-                + "another directory.", inUse);
+                    + "another directory.",
+                inUse
+            );
         }
 
         try
@@ -91,15 +95,17 @@ internal sealed class DataDirectoryClaim : IDisposable
         {
             throw Refused(
                 $"{directory.Path} has data layout {identity.LayoutVersion} and this program supports up to "
-                + $"{DataDirectoryIdentity.CurrentLayout}: it was written by a newer version. Start that version, or set --data to "
-                + "another directory.");
+                    + $"{DataDirectoryIdentity.CurrentLayout}: it was written by a newer version. Start that version, or set --data to "
+                    + "another directory."
+            );
         }
 
         if (identity.Node != node)
         {
             throw Refused(
                 $"{directory.Path} belongs to node '{identity.Node}', but this node is '{node}'. Pass --node-id {identity.Node}, or "
-                + "set --data to another directory.");
+                    + "set --data to another directory."
+            );
         }
 
         return identity;
@@ -114,19 +120,24 @@ internal sealed class DataDirectoryClaim : IDisposable
             ? identity
             : throw Refused(
                 $"{directory.Path}/{DataDirectoryIdentity.FileName} cannot be read: {problem}. Nothing was changed. Restore the file "
-                + "from a copy, or set --data to another directory.");
+                    + "from a copy, or set --data to another directory."
+            );
     }
 
     /// <summary>Creates the identity at first start. Rejects a directory that has data but no identity.</summary>
     private static DataDirectoryIdentity Make(ILogDirectory directory, NodeId node, UnixMillis now)
     {
-        string[] strangers = [.. directory.List().Select(entry => entry.Name).Where(static name => name is not (LockName or TemporaryName or "lost+found"))];
+        string[] strangers =
+        [
+            .. directory.List().Select(entry => entry.Name).Where(static name => name is not (LockName or TemporaryName or "lost+found")),
+        ];
         if (strangers.Length > 0)
         {
             throw Refused(
                 $"{directory.Path} is not empty "
-                + $"('{strangers[0]}'{(strangers.Length > 1 ? $" and {strangers.Length - 1} more" : string.Empty)}) and has no "
-                + $"{DataDirectoryIdentity.FileName}: it is not a data directory of a node. Set --data to an empty or new directory.");
+                    + $"('{strangers[0]}'{(strangers.Length > 1 ? $" and {strangers.Length - 1} more" : string.Empty)}) and has no "
+                    + $"{DataDirectoryIdentity.FileName}: it is not a data directory of a node. Set --data to an empty or new directory."
+            );
         }
 
         DataDirectoryIdentity identity = new(DataDirectoryIdentity.CurrentLayout, node, Guid.NewGuid(), now);

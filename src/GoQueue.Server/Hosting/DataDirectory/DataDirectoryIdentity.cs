@@ -27,15 +27,15 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
     private const int MaxNodeIdBytes = 64;
 
     // Byte positions; integers are big-endian.
-    private const int Magic = 0;          // "GQ"
-    private const int Format = 2;         // uint8
-    private const int Kind = 3;           // uint8, 'N'
-    private const int Crc = 4;            // uint32, CRC-32C of everything after it
-    private const int Layout = 8;         // int32
+    private const int Magic = 0; // "GQ"
+    private const int Format = 2; // uint8
+    private const int Kind = 3; // uint8, 'N'
+    private const int Crc = 4; // uint32, CRC-32C of everything after it
+    private const int Layout = 8; // int32
     private const int CreatedMillis = 12; // int64
     private const int IncarnationId = 20; // 16 bytes
-    private const int NodeIdLength = 36;  // uint8
-    private const int NodeIdBytes = 37;   // ASCII
+    private const int NodeIdLength = 36; // uint8
+    private const int NodeIdBytes = 37; // ASCII
     private const int FixedSize = 37;
 
     public byte[] Encode()
@@ -58,7 +58,11 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
     }
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Never throws, whatever the bytes are.</summary>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out DataDirectoryIdentity? identity, [NotNullWhen(false)] out string? problem)
+    public static bool TryDecode(
+        ReadOnlySpan<byte> bytes,
+        [NotNullWhen(true)] out DataDirectoryIdentity? identity,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         identity = null;
         if (bytes.Length < FixedSize || bytes.Length > MaxSize)
@@ -90,7 +94,8 @@ internal sealed record DataDirectoryIdentity(int LayoutVersion, NodeId Node, Gui
                 BinaryPrimitives.ReadInt32BigEndian(bytes[Layout..]),
                 new NodeId(Encoding.ASCII.GetString(bytes[NodeIdBytes..])),
                 new Guid(bytes.Slice(IncarnationId, 16), bigEndian: true),
-                new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(bytes[CreatedMillis..])));
+                new UnixMillis(BinaryPrimitives.ReadInt64BigEndian(bytes[CreatedMillis..]))
+            );
         }
 
         return problem is null;

@@ -56,7 +56,11 @@ internal sealed class MetricCollector : IDisposable
     /// Reads the observed instruments now and writes everything in the text format of Prometheus (0.0.4) or OpenMetrics (1.0.0).
     /// </summary>
     public Task WriteAsync(Stream to, bool isOpenMetrics, CancellationToken cancellationToken) =>
-        registry.CollectAndExportAsTextAsync(to, isOpenMetrics ? ExpositionFormat.OpenMetricsText : ExpositionFormat.PrometheusText, cancellationToken);
+        registry.CollectAndExportAsTextAsync(
+            to,
+            isOpenMetrics ? ExpositionFormat.OpenMetricsText : ExpositionFormat.PrometheusText,
+            cancellationToken
+        );
 
     public void Dispose() => listener.Dispose();
 
@@ -90,5 +94,7 @@ internal sealed class MetricCollector : IDisposable
 
     private void Listen<T>(Func<T, double> toDouble)
         where T : struct =>
-        listener.SetMeasurementEventCallback<T>((_, measurement, tags, state) => ((MetricFamily)state!).Measure(toDouble(measurement), tags, round));
+        listener.SetMeasurementEventCallback<T>(
+            (_, measurement, tags, state) => ((MetricFamily)state!).Measure(toDouble(measurement), tags, round)
+        );
 }

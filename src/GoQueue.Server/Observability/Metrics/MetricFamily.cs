@@ -29,7 +29,9 @@ internal sealed class MetricFamily
     {
         name = MetricName.Of(instrument);
         isObserved = instrument.IsObservable;
-        string help = (instrument.Description ?? instrument.Name).Replace("\\", @"\\", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);
+        string help = (instrument.Description ?? instrument.Name)
+            .Replace("\\", @"\\", StringComparison.Ordinal)
+            .Replace("\n", @"\n", StringComparison.Ordinal);
         Type kind = instrument.GetType().GetGenericTypeDefinition();
         IsSet = isObserved || kind == typeof(Gauge<>);
         if (kind == typeof(Histogram<>))
@@ -65,7 +67,8 @@ internal sealed class MetricFamily
     /// <summary>Whether measurements are absolute values instead of increments.</summary>
     private bool IsSet { get; }
 
-    public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round) => SeriesOf(tags).Measure(value * name.Scale, IsSet, round);
+    public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round) =>
+        SeriesOf(tags).Measure(value * name.Scale, IsSet, round);
 
     /// <summary>Hides the observable series that were not reported in this scrape.</summary>
     public void HideUnseen(int round)
@@ -137,7 +140,10 @@ internal sealed class MetricFamily
 
     private MetricSeries Add(KeyValuePair<string, object?>[] tags, MetricSeries? nextOfHash)
     {
-        ChildBase values = make([.. tags.Select(static tag => MetricName.Sanitize(tag.Key))], [.. tags.Select(static tag => tag.Value?.ToString() ?? string.Empty)]);
+        ChildBase values = make(
+            [.. tags.Select(static tag => MetricName.Sanitize(tag.Key))],
+            [.. tags.Select(static tag => tag.Value?.ToString() ?? string.Empty)]
+        );
         MetricSeries series = new(tags, values, nextOfHash);
         all.Add(series);
         return series;

@@ -25,9 +25,14 @@ internal readonly record struct MetricName(string Text, string Unit, double Scal
         string name = Sanitize(instrument.Name);
         name = name.EndsWith("_total", StringComparison.Ordinal) ? name[..^"_total".Length] : name;
         name = name.StartsWith("goqueue_", StringComparison.Ordinal) ? name : $"goqueue_{name}";
-        return new MetricName(unit.Length == 0 || name.EndsWith($"_{unit}", StringComparison.Ordinal) ? name : $"{name}_{unit}", unit, scale);
+        return new MetricName(
+            unit.Length == 0 || name.EndsWith($"_{unit}", StringComparison.Ordinal) ? name : $"{name}_{unit}",
+            unit,
+            scale
+        );
     }
 
     /// <summary>Converts a name to lower case and replaces non-alphanumeric characters with underscores.</summary>
-    public static string Sanitize(string name) => string.Concat(name.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_'));
+    public static string Sanitize(string name) =>
+        string.Concat(name.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_'));
 }

@@ -32,7 +32,9 @@ internal sealed class MetricsEndpoint
             return;
         }
 
-        bool isOpenMetrics = context.Request.Headers.Accept.ToString().Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase);
+        bool isOpenMetrics = context
+            .Request.Headers.Accept.ToString()
+            .Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase);
         response.ContentType = isOpenMetrics ? OpenMetricsType : PrometheusType;
         response.Headers.XContentTypeOptions = "nosniff";
         if (HttpMethods.IsGet(context.Request.Method))

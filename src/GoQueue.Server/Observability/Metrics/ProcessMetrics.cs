@@ -11,11 +11,18 @@ internal static class ProcessMetrics
     {
         MetricFactory values = collector.Values;
         List<Action<Process>> reads = [];
-        values.CreateGauge("goqueue_build_info", "Version and node id; always 1.", "version", "node").WithLabels(Product.Version, nodeId).Set(1);
-        Counted("process_cpu_seconds_total", "User and system time of the process.", static process => process.TotalProcessorTime.TotalSeconds);
+        values
+            .CreateGauge("goqueue_build_info", "Version and node id; always 1.", "version", "node")
+            .WithLabels(Product.Version, nodeId)
+            .Set(1);
+        Counted("process_cpu_seconds_total", "User and system time of the process.", static process =>
+            process.TotalProcessorTime.TotalSeconds
+        );
         Gauged("process_resident_memory_bytes", "Physical memory of the process.", static process => process.WorkingSet64);
         Gauged("process_virtual_memory_bytes", "Virtual memory of the process.", static process => process.VirtualMemorySize64);
-        Gauged("process_start_time_seconds", "Start time of the process, in Unix seconds.", static process => (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
+        Gauged("process_start_time_seconds", "Start time of the process, in Unix seconds.", static process =>
+            (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds
+        );
         Gauged("process_threads", "Operating system threads of the process.", static process => process.Threads.Count);
         if (Directory.Exists("/proc/self/fd"))
         {
@@ -30,13 +37,19 @@ internal static class ProcessMetrics
             reads.Add(_ => those.IncTo(GC.CollectionCount(number)));
         }
 
-        Counted("dotnet_gc_pause_seconds_total", "Time that all threads were stopped for garbage collection.", static _ => GC.GetTotalPauseDuration().TotalSeconds);
+        Counted("dotnet_gc_pause_seconds_total", "Time that all threads were stopped for garbage collection.", static _ =>
+            GC.GetTotalPauseDuration().TotalSeconds
+        );
         Gauged("dotnet_gc_heap_bytes", "Managed heap after the last collection.", static _ => GC.GetGCMemoryInfo().HeapSizeBytes);
-        Gauged("dotnet_gc_committed_bytes", "Memory committed by the collector at the last collection.", static _ => GC.GetGCMemoryInfo().TotalCommittedBytes);
+        Gauged("dotnet_gc_committed_bytes", "Memory committed by the collector at the last collection.", static _ =>
+            GC.GetGCMemoryInfo().TotalCommittedBytes
+        );
         Counted("dotnet_gc_allocated_bytes_total", "Managed memory allocated since the start.", static _ => GC.GetTotalAllocatedBytes());
         Gauged("dotnet_threadpool_threads", "Thread pool threads.", static _ => ThreadPool.ThreadCount);
         Gauged("dotnet_threadpool_pending_items", "Work items queued in the thread pool.", static _ => ThreadPool.PendingWorkItemCount);
-        Counted("dotnet_threadpool_completed_items_total", "Work items completed by the thread pool.", static _ => ThreadPool.CompletedWorkItemCount);
+        Counted("dotnet_threadpool_completed_items_total", "Work items completed by the thread pool.", static _ =>
+            ThreadPool.CompletedWorkItemCount
+        );
         Counted("dotnet_lock_contentions_total", "Times a thread had to wait for a lock.", static _ => Monitor.LockContentionCount);
         collector.BeforeEach(() =>
         {

@@ -33,7 +33,14 @@ internal sealed class RateHistory(MetricCollector metrics, TimeProvider time) : 
         lock (gate)
         {
             int kept = Math.Min(count, Steps);
-            return (endedAt, [.. Series.Select((series, i) => (series.Name, Enumerable.Range(count - kept, kept).Select(step => steps[i][step % Steps]).ToArray()))]);
+            return (
+                endedAt,
+                [
+                    .. Series.Select(
+                        (series, i) => (series.Name, Enumerable.Range(count - kept, kept).Select(step => steps[i][step % Steps]).ToArray())
+                    ),
+                ]
+            );
         }
     }
 

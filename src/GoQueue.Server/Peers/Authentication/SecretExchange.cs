@@ -21,13 +21,19 @@ internal static class SecretExchange
     /// <summary>The listener's side. Returns the shared secret, or null if the caller proved none.</summary>
     /// <param name="hello">The hello as it was received.</param>
     public static async Task<ClusterSecret?> ChallengeAsync(
-        PeerWire wire, byte[] hello, IReadOnlyList<ClusterSecret> secrets, CancellationToken cancellationToken)
+        PeerWire wire,
+        byte[] hello,
+        IReadOnlyList<ClusterSecret> secrets,
+        CancellationToken cancellationToken
+    )
     {
         byte[] challenge = RandomNumberGenerator.GetBytes(NonceSize);
         await Handshake.SendAsync(wire, Greeting.Write(SecretStep.Challenge, challenge));
         (byte[]? received, _) = await Handshake.ReadAsync(wire, cancellationToken);
-        if (Greeting.ReadStep(received, SecretStep.Response) is not { Length: > NonceSize } response
-            || response.Length > NonceSize + (ClusterSecretFile.MaxSecrets * ClusterSecret.MacSize))
+        if (
+            Greeting.ReadStep(received, SecretStep.Response) is not { Length: > NonceSize } response
+            || response.Length > NonceSize + (ClusterSecretFile.MaxSecrets * ClusterSecret.MacSize)
+        )
         {
             return null;
         }
@@ -47,7 +53,11 @@ internal static class SecretExchange
     /// proved. A listener without a secret sends no challenge; the returned secret is then null.
     /// </summary>
     public static async Task<(HandshakeRead<Welcome> Welcome, ClusterSecret? Proven)> RespondAsync(
-        PeerWire wire, byte[] hello, IReadOnlyList<ClusterSecret> secrets, CancellationToken cancellationToken)
+        PeerWire wire,
+        byte[] hello,
+        IReadOnlyList<ClusterSecret> secrets,
+        CancellationToken cancellationToken
+    )
     {
         (byte[]? received, string problem) = await Handshake.ReadAsync(wire, cancellationToken);
         if (Greeting.ReadStep(received, SecretStep.Challenge) is not { Length: NonceSize } challenge)
@@ -68,7 +78,13 @@ internal static class SecretExchange
 
         return FindSigner(secrets, [.. ListenerRole, .. transcript], proof) is { } shared
             ? (await Handshake.ReadWelcomeAsync(wire, cancellationToken), shared)
-            : (HandshakeRead<Welcome>.Failed(HandshakeRejectionReason.Unauthenticated, "the remote node sent an invalid proof of the cluster secret"), null);
+            : (
+                HandshakeRead<Welcome>.Failed(
+                    HandshakeRejectionReason.Unauthenticated,
+                    "the remote node sent an invalid proof of the cluster secret"
+                ),
+                null
+            );
     }
 
     private static ClusterSecret? FindSigner(IReadOnlyList<ClusterSecret> secrets, byte[] message, byte[] macs) =>

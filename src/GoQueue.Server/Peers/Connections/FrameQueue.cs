@@ -49,7 +49,9 @@ internal sealed class FrameQueue(PeerChannel channel)
     {
         lock (gate)
         {
-            return isWriting ? (idle ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
+            return isWriting
+                ? (idle ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task
+                : Task.CompletedTask;
         }
     }
 

@@ -9,7 +9,13 @@ namespace GoQueue.Server.Peers.Connections;
 /// The call of a request frame. It is marked when the frame is sent, because the peer may handle it from then on.
 /// </param>
 internal readonly record struct OutgoingFrame(
-    FrameType Type, PeerMessageKind Kind, ulong Correlation, SharedBuffer? Payload, IReadOnlyList<BufferSlice>? Body = null, PeerCall? Call = null)
+    FrameType Type,
+    PeerMessageKind Kind,
+    ulong Correlation,
+    SharedBuffer? Payload,
+    IReadOnlyList<BufferSlice>? Body = null,
+    PeerCall? Call = null
+)
 {
     public long PayloadLength
     {

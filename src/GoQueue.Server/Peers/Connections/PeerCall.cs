@@ -39,7 +39,10 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
         }
 
         // Register outside the lock: an already cancelled token invokes the callback synchronously, which completes this call.
-        CancellationTokenRegistration registration = cancellationToken.UnsafeRegister(static (call, token) => ((PeerCall)call!).Cancelled(token), this);
+        CancellationTokenRegistration registration = cancellationToken.UnsafeRegister(
+            static (call, token) => ((PeerCall)call!).Cancelled(token),
+            this
+        );
         lock (gate)
         {
             cancelling = registration;
@@ -71,8 +74,12 @@ internal sealed class PeerCall(PendingCalls owner, ulong correlation) : IValueTa
 
     ValueTaskSourceStatus IValueTaskSource<Result<SharedBuffer>>.GetStatus(short token) => outcome.GetStatus(token);
 
-    void IValueTaskSource<Result<SharedBuffer>>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        outcome.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<Result<SharedBuffer>>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => outcome.OnCompleted(continuation, state, token, flags);
 
     private void TimedOut()
     {

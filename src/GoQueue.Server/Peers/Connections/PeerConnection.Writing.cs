@@ -63,7 +63,11 @@ internal sealed partial class PeerConnection
     private void FailedToWrite(Exception failure)
     {
         queue.Close(); // a partial frame may have been sent, so nothing may follow it
-        ThreadPool.UnsafeQueueUserWorkItem(static state => state.Connection.EndAfter(state.Failure), (Connection: this, Failure: failure), preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(
+            static state => state.Connection.EndAfter(state.Failure),
+            (Connection: this, Failure: failure),
+            preferLocal: false
+        );
     }
 
     private void EndAfter(Exception failure)

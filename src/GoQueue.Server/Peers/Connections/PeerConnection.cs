@@ -99,7 +99,13 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         return true;
     }
 
-    public ValueTask<Result<SharedBuffer>> CallAsync(PeerMessageKind kind, SharedBuffer payload, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<Result<SharedBuffer>> CallAsync(
+        PeerMessageKind kind,
+        SharedBuffer payload,
+        TimeProvider time,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         if (!calls.Begin().TryGet(out PeerCall? call, out Error rejection))
         {
@@ -116,9 +122,11 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
         if (calls.TryTake(call.Correlation, out _))
         {
-            return ValueTask.FromResult<Result<SharedBuffer>>(endGiven != 0
-                ? new Error(ErrorCode.Unreachable, $"the connection to {Peer.Node} was lost")
-                : new Error(ErrorCode.Overloaded, $"the {Channel} queue to {Peer.Node} is full"));
+            return ValueTask.FromResult<Result<SharedBuffer>>(
+                endGiven != 0
+                    ? new Error(ErrorCode.Unreachable, $"the connection to {Peer.Node} was lost")
+                    : new Error(ErrorCode.Overloaded, $"the {Channel} queue to {Peer.Node} is full")
+            );
         }
 
         return task; // the end of the connection completed it
@@ -299,6 +307,11 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     }
 
     private static bool IsNetworkFailure(Exception failure) =>
-        failure is IOException or System.Net.Sockets.SocketException or ObjectDisposedException or OperationCanceledException or
-            Microsoft.AspNetCore.Connections.ConnectionAbortedException or Microsoft.AspNetCore.Connections.ConnectionResetException;
+        failure
+            is IOException
+                or System.Net.Sockets.SocketException
+                or ObjectDisposedException
+                or OperationCanceledException
+                or Microsoft.AspNetCore.Connections.ConnectionAbortedException
+                or Microsoft.AspNetCore.Connections.ConnectionResetException;
 }

@@ -23,5 +23,7 @@ internal abstract class PeerWire(string remote) : IAsyncDisposable
     public abstract ValueTask DisposeAsync();
 
     public static ArraySegment<byte> Segment(ReadOnlyMemory<byte> memory) =>
-        MemoryMarshal.TryGetArray(memory, out ArraySegment<byte> segment) ? segment : throw new InvalidOperationException("shared buffers are arrays");
+        MemoryMarshal.TryGetArray(memory, out ArraySegment<byte> segment)
+            ? segment
+            : throw new InvalidOperationException("shared buffers are arrays");
 }

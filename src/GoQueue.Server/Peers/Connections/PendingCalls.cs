@@ -58,10 +58,14 @@ internal sealed class PendingCalls(NodeId peer)
 
         foreach (PeerCall call in rest)
         {
-            call.Complete(call.WasSent
-                ? new Error(
-                    ErrorCode.OutcomeUnknown, $"the connection to {Peer} was lost before the response; the request may have taken effect")
-                : new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost before the request was sent"));
+            call.Complete(
+                call.WasSent
+                    ? new Error(
+                        ErrorCode.OutcomeUnknown,
+                        $"the connection to {Peer} was lost before the response; the request may have taken effect"
+                    )
+                    : new Error(ErrorCode.Unreachable, $"the connection to {Peer} was lost before the request was sent")
+            );
         }
     }
 }

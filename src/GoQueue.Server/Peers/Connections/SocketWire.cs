@@ -26,9 +26,10 @@ internal static class SocketSending
     {
         while (parts.Count > 0)
         {
-            int sent = parts.Count == 1
-                ? await socket.SendAsync(parts[0].AsMemory(), SocketFlags.None)
-                : await socket.SendAsync(parts, SocketFlags.None);
+            int sent =
+                parts.Count == 1
+                    ? await socket.SendAsync(parts[0].AsMemory(), SocketFlags.None)
+                    : await socket.SendAsync(parts, SocketFlags.None);
             Drop(parts, sent);
         }
     }

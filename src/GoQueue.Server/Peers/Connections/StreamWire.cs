@@ -5,7 +5,8 @@ namespace GoQueue.Server.Peers.Connections;
 /// <summary>TLS over another wire. What is sent is copied once, by the encryption.</summary>
 internal sealed class StreamWire(SslStream stream, PeerWire inner) : PeerWire(inner.Remote)
 {
-    public override ValueTask<int> ReceiveAsync(Memory<byte> destination, CancellationToken cancellationToken) => stream.ReadAsync(destination, cancellationToken);
+    public override ValueTask<int> ReceiveAsync(Memory<byte> destination, CancellationToken cancellationToken) =>
+        stream.ReadAsync(destination, cancellationToken);
 
     public override async ValueTask SendAsync(List<ArraySegment<byte>> parts)
     {
@@ -61,19 +62,20 @@ internal sealed class WireStream(PeerWire wire) : Stream
         await wire.SendAsync(parts);
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("peer connections are asynchronous");
 
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("peer connections are asynchronous");
+    public override void Write(byte[] buffer, int offset, int count) =>
+        throw new NotSupportedException("peer connections are asynchronous");
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 

@@ -53,13 +53,22 @@ internal static class DnsMessage
         response = null;
         List<IPAddress> addresses = [];
         List<ServiceRecord> services = [];
-        if (message.Length < HeaderBytes || BinaryPrimitives.ReadUInt16BigEndian(message) != id || (message[2] & 0x80) == 0 || BinaryPrimitives.ReadUInt16BigEndian(message[4..]) != 1)
+        if (
+            message.Length < HeaderBytes
+            || BinaryPrimitives.ReadUInt16BigEndian(message) != id
+            || (message[2] & 0x80) == 0
+            || BinaryPrimitives.ReadUInt16BigEndian(message[4..]) != 1
+        )
         {
             return false;
         }
 
         int at = HeaderBytes;
-        if (!TryReadName(message, ref at, out string? asked) || !string.Equals(asked, name, StringComparison.OrdinalIgnoreCase) || message.Length < at + 4)
+        if (
+            !TryReadName(message, ref at, out string? asked)
+            || !string.Equals(asked, name, StringComparison.OrdinalIgnoreCase)
+            || message.Length < at + 4
+        )
         {
             return false;
         }

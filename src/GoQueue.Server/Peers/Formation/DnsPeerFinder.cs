@@ -26,7 +26,9 @@ internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerT
     {
         List<Endpoint> targets = [.. (await TargetsAsync(cancellationToken)).Distinct().Take(MaxTargets)];
         LogTargets(targets);
-        PeerAddress[][] found = await Task.WhenAll(targets.GroupBy(target => target.Host).Select(host => ProbeHostAsync([.. host], cancellationToken)));
+        PeerAddress[][] found = await Task.WhenAll(
+            targets.GroupBy(target => target.Host).Select(host => ProbeHostAsync([.. host], cancellationToken))
+        );
 
         // If a node has several addresses, use the lowest, so that all nodes agree.
         return [.. found.SelectMany(static host => host).OrderBy(peer => peer.Host, StringComparer.Ordinal).DistinctBy(peer => peer.Node)];

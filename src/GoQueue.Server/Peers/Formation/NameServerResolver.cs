@@ -17,7 +17,8 @@ internal sealed class NameServerResolver(IPEndPoint server) : IHostResolver
         string full = name.TrimEnd('.');
         DnsResponse?[] responses = await Task.WhenAll(
             NameServers.QueryAsync(servers, full, DnsType.Address, cancellationToken),
-            NameServers.QueryAsync(servers, full, DnsType.AddressV6, cancellationToken));
+            NameServers.QueryAsync(servers, full, DnsType.AddressV6, cancellationToken)
+        );
         return [.. responses.SelectMany(static response => response?.Addresses ?? [])];
     }
 

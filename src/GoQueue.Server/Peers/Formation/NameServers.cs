@@ -9,7 +9,12 @@ internal static class NameServers
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the first response, or null if no server responds or the name is invalid.</summary>
-    public static async Task<DnsResponse?> QueryAsync(IReadOnlyList<IPEndPoint> servers, string name, DnsType type, CancellationToken cancellationToken)
+    public static async Task<DnsResponse?> QueryAsync(
+        IReadOnlyList<IPEndPoint> servers,
+        string name,
+        DnsType type,
+        CancellationToken cancellationToken
+    )
     {
         foreach (IPEndPoint server in servers)
         {

@@ -15,7 +15,13 @@ internal static class NodeAddresses
     /// through DNS also returns null, because its name is more stable than an address.
     /// </summary>
     public static Endpoint? Greeting(ServerOptions options) =>
-        Listed(options) ?? options.Cluster.AdvertisedPeer ?? (options.Cluster.SeedDns is not null || IsEveryAddress(options.Listeners.Bind) ? null : new Endpoint(options.Listeners.Bind.ToString(), 0));
+        Listed(options)
+        ?? options.Cluster.AdvertisedPeer
+        ?? (
+            options.Cluster.SeedDns is not null || IsEveryAddress(options.Listeners.Bind)
+                ? null
+                : new Endpoint(options.Listeners.Bind.ToString(), 0)
+        );
 
     /// <summary>Returns the advertised peer address, or null if DNS discovery determines it.</summary>
     public static Endpoint? Peer(ServerOptions options, int boundPort)
@@ -37,7 +43,8 @@ internal static class NodeAddresses
         return new BrokerEndpoints(
             peer,
             Advertised(options.Cluster.AdvertisedHttp, host, bound.Http.Port),
-            Advertised(options.Cluster.AdvertisedGrpc, host, bound.Grpc.Port))
+            Advertised(options.Cluster.AdvertisedGrpc, host, bound.Grpc.Port)
+        )
         {
             Kafka = bound.Kafka is { } kafka ? Advertised(options.Cluster.AdvertisedKafka, host, kafka.Port) : null,
         };
@@ -47,9 +54,12 @@ internal static class NodeAddresses
         told is null ? new Endpoint(host, port) : told with { Port = told.Port == 0 ? port : told.Port };
 
     private static Endpoint? Listed(ServerOptions options) =>
-        options.Cluster.Peers.FirstOrDefault(peer => peer.Node == options.NodeId) is { } listed ? new Endpoint(listed.Host, listed.Port) : null;
+        options.Cluster.Peers.FirstOrDefault(peer => peer.Node == options.NodeId) is { } listed
+            ? new Endpoint(listed.Host, listed.Port)
+            : null;
 
-    private static string HostOf(ServerOptions options) => IsEveryAddress(options.Listeners.Bind) ? Dns.GetHostName() : options.Listeners.Bind.ToString();
+    private static string HostOf(ServerOptions options) =>
+        IsEveryAddress(options.Listeners.Bind) ? Dns.GetHostName() : options.Listeners.Bind.ToString();
 
     private static bool IsEveryAddress(IPAddress bind) => IPAddress.Any.Equals(bind) || IPAddress.IPv6Any.Equals(bind);
 }

@@ -14,7 +14,14 @@ namespace GoQueue.Server.Peers.Formation;
 /// </summary>
 /// <param name="callers">The cluster's nodes that have connected to this node.</param>
 internal sealed class PeerDirectory(
-    IPeerTransport transport, IReadOnlyList<PeerAddress> configured, Genesis genesis, IMetadataLog metadata, IMetadataQuorum quorum, Func<IEnumerable<PeerAddress>> callers, TimeProvider time)
+    IPeerTransport transport,
+    IReadOnlyList<PeerAddress> configured,
+    Genesis genesis,
+    IMetadataLog metadata,
+    IMetadataQuorum quorum,
+    Func<IEnumerable<PeerAddress>> callers,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan UpdateDelay = TimeSpan.FromMilliseconds(20);
 
@@ -55,15 +62,22 @@ internal sealed class PeerDirectory(
     private IReadOnlyList<PeerAddress> List(MetadataImage image, QuorumStatus status)
     {
         // Use the genesis only until the log defines the membership, so that removed nodes are no longer contacted.
-        IEnumerable<QuorumMember> members = status.Members.Count > 0 ? status.Members.Select(member => member.Member) : genesis.Voters.Concat(genesis.Learners);
-        IEnumerable<PeerAddress> registered = image.Brokers
-            .Where(broker => broker.Endpoints.Peer.Port > 0)
+        IEnumerable<QuorumMember> members =
+            status.Members.Count > 0 ? status.Members.Select(member => member.Member) : genesis.Voters.Concat(genesis.Learners);
+        IEnumerable<PeerAddress> registered = image
+            .Brokers.Where(broker => broker.Endpoints.Peer.Port > 0)
             .Select(broker => new PeerAddress(broker.Node, broker.Endpoints.Peer.Host, broker.Endpoints.Peer.Port));
 
         // A node that joins with an empty log knows only old members, which may not include the current leader. The leader waits for a
         // response to its first message, and responding requires a connection to the leader.
         IEnumerable<PeerAddress> calling = image.Version == 0 ? callers() : [];
-        return [.. registered, .. configured, .. members.Select(member => new PeerAddress(member.Node, member.Host, member.Port)), .. calling];
+        return
+        [
+            .. registered,
+            .. configured,
+            .. members.Select(member => new PeerAddress(member.Node, member.Host, member.Port)),
+            .. calling,
+        ];
     }
 
     private static async Task Ended(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

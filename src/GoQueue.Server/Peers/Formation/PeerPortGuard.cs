@@ -55,8 +55,9 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
         {
             throw new StartupException(
                 ExitCodes.BadConfiguration,
-                "auth.enabled is set, so the nodes of a cluster must authenticate each other. Set peer-auth.secret-file to a file with " +
-                "the same secret on every node (create one with 'openssl rand -base64 32'), or configure peer-tls.");
+                "auth.enabled is set, so the nodes of a cluster must authenticate each other. Set peer-auth.secret-file to a file with "
+                    + "the same secret on every node (create one with 'openssl rand -base64 32'), or configure peer-tls."
+            );
         }
 
         if (isNew)
@@ -64,8 +65,8 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
             WriteMarker(directory);
         }
 
-        bool hasOtherMembers = record is not null
-            && record.Genesis.Voters.Concat(record.Genesis.Learners).Any(member => member.Node != options.NodeId);
+        bool hasOtherMembers =
+            record is not null && record.Genesis.Voters.Concat(record.Genesis.Learners).Any(member => member.Node != options.NodeId);
         gate = new PeerGate(options.ClusterSecrets, needsSecret: !hasTls) { IsMigrating = !hasMarker && !hasTls && hasOtherMembers };
         return gate;
     }
@@ -126,11 +127,13 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
     }
 
     private string OpenPortWarning() =>
-        $"the peer port of node {options.NodeId} is open: any host that can reach it has full access to the cluster. " +
-        (options.ClusterSecrets is null
-            ? "Set peer-auth.secret-file on every node and restart the nodes one at a time, or configure peer-tls"
-            : "It closes when every node has authenticated with the cluster secret" +
-                (unauthenticated is { Length: > 0 } waiting ? $"; waiting for {string.Join(", ", waiting)}" : string.Empty));
+        $"the peer port of node {options.NodeId} is open: any host that can reach it has full access to the cluster. "
+        + (
+            options.ClusterSecrets is null
+                ? "Set peer-auth.secret-file on every node and restart the nodes one at a time, or configure peer-tls"
+                : "It closes when every node has authenticated with the cluster secret"
+                    + (unauthenticated is { Length: > 0 } waiting ? $"; waiting for {string.Join(", ", waiting)}" : string.Empty)
+        );
 
     private bool ExpectsOtherNodes() =>
         options.Cluster.Peers.Any(peer => peer.Node != options.NodeId) || options.Cluster is { SeedDns: not null, ExpectedNodes: > 1 };
@@ -141,7 +144,8 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
         bool mayWriteMarker = metadata.Image is { Level: >= FormatLevel.Two, ClusterId: not null };
         unauthenticated =
         [
-            .. metadata.Status.Members.Select(static member => member.Member.Node)
+            .. metadata
+                .Status.Members.Select(static member => member.Member.Node)
                 .Union(metadata.Image.Brokers.Select(static broker => broker.Node))
                 .Where(node => node != options.NodeId && !hasTls && !transport.HasAuthenticated(node)),
         ];

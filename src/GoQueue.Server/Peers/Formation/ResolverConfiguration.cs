@@ -38,7 +38,9 @@ internal sealed record ResolverConfiguration(IReadOnlyList<IPEndPoint> Servers, 
                     break;
                 case ["options", ..]:
                     string? option = words.FirstOrDefault(static word => word.StartsWith("ndots:", StringComparison.Ordinal));
-                    dots = int.TryParse(option?["ndots:".Length..], NumberStyles.None, CultureInfo.InvariantCulture, out int given) ? given : dots;
+                    dots = int.TryParse(option?["ndots:".Length..], NumberStyles.None, CultureInfo.InvariantCulture, out int given)
+                        ? given
+                        : dots;
                     break;
             }
         }

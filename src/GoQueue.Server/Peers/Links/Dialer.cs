@@ -24,7 +24,13 @@ internal enum DialResult
     Rejected,
 }
 
-internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdentity? Identity, HandshakeRejectionReason Reason, string Detail)
+internal sealed record DialOutcome(
+    DialResult Result,
+    PeerWire? Wire,
+    PeerIdentity? Identity,
+    HandshakeRejectionReason Reason,
+    string Detail
+)
 {
     /// <summary>The cluster secret that the other side proved; null if it proved none.</summary>
     public ClusterSecret? Secret { get; init; }
@@ -33,7 +39,15 @@ internal sealed record DialOutcome(DialResult Result, PeerWire? Wire, PeerIdenti
 /// <summary>Connects to other nodes and performs the handshake.</summary>
 internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> self, TimeProvider time)
 {
-    public async Task<DialOutcome> DialAsync(string host, int port, HelloPurpose purpose, PeerChannel channel, ulong link, NodeId? expected, CancellationToken cancellationToken)
+    public async Task<DialOutcome> DialAsync(
+        string host,
+        int port,
+        HelloPurpose purpose,
+        PeerChannel channel,
+        ulong link,
+        NodeId? expected,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource timeout = new(options.HandshakeTimeout, time);
         using CancellationTokenSource limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
@@ -64,7 +78,13 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
         }
         catch (AuthenticationException failure)
         {
-            return new DialOutcome(DialResult.Rejected, null, null, HandshakeRejectionReason.Malformed, $"TLS: {PeerTls.ReasonOf(failure)}");
+            return new DialOutcome(
+                DialResult.Rejected,
+                null,
+                null,
+                HandshakeRejectionReason.Malformed,
+                $"TLS: {PeerTls.ReasonOf(failure)}"
+            );
         }
         catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException)
         {
@@ -108,7 +128,8 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
 
         if (!options.Gate.Allows(proven) && !PeerIdentityCheck.IsOwnProbe(own, peer, isProbe: expected is null))
         {
-            string reason = $"node {own.Node} requires a credential, and node {peer.Node} proved none; {PeerIdentityCheck.HowToAuthenticate}";
+            string reason =
+                $"node {own.Node} requires a credential, and node {peer.Node} proved none; {PeerIdentityCheck.HowToAuthenticate}";
             return new DialOutcome(DialResult.Rejected, null, null, HandshakeRejectionReason.Unauthenticated, reason);
         }
 
@@ -140,7 +161,10 @@ internal static class PeerIdentityCheck
     {
         if (own.ClusterId is { } ours && other.ClusterId is { } theirs && ours != theirs)
         {
-            return (HandshakeRejectionReason.WrongCluster, $"node {other.Node} belongs to cluster {theirs}, node {own.Node} to cluster {ours}");
+            return (
+                HandshakeRejectionReason.WrongCluster,
+                $"node {other.Node} belongs to cluster {theirs}, node {own.Node} to cluster {ours}"
+            );
         }
 
         if (own.Node != other.Node)
@@ -150,9 +174,11 @@ internal static class PeerIdentityCheck
 
         if (own.Incarnation != other.Incarnation)
         {
-            return (HandshakeRejectionReason.SameNodeTwice,
-                $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each " +
-                "node a unique --node-id");
+            return (
+                HandshakeRejectionReason.SameNodeTwice,
+                $"two nodes with the same id {own.Node}: their incarnations are {own.Incarnation} and {other.Incarnation}; give each "
+                    + "node a unique --node-id"
+            );
         }
 
         return isProbe

@@ -25,9 +25,11 @@ internal sealed class InboundLinks
             {
                 if (current.Incarnation != hello.Sender.Incarnation)
                 {
-                    return (HandshakeRejectionReason.SameNodeTwice,
-                        $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and " +
-                        $"the caller is {hello.Sender.Incarnation}; give each node a unique --node-id");
+                    return (
+                        HandshakeRejectionReason.SameNodeTwice,
+                        $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and "
+                            + $"the caller is {hello.Sender.Incarnation}; give each node a unique --node-id"
+                    );
                 }
 
                 if (current.Id != hello.Link)
@@ -88,7 +90,8 @@ internal sealed class InboundLinks
     /// <summary>Closes all links, which forces the peers to reconnect and repeat the handshake.</summary>
     public void EndAll() => EndAll(All());
 
-    private static void EndAll(List<PeerConnection> connections) => connections.ForEach(static connection => connection.End(ConnectionEnd.EndedHere));
+    private static void EndAll(List<PeerConnection> connections) =>
+        connections.ForEach(static connection => connection.End(ConnectionEnd.EndedHere));
 
     private List<PeerConnection> All()
     {

@@ -44,7 +44,15 @@ internal sealed class OutboundLink : IAsyncDisposable
 
     /// <param name="addresses">The node's addresses, most likely first.</param>
     /// <param name="clusterId">Returns this node's current cluster ID.</param>
-    public OutboundLink(PeerAddress[] addresses, Func<string?> clusterId, PeerTransportOptions options, Dialer dialer, LinkObservers observers, TimeProvider time, ILogger log)
+    public OutboundLink(
+        PeerAddress[] addresses,
+        Func<string?> clusterId,
+        PeerTransportOptions options,
+        Dialer dialer,
+        LinkObservers observers,
+        TimeProvider time,
+        ILogger log
+    )
     {
         given = addresses;
         Address = proven = addresses[0];
@@ -232,7 +240,15 @@ internal sealed class OutboundLink : IAsyncDisposable
         List<PeerConnection> made = [];
         foreach (PeerChannel channel in Channels)
         {
-            DialOutcome outcome = await dialer.DialAsync(Address.Host, Address.Port, HelloPurpose.Link, channel, link, Address.Node, stopping.Token);
+            DialOutcome outcome = await dialer.DialAsync(
+                Address.Host,
+                Address.Port,
+                HelloPurpose.Link,
+                channel,
+                link,
+                Address.Node,
+                stopping.Token
+            );
             if (outcome is not { Wire: { } wire, Identity: { } peer } || (made.Count > 0 && made[0].Peer.Incarnation != peer.Incarnation))
             {
                 if (outcome.Wire is { } unused)
@@ -247,7 +263,8 @@ internal sealed class OutboundLink : IAsyncDisposable
 
             // Only replies come back on this connection.
             made.Add(
-                new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret });
+                new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret }
+            );
             hasAuthenticated = outcome.Secret is not null;
             incarnation = peer.Incarnation;
             level = (byte)peer.Features;

@@ -11,9 +11,11 @@ namespace GoQueue.Server.Peers.Links;
 internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IFrameReceiver
 {
     private readonly ConcurrentDictionary<PeerMessageKind, Action<PeerMessage>> messages = new();
-    private readonly ConcurrentDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls = new();
+    private readonly ConcurrentDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls =
+        new();
 
-    public void Add(PeerMessageKind kind, Action<PeerMessage> handler) => Invariant.Check(messages.TryAdd(kind, handler), "a kind of message has one receiver");
+    public void Add(PeerMessageKind kind, Action<PeerMessage> handler) =>
+        Invariant.Check(messages.TryAdd(kind, handler), "a kind of message has one receiver");
 
     public void Add(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
         Invariant.Check(calls.TryAdd(kind, handler), "a kind of call has one receiver");
@@ -66,12 +68,16 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         if (!IsAllowed(connection, header.Kind))
         {
             rejection = new Error(
-                ErrorCode.Unreachable, $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected");
+                ErrorCode.Unreachable,
+                $"node {self} and node {connection.Peer.Node} were not in the same cluster when they connected"
+            );
         }
         else if (header.Kind == PeerMessageKind.FormationGenesis && !gate.IsAuthenticated(connection.Secret))
         {
             rejection = new Error(
-                ErrorCode.Unauthenticated, $"joining this cluster requires a credential; {PeerIdentityCheck.HowToAuthenticate}");
+                ErrorCode.Unauthenticated,
+                $"joining this cluster requires a credential; {PeerIdentityCheck.HowToAuthenticate}"
+            );
         }
         else if (!calls.TryGetValue(header.Kind, out handler))
         {
@@ -81,7 +87,8 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         {
             rejection = new Error(
                 ErrorCode.Overloaded,
-                $"node {self} already has {PeerLimits.MaxCallsInFlight} requests from node {connection.Peer.Node} in flight");
+                $"node {self} already has {PeerLimits.MaxCallsInFlight} requests from node {connection.Peer.Node} in flight"
+            );
         }
 
         if (rejection is { } error)
@@ -96,12 +103,19 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
 
     /// <summary>Runs a handler. Never throws; a handler exception becomes an error reply.</summary>
     private async Task HandleAsync(
-        PeerConnection connection, FrameHeader header, SharedBuffer payload, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler)
+        PeerConnection connection,
+        FrameHeader header,
+        SharedBuffer payload,
+        Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler
+    )
     {
         connection.BeganCall();
         try
         {
-            Result<PeerReply> result = await handler(new PeerMessage(connection.Peer.Node, connection.Peer.Incarnation, payload), connection.Ending);
+            Result<PeerReply> result = await handler(
+                new PeerMessage(connection.Peer.Node, connection.Peer.Incarnation, payload),
+                connection.Ending
+            );
             if (result.TryGet(out PeerReply reply, out Error rejection))
             {
                 Reply(connection, header, reply);
@@ -119,8 +133,10 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         {
             Log.HandlerFailed(log, header.Kind, connection.Peer.Node, failure);
             Refuse(
-                connection, header,
-                new Error(ErrorCode.Internal, $"node {self} failed to handle a {header.Kind} request; see that node's log"));
+                connection,
+                header,
+                new Error(ErrorCode.Internal, $"node {self} failed to handle a {header.Kind} request; see that node's log")
+            );
         }
         finally
         {
@@ -136,17 +152,27 @@ internal sealed class PeerHandlers(NodeId self, PeerGate gate, ILogger log) : IF
         if (length > PeerLimits.MaxPayload(connection.Channel))
         {
             frame.Release();
-            Log.MessageTooLarge(log, header.Kind, length, connection.Peer.Node, connection.Channel, PeerLimits.MaxPayload(connection.Channel));
-            string detail = $"the response of node {self} has {length} bytes; " +
-                $"the limit of channel {connection.Channel} is {PeerLimits.MaxPayload(connection.Channel)}";
+            Log.MessageTooLarge(
+                log,
+                header.Kind,
+                length,
+                connection.Peer.Node,
+                connection.Channel,
+                PeerLimits.MaxPayload(connection.Channel)
+            );
+            string detail =
+                $"the response of node {self} has {length} bytes; "
+                + $"the limit of channel {connection.Channel} is {PeerLimits.MaxPayload(connection.Channel)}";
             Refuse(connection, header, new Error(ErrorCode.Internal, detail));
         }
         else if (!connection.TrySend(frame))
         {
             // The request was handled, so the error code must not imply otherwise.
             Refuse(
-                connection, header,
-                new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full"));
+                connection,
+                header,
+                new Error(ErrorCode.OutcomeUnknown, $"node {self} handled the request, but its {connection.Channel} queue is full")
+            );
         }
     }
 

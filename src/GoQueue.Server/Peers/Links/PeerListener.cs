@@ -16,8 +16,14 @@ namespace GoQueue.Server.Peers.Links;
 /// opens and until it has handed over its work, whereas the web server stops first.
 /// </summary>
 internal sealed class PeerListener(
-    PeerTransportOptions options, Func<PeerIdentity> self, PeerHandlers handlers, InboundLinks links, Action<Hello, string> onLink, TimeProvider time, ILoggerFactory logging)
-    : IAsyncDisposable
+    PeerTransportOptions options,
+    Func<PeerIdentity> self,
+    PeerHandlers handlers,
+    InboundLinks links,
+    Action<Hello, string> onLink,
+    TimeProvider time,
+    ILoggerFactory logging
+) : IAsyncDisposable
 {
     private readonly ILogger log = logging.CreateLogger("GoQueue.Peers");
     private readonly OncePerMinute logThrottle = new(time);
@@ -32,7 +38,17 @@ internal sealed class PeerListener(
     /// <exception cref="IOException">The address is in use or is not local.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions { NoDelay = true, MaxReadBufferSize = 1 << 20, UnsafePreferInlineScheduling = true /* handlers do not block */ }), logging);
+        SocketTransportFactory sockets = new(
+            Options.Create(
+                new SocketTransportOptions
+                {
+                    NoDelay = true,
+                    MaxReadBufferSize = 1 << 20,
+                    UnsafePreferInlineScheduling = true, /* handlers do not block */
+                }
+            ),
+            logging
+        );
         DescriptorReservingTransport factory = new(sockets, FileDescriptorBudget.OfThisProcess(0).HighestOfConnection);
         try
         {
@@ -219,15 +235,23 @@ internal sealed class PeerListener(
 
     /// <summary>Returns the secret that the caller proved, if any, and the reason if the caller must be rejected.</summary>
     private async Task<(ClusterSecret? Proven, string? Failure)> AuthenticateAsync(
-        PeerWire wire, Hello hello, byte[] helloBytes, CancellationToken cancellationToken)
+        PeerWire wire,
+        Hello hello,
+        byte[] helloBytes,
+        CancellationToken cancellationToken
+    )
     {
         if (hello.Sender.HasSecret && options.Gate.Secrets is { } secrets)
         {
             ClusterSecret? proven = await SecretExchange.ChallengeAsync(wire, helloBytes, secrets.Current, cancellationToken);
-            return (proven, proven is null ? $"the two nodes have no cluster secret in common; {PeerIdentityCheck.HowToAuthenticate}" : null);
+            return (
+                proven,
+                proven is null ? $"the two nodes have no cluster secret in common; {PeerIdentityCheck.HowToAuthenticate}" : null
+            );
         }
 
-        bool isAllowed = options.Gate.Allows(null) || PeerIdentityCheck.IsOwnProbe(self(), hello.Sender, hello.Purpose == HelloPurpose.Probe);
+        bool isAllowed =
+            options.Gate.Allows(null) || PeerIdentityCheck.IsOwnProbe(self(), hello.Sender, hello.Purpose == HelloPurpose.Probe);
         return (null, isAllowed ? null : $"this peer port requires a credential; {PeerIdentityCheck.HowToAuthenticate}");
     }
 
@@ -235,13 +259,18 @@ internal sealed class PeerListener(
     {
         if (Serving().Length > PeerLimits.MaxConnections)
         {
-            return (HandshakeRejectionReason.Overloaded, $"node {own.Node} has reached its limit of {PeerLimits.MaxConnections} peer connections");
+            return (
+                HandshakeRejectionReason.Overloaded,
+                $"node {own.Node} has reached its limit of {PeerLimits.MaxConnections} peer connections"
+            );
         }
 
         if (hello.Expected is { } expected && expected != own.Node)
         {
-            return (HandshakeRejectionReason.WrongNode,
-                $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses");
+            return (
+                HandshakeRejectionReason.WrongNode,
+                $"expected node {expected}, but the address belongs to node {own.Node}; correct the peer addresses"
+            );
         }
 
         return PeerIdentityCheck.Check(own, hello.Sender, hello.Purpose == HelloPurpose.Probe);

@@ -9,9 +9,7 @@ internal sealed class ReplyReceiver : IFrameReceiver
 {
     public static readonly ReplyReceiver Instance = new();
 
-    private ReplyReceiver()
-    {
-    }
+    private ReplyReceiver() { }
 
     public bool Receive(PeerConnection connection, in FrameHeader header, SharedBuffer payload)
     {

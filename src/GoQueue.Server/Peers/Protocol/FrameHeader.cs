@@ -9,7 +9,14 @@ namespace GoQueue.Server.Peers.Protocol;
 /// <param name="Length">Bytes of the payload.</param>
 /// <param name="Correlation">Matches a reply to its request; zero for other frames.</param>
 /// <param name="PayloadCrc">CRC-32C of the payload.</param>
-internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel, PeerMessageKind Kind, ulong Correlation, int Length, uint PayloadCrc)
+internal readonly record struct FrameHeader(
+    FrameType Type,
+    PeerChannel Channel,
+    PeerMessageKind Kind,
+    ulong Correlation,
+    int Length,
+    uint PayloadCrc
+)
 {
     public const int Size = 24;
 
@@ -36,7 +43,12 @@ internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel,
     /// Parses a header received on <paramref name="channel"/>. Verifies the checksum before using any field, and rejects lengths above the
     /// channel's limit. A bad header means that framing is lost, so the connection must close.
     /// </summary>
-    public static bool TryRead(ReadOnlySpan<byte> bytes, PeerChannel channel, out FrameHeader header, [NotNullWhen(false)] out string? problem)
+    public static bool TryRead(
+        ReadOnlySpan<byte> bytes,
+        PeerChannel channel,
+        out FrameHeader header,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         header = default;
         if (BinaryPrimitives.ReadUInt32BigEndian(bytes[HeaderCrcAt..]) != Crc32C.Compute(bytes[..HeaderCrcAt]))
@@ -51,7 +63,8 @@ internal readonly record struct FrameHeader(FrameType Type, PeerChannel Channel,
             (PeerMessageKind)BinaryPrimitives.ReadUInt16BigEndian(bytes[KindAt..]),
             BinaryPrimitives.ReadUInt64BigEndian(bytes[CorrelationAt..]),
             BinaryPrimitives.ReadInt32BigEndian(bytes[LengthAt..]),
-            BinaryPrimitives.ReadUInt32BigEndian(bytes[PayloadCrcAt..]));
+            BinaryPrimitives.ReadUInt32BigEndian(bytes[PayloadCrcAt..])
+        );
         problem = header switch
         {
             { Type: FrameType.None or > FrameType.Refusal } => $"unknown frame type {(byte)header.Type}",

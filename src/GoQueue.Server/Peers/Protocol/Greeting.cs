@@ -34,7 +34,14 @@ internal enum HandshakeRejectionReason : ushort
 /// <param name="Link">A random ID shared by the three connections of a link.</param>
 /// <param name="Expected">The expected ID of the listening node; null for a probe.</param>
 internal sealed record Hello(
-    ushort LowestVersion, ushort HighestVersion, HelloPurpose Purpose, PeerChannel Channel, ulong Link, PeerIdentity Sender, NodeId? Expected);
+    ushort LowestVersion,
+    ushort HighestVersion,
+    HelloPurpose Purpose,
+    PeerChannel Channel,
+    ulong Link,
+    PeerIdentity Sender,
+    NodeId? Expected
+);
 
 /// <summary>The handshake response: the negotiated version, or a rejection with its reason.</summary>
 internal sealed record Welcome(ushort Version, PeerIdentity? Sender, HandshakeRejectionReason Reason, string Detail);
@@ -171,8 +178,10 @@ internal static class Greeting
     }
 
     private static bool IsIntact(ReadOnlySpan<byte> bytes) =>
-        bytes.Length >= PrefixSize && HasMagic(bytes) && BodyLength(bytes) == bytes.Length - PrefixSize &&
-        BinaryPrimitives.ReadUInt32BigEndian(bytes[CrcAt..]) == Checksum(bytes);
+        bytes.Length >= PrefixSize
+        && HasMagic(bytes)
+        && BodyLength(bytes) == bytes.Length - PrefixSize
+        && BinaryPrimitives.ReadUInt32BigEndian(bytes[CrcAt..]) == Checksum(bytes);
 
     private static byte[] Frame(ushort first, ushort second, ReadOnlySpan<byte> body)
     {

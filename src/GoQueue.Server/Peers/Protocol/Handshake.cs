@@ -35,9 +35,11 @@ internal static class Handshake
         bool isIntact = lowest != 0 || highest != 0;
         if (isIntact && Greeting.Choose(lowest, highest) is null)
         {
-            return HandshakeRead<Hello>.Failed(HandshakeRejectionReason.VersionNotSupported,
-                $"the caller supports {Versions(lowest, highest)} of the peer protocol, and the listener supports " +
-                $"{Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older node");
+            return HandshakeRead<Hello>.Failed(
+                HandshakeRejectionReason.VersionNotSupported,
+                $"the caller supports {Versions(lowest, highest)} of the peer protocol, and the listener supports "
+                    + $"{Versions(Greeting.LowestVersion, Greeting.Version)}; upgrade the older node"
+            );
         }
 
         return isRead
@@ -57,7 +59,10 @@ internal static class Handshake
     {
         if (bytes is null)
         {
-            return HandshakeRead<Welcome>.Failed(problem.Length == 0 ? HandshakeRejectionReason.None : HandshakeRejectionReason.Malformed, problem);
+            return HandshakeRead<Welcome>.Failed(
+                problem.Length == 0 ? HandshakeRejectionReason.None : HandshakeRejectionReason.Malformed,
+                problem
+            );
         }
 
         if (!Greeting.TryReadWelcome(bytes, out Welcome? welcome))
@@ -68,9 +73,11 @@ internal static class Handshake
         bool isSpoken = welcome.Reason != HandshakeRejectionReason.None || Greeting.Choose(welcome.Version, welcome.Version) is not null;
         return isSpoken
             ? new HandshakeRead<Welcome>(welcome, HandshakeRejectionReason.None, string.Empty)
-            : HandshakeRead<Welcome>.Failed(HandshakeRejectionReason.VersionNotSupported,
-                $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered " +
-                $"{Versions(Greeting.LowestVersion, Greeting.Version)}");
+            : HandshakeRead<Welcome>.Failed(
+                HandshakeRejectionReason.VersionNotSupported,
+                $"the remote node chose version {welcome.Version} of the peer protocol, but this node offered "
+                    + $"{Versions(Greeting.LowestVersion, Greeting.Version)}"
+            );
     }
 
     /// <summary>Reads one handshake message. On failure, returns null and a description, which is empty if no data arrived.</summary>
@@ -107,7 +114,8 @@ internal static class Handshake
         return (bytes, string.Empty);
     }
 
-    private static string Versions(ushort lowest, ushort highest) => lowest == highest ? $"version {lowest}" : $"versions {lowest} to {highest}";
+    private static string Versions(ushort lowest, ushort highest) =>
+        lowest == highest ? $"version {lowest}" : $"versions {lowest} to {highest}";
 
     private static string DescribeForeignProtocol(ReadOnlySpan<byte> first)
     {
@@ -122,8 +130,15 @@ internal static class Handshake
             return "the remote side uses HTTP/2 (gRPC); the peer port is only for nodes, and clients must use the HTTP or gRPC port";
         }
 
-        bool isHttp = verb.SequenceEqual("GET "u8) || verb.SequenceEqual("POST"u8) || verb.SequenceEqual("PUT "u8) || verb.SequenceEqual("HEAD"u8) ||
-            verb.SequenceEqual("DELE"u8) || verb.SequenceEqual("PATC"u8) || verb.SequenceEqual("OPTI"u8) || verb.SequenceEqual("HTTP"u8);
+        bool isHttp =
+            verb.SequenceEqual("GET "u8)
+            || verb.SequenceEqual("POST"u8)
+            || verb.SequenceEqual("PUT "u8)
+            || verb.SequenceEqual("HEAD"u8)
+            || verb.SequenceEqual("DELE"u8)
+            || verb.SequenceEqual("PATC"u8)
+            || verb.SequenceEqual("OPTI"u8)
+            || verb.SequenceEqual("HTTP"u8);
         return isHttp
             ? "the remote side uses HTTP; the peer port is only for nodes, and clients must use the HTTP or gRPC port"
             : $"the remote side does not use the peer protocol (its first bytes are {Convert.ToHexString(verb)})";

@@ -22,18 +22,20 @@ internal static class PeerLimits
     private const int BesideLargestBatch = 16 << 20;
 
     /// <summary>The largest payload of one frame.</summary>
-    public static int MaxPayload(PeerChannel channel) => channel switch
-    {
-        PeerChannel.Control => 4 << 20,
-        PeerChannel.Request => 32 << 20, // a forwarded HTTP body of the default maximum size, plus headers
-        _ => TopicSettings.LargestMessageBytes + BesideLargestBatch,
-    };
+    public static int MaxPayload(PeerChannel channel) =>
+        channel switch
+        {
+            PeerChannel.Control => 4 << 20,
+            PeerChannel.Request => 32 << 20, // a forwarded HTTP body of the default maximum size, plus headers
+            _ => TopicSettings.LargestMessageBytes + BesideLargestBatch,
+        };
 
     /// <summary>Returns the send queue limit in bytes. An empty queue always accepts one message.</summary>
-    public static long MaxQueuedBytes(PeerChannel channel) => channel switch
-    {
-        PeerChannel.Control => 4 << 20,
-        PeerChannel.Request => 16 << 20,
-        _ => 64 << 20,
-    };
+    public static long MaxQueuedBytes(PeerChannel channel) =>
+        channel switch
+        {
+            PeerChannel.Control => 4 << 20,
+            PeerChannel.Request => 16 << 20,
+            _ => 64 << 20,
+        };
 }

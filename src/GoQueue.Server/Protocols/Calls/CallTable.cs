@@ -43,7 +43,8 @@ internal sealed class CallTable
 
     /// <summary>Declares a unary method whose handler does not depend on the caller.</summary>
     public UnaryCall<TRequest, TResponse> Unary<TRequest, TResponse>(
-        Func<TRequest, CancellationToken, ValueTask<Result<TResponse>>> handler)
+        Func<TRequest, CancellationToken, ValueTask<Result<TResponse>>> handler
+    )
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage => Unary<TRequest, TResponse>((request, _, token) => handler(request, token));
 

@@ -14,8 +14,13 @@ namespace GoQueue.Server.Protocols.Calls;
 /// starts empty or comes from the body. The other <c>From</c> steps then run in the order of their declaration.
 /// </summary>
 internal sealed class MessageRoute<TRequest, TResponse>(
-    GrpcCall call, string route, EndpointDoc doc, RestContext rest, CallHandler<TRequest, TResponse> handler, int status)
-    : RestRoute(call, route, doc)
+    GrpcCall call,
+    string route,
+    EndpointDoc doc,
+    RestContext rest,
+    CallHandler<TRequest, TResponse> handler,
+    int status
+) : RestRoute(call, route, doc)
     where TRequest : class, IMessage<TRequest>, new()
     where TResponse : class, IMessage
 {
@@ -37,47 +42,57 @@ internal sealed class MessageRoute<TRequest, TResponse>(
 
     /// <summary>The body has its own JSON shape.</summary>
     public MessageRoute<TRequest, TResponse> FromBody<TBody>(JsonTypeInfo<TBody> shape, Func<TBody, Result<TRequest>> toRequest)
-        where TBody : class =>
-        Reading(async http => await rest.ReadAsync(http, shape) is { } body ? toRequest(body).OrThrowRpc() : null);
+        where TBody : class => Reading(async http => await rest.ReadAsync(http, shape) is { } body ? toRequest(body).OrThrowRpc() : null);
 
     /// <summary>Ignores the body but requires its JSON media type, which a page of another site cannot make a browser send.</summary>
-    public MessageRoute<TRequest, TResponse> RequiresJson() => Reading(async http =>
-    {
-        using RequestBody? body = await rest.ReadJsonAsync(http);
-        return body is null ? null : new TRequest();
-    });
+    public MessageRoute<TRequest, TResponse> RequiresJson() =>
+        Reading(async http =>
+        {
+            using RequestBody? body = await rest.ReadJsonAsync(http);
+            return body is null ? null : new TRequest();
+        });
 
     /// <summary>Copies a value of the path into the request.</summary>
-    public MessageRoute<TRequest, TResponse> FromRoute(string name, Action<TRequest, string> set) => From((request, http) =>
-    {
-        set(request, (string)http.Request.RouteValues[name]!);
-        return null;
-    });
+    public MessageRoute<TRequest, TResponse> FromRoute(string name, Action<TRequest, string> set) =>
+        From(
+            (request, http) =>
+            {
+                set(request, (string)http.Request.RouteValues[name]!);
+                return null;
+            }
+        );
 
     /// <summary>Copies a non-negative integer of the path into the request.</summary>
     /// <param name="invalid">The error message for any other value.</param>
-    public MessageRoute<TRequest, TResponse> FromRoute(string name, Action<TRequest, long> set, string invalid) => From((request, http) =>
-    {
-        if (!long.TryParse((string)http.Request.RouteValues[name]!, NumberStyles.None, CultureInfo.InvariantCulture, out long value))
-        {
-            return new Error(ErrorCode.InvalidArgument, invalid);
-        }
+    public MessageRoute<TRequest, TResponse> FromRoute(string name, Action<TRequest, long> set, string invalid) =>
+        From(
+            (request, http) =>
+            {
+                if (
+                    !long.TryParse((string)http.Request.RouteValues[name]!, NumberStyles.None, CultureInfo.InvariantCulture, out long value)
+                )
+                {
+                    return new Error(ErrorCode.InvalidArgument, invalid);
+                }
 
-        set(request, value);
-        return null;
-    });
+                set(request, value);
+                return null;
+            }
+        );
 
     /// <summary>Copies query parameters into the request, and rejects those that are not in <paramref name="names"/>.</summary>
     /// <param name="ignoresUnknown">For existing routes whose clients may rely on unknown parameters being ignored.</param>
     public MessageRoute<TRequest, TResponse> FromQuery(string[] names, Action<TRequest, QueryReader> set, bool ignoresUnknown = false)
     {
         string[] known = SupportsPlans ? [.. names, .. PlannedCall.Parameters] : names;
-        return From((request, http) =>
-        {
-            QueryReader query = new(http.Request.Query, ignoresUnknown ? [.. known, .. http.Request.Query.Keys] : known);
-            set(request, query);
-            return query.Error;
-        });
+        return From(
+            (request, http) =>
+            {
+                QueryReader query = new(http.Request.Query, ignoresUnknown ? [.. known, .. http.Request.Query.Keys] : known);
+                set(request, query);
+                return query.Error;
+            }
+        );
     }
 
     /// <summary>Adds any other step. It returns null on success.</summary>

@@ -9,7 +9,10 @@ namespace GoQueue.Server.Protocols.Calls;
 /// <summary>Handles a call for both protocols. It returns an error, or ends early with <c>OrRefuse()</c>.</summary>
 /// <param name="http">Identifies the caller. The handler does not read the body or write the response.</param>
 internal delegate ValueTask<Result<TResponse>> CallHandler<in TRequest, TResponse>(
-    TRequest request, HttpContext http, CancellationToken cancellationToken);
+    TRequest request,
+    HttpContext http,
+    CancellationToken cancellationToken
+);
 
 /// <summary>A unary gRPC method whose handler can also serve REST routes.</summary>
 internal sealed class UnaryCall<TRequest, TResponse> : GrpcCall

@@ -20,14 +20,14 @@ namespace GoQueue.Server.Protocols.Connections;
 internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
 {
     private const string UnknownHost =
-        "the host name in the request is not known to this node, which rejects unknown names to prevent DNS rebinding; " +
-        "add the name to the server option http.allowed-hosts";
+        "the host name in the request is not known to this node, which rejects unknown names to prevent DNS rebinding; "
+        + "add the name to the server option http.allowed-hosts";
 
     private const string UnknownConsoleHost = UnknownHost + ", or to console.hosts";
 
     private const string CrossSite =
-        "cross-site requests that change state are rejected; if a proxy in front of this node changes the Host header, " +
-        "add the proxy's host name to the server option http.allowed-hosts";
+        "cross-site requests that change state are rejected; if a proxy in front of this node changes the Host header, "
+        + "add the proxy's host name to the server option http.allowed-hosts";
 
     private readonly HostNames configured = new([.. options.AllowedHosts, .. options.Console.Hosts]);
     private readonly HostNames own = new(OwnNames(options));
@@ -52,8 +52,15 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
         ClusterOptions cluster = options.Cluster;
         string?[] names =
         [
-            "localhost", "*.localhost", Environment.MachineName, Dns.GetHostName(), cluster.SeedDns?.Host, cluster.AdvertisedPeer?.Host,
-            cluster.AdvertisedHttp?.Host, cluster.AdvertisedGrpc?.Host, cluster.AdvertisedKafka?.Host,
+            "localhost",
+            "*.localhost",
+            Environment.MachineName,
+            Dns.GetHostName(),
+            cluster.SeedDns?.Host,
+            cluster.AdvertisedPeer?.Host,
+            cluster.AdvertisedHttp?.Host,
+            cluster.AdvertisedGrpc?.Host,
+            cluster.AdvertisedKafka?.Host,
             .. cluster.Peers.Select(static peer => peer.Host),
         ];
         return names.OfType<string>();
@@ -83,12 +90,17 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
 
     /// <summary>An IP address cannot be rebound, and a request without a Host header (HTTP/1.0) does not come from a browser.</summary>
     private bool IsKnown(ReadOnlySpan<char> host, ListenerMark? listener) =>
-        host.IsEmpty || IPAddress.IsValid(host) || own.Matches(host) || configured.Matches(host)
-        || IsRegistered(host) || IsCertified(host, listener);
+        host.IsEmpty
+        || IPAddress.IsValid(host)
+        || own.Matches(host)
+        || configured.Matches(host)
+        || IsRegistered(host)
+        || IsCertified(host, listener);
 
     /// <summary>A node that is found through seed-dns advertises the name that DNS returned for it.</summary>
     private bool IsRegistered(ReadOnlySpan<char> host) =>
-        broker.IfOpen is { } running && running.Metadata.Image.TryGetBroker(options.NodeId, out BrokerImage? self)
+        broker.IfOpen is { } running
+        && running.Metadata.Image.TryGetBroker(options.NodeId, out BrokerImage? self)
         && host.Equals(self.Endpoints.Peer.Host.AsSpan().TrimEnd('.'), StringComparison.OrdinalIgnoreCase);
 
     private bool IsCertified(ReadOnlySpan<char> host, ListenerMark? listener)

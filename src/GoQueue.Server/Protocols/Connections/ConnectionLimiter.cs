@@ -52,7 +52,10 @@ internal sealed class ConnectionLimiter(OpenConnections open, int max, string wh
         }
 
         using Place position = new(this, client);
-        await using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(static place => ((Place)place!).Dispose(), position);
+        await using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(
+            static place => ((Place)place!).Dispose(),
+            position
+        );
         await next(connection);
     }
 

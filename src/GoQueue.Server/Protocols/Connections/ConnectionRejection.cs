@@ -29,7 +29,9 @@ internal static class ConnectionRejection
         bool isHttp2 = connection.Features.Get<ITlsApplicationProtocolFeature>() is { ApplicationProtocol.IsEmpty: false } chosen
             ? chosen.ApplicationProtocol.Span.SequenceEqual("h2"u8)
             : connection.Features.Get<ListenerMark>()?.Kind == ListenerKind.Grpc;
-        await connection.Transport.Output.WriteAsync(isHttp2 ? GoAway(reason) : EncodeHttpResponse("503 Service Unavailable", "Retry-After: 1\r\n", ErrorCode.Overloaded, reason));
+        await connection.Transport.Output.WriteAsync(
+            isHttp2 ? GoAway(reason) : EncodeHttpResponse("503 Service Unavailable", "Retry-After: 1\r\n", ErrorCode.Overloaded, reason)
+        );
     }
 
     /// <summary>Responds to a TLS handshake on a plaintext listener, so that the client fails immediately instead of timing out.</summary>
@@ -37,8 +39,14 @@ internal static class ConnectionRejection
     {
         if (await BeginsWithHandshakeAsync(connection.Transport.Input))
         {
-            await connection.Transport.Output.WriteAsync(EncodeHttpResponse("400 Bad Request", string.Empty, ErrorCode.MalformedRequest,
-                "this port does not use TLS: use http:// instead of https://"));
+            await connection.Transport.Output.WriteAsync(
+                EncodeHttpResponse(
+                    "400 Bad Request",
+                    string.Empty,
+                    ErrorCode.MalformedRequest,
+                    "this port does not use TLS: use http:// instead of https://"
+                )
+            );
             return;
         }
 
@@ -50,7 +58,9 @@ internal static class ConnectionRejection
         try
         {
             ReadResult read = await input.ReadAsync();
-            bool isHandshake = read.Buffer.Length >= PrefaceWatch.Tls.Length && read.Buffer.Slice(0, PrefaceWatch.Tls.Length).ToArray().AsSpan().SequenceEqual(PrefaceWatch.Tls);
+            bool isHandshake =
+                read.Buffer.Length >= PrefaceWatch.Tls.Length
+                && read.Buffer.Slice(0, PrefaceWatch.Tls.Length).ToArray().AsSpan().SequenceEqual(PrefaceWatch.Tls);
             // Unread bytes would turn the close into a reset, which could discard the response.
             input.AdvanceTo(isHandshake ? read.Buffer.End : read.Buffer.Start);
             return isHandshake;
@@ -63,9 +73,11 @@ internal static class ConnectionRejection
 
     private static byte[] EncodeHttpResponse(string status, string headers, ErrorCode code, string reason)
     {
-        string body = $$"""{"title":"{{reason}}","status":{{status[..3]}},"code":"{{ErrorCodes.Name(code)}}","retriable":{{(ErrorCodes.IsRetriable(code) ? "true" : "false")}}}""";
+        string body =
+            $$"""{"title":"{{reason}}","status":{{status[..3]}},"code":"{{ErrorCodes.Name(code)}}","retriable":{{(ErrorCodes.IsRetriable(code) ? "true" : "false")}}}""";
         return Encoding.ASCII.GetBytes(
-            $"HTTP/1.1 {status}\r\nConnection: close\r\n{headers}Content-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+            $"HTTP/1.1 {status}\r\nConnection: close\r\n{headers}Content-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+        );
     }
 
     /// <summary>Builds the server's initial empty SETTINGS frame, followed by GOAWAY (RFC 9113, 6.5 and 6.8).</summary>

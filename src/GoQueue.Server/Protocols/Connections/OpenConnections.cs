@@ -30,7 +30,8 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
             connection.Features.Get<ListenerMark>()?.Kind ?? ListenerKind.Http,
             connection.RemoteEndPoint,
             time.GetUtcNow(),
-            connection.Features.Get<IConnectionSocketFeature>()?.Socket);
+            connection.Features.Get<IConnectionSocketFeature>()?.Socket
+        );
         lock (gate)
         {
             if (begun.Address is { } address)

@@ -8,7 +8,12 @@ namespace GoQueue.Server.Protocols.Connections;
 /// <summary>Requires a client to send its protocol preface within the header timeout. Kestrel alone would apply the idle timeout.</summary>
 /// <param name="preface">The first bytes that the protocol requires.</param>
 /// <param name="otherwise">Handles clients that send other bytes, under the same timeout.</param>
-internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvider time, Func<ConnectionContext, ConnectionDelegate, Task> otherwise)
+internal sealed class PrefaceWatch(
+    byte[] preface,
+    HttpOptions http,
+    TimeProvider time,
+    Func<ConnectionContext, ConnectionDelegate, Task> otherwise
+)
 {
     /// <summary>The HTTP/2 client preface (RFC 9113 section 3.4).</summary>
     public static byte[] Http2 => [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8];
@@ -23,12 +28,17 @@ internal sealed class PrefaceWatch(byte[] preface, HttpOptions http, TimeProvide
     public async Task WatchAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         bool hasBegun;
-        await using (ITimer timer = time.CreateTimer(
-            static connection => ((ConnectionContext)connection!).Abort(new ConnectionAbortedException(
-                "the client did not send the HTTP/2 preface within http.header-timeout")),
-            connection,
-            http.HeaderTimeout,
-            Timeout.InfiniteTimeSpan))
+        await using (
+            ITimer timer = time.CreateTimer(
+                static connection =>
+                    ((ConnectionContext)connection!).Abort(
+                        new ConnectionAbortedException("the client did not send the HTTP/2 preface within http.header-timeout")
+                    ),
+                connection,
+                http.HeaderTimeout,
+                Timeout.InfiniteTimeSpan
+            )
+        )
         {
             hasBegun = await ReadsPrefaceAsync(connection.Transport.Input);
             if (!hasBegun)

@@ -25,9 +25,11 @@ internal sealed class SubscriptionLimiter(GrpcLimits limits)
             int most = limits.MaxSubscriptionsPerClient;
             if (most > 0 && count >= most)
             {
-                throw GrpcErrors.Of(ErrorCode.Overloaded,
+                throw GrpcErrors.Of(
+                    ErrorCode.Overloaded,
                     $"{client} has {count} open subscriptions on this node, the limit set by grpc.max-subscriptions-per-client; close "
-                    + "subscriptions, or use a consumer group");
+                        + "subscriptions, or use a consumer group"
+                );
             }
 
             byClient[client] = count + 1;

@@ -35,11 +35,16 @@ internal static class TlsRequirementMiddleware
         }
 
         context.Connection.ClientCertificate = null; // later middleware must not treat it as verified
-        return listener.Kind != ListenerKind.Metrics && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
+        return
+            listener.Kind != ListenerKind.Metrics
+            && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
             : RefuseAsync(
-                context, listener, ErrorCode.Unauthenticated,
-                $"this node requires a client certificate issued by tls.client-ca: {check?.RejectionReason ?? "no certificate was verified"}");
+                context,
+                listener,
+                ErrorCode.Unauthenticated,
+                $"this node requires a client certificate issued by tls.client-ca: {check?.RejectionReason ?? "no certificate was verified"}"
+            );
     }
 
     private static Task RefuseAsync(HttpContext context, ListenerMark listener, ErrorCode code, string reason)

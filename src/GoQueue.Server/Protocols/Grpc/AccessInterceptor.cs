@@ -14,7 +14,11 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// </summary>
 internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
 {
-    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request,
+        ServerCallContext context,
+        UnaryServerMethod<TRequest, TResponse> continuation
+    )
     {
         HttpContext http = context.GetHttpContext();
         http.Features.Get<AuditTrail>()?.SetRequest(request.ToString() ?? string.Empty); // protobuf messages print as JSON
@@ -46,7 +50,11 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
     }
 
     public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context, ServerStreamingServerMethod<TRequest, TResponse> continuation)
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation
+    )
     {
         try
         {

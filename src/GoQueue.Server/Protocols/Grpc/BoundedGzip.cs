@@ -13,7 +13,8 @@ internal sealed class BoundedGzip(int maxBytes) : ICompressionProvider
     public string EncodingName => "gzip";
 
     /// <summary>Unused, because responses are not compressed.</summary>
-    public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) => new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);
+    public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) =>
+        new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);
 
     public Stream CreateDecompressionStream(Stream stream) => Inflate(stream);
 
@@ -24,7 +25,7 @@ internal sealed class BoundedGzip(int maxBytes) : ICompressionProvider
         byte[] chunk = ArrayPool<byte>.Shared.Rent(16 << 10);
         try
         {
-            for (int read; (read = gzip.Read(chunk)) > 0;)
+            for (int read; (read = gzip.Read(chunk)) > 0; )
             {
                 inflated.Write(chunk, 0, read);
                 if (inflated.Length > maxBytes)

@@ -12,7 +12,9 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// single-message call. Also wakes the reader when the call must end for another reason.
 /// </summary>
 /// <param name="expectsMessage">The call takes exactly one message, so the timeout also applies before its first byte.</param>
-internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits limits, CallWatchdog watchdog) : PipeReader, IRequestBodyPipeFeature
+internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits limits, CallWatchdog watchdog)
+    : PipeReader,
+        IRequestBodyPipeFeature
 {
     private Watch? watch;
     private RpcException? ending;
@@ -115,8 +117,8 @@ internal sealed class CallBody(PipeReader input, bool expectsMessage, GrpcLimits
         unread = default;
     }
 
-    private void Expire() => End(GrpcErrors.Of(Core.ErrorCode.Timeout,
-        $"a message was not received completely within {limits.MessageTimeout.TotalSeconds} s"));
+    private void Expire() =>
+        End(GrpcErrors.Of(Core.ErrorCode.Timeout, $"a message was not received completely within {limits.MessageTimeout.TotalSeconds} s"));
 
     private static RpcException Gone() => new(new Status(StatusCode.Cancelled, "the client cancelled the call"));
 }

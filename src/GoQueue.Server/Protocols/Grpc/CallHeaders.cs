@@ -15,7 +15,9 @@ internal static class CallHeaders
     {
         if (SizeOf(headers) > limits.MaxMetadataBytes)
         {
-            return new RpcException(new Status(StatusCode.ResourceExhausted, $"the metadata of the call is larger than {limits.MaxMetadataBytes} bytes"));
+            return new RpcException(
+                new Status(StatusCode.ResourceExhausted, $"the metadata of the call is larger than {limits.MaxMetadataBytes} bytes")
+            );
         }
 
         if (!headers.TryGetValue("grpc-timeout", out StringValues timeouts))
@@ -24,9 +26,12 @@ internal static class CallHeaders
         }
 
         string timeout = timeouts.ToString();
-        return timeout.Length is < 2 or > MaxTimeoutDigits + 1 || timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExceptInRange('0', '9') || !"HMSmun".Contains(timeout[^1])
-            ? GrpcErrors.Of(ErrorCode.MalformedRequest, "grpc-timeout must be one to eight digits followed by one of H M S m u n")
-            : timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExcept('0') ? null : new RpcException(new Status(StatusCode.DeadlineExceeded, "the deadline of the call has passed"));
+        return timeout.Length is < 2 or > MaxTimeoutDigits + 1
+            || timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExceptInRange('0', '9')
+            || !"HMSmun".Contains(timeout[^1])
+                ? GrpcErrors.Of(ErrorCode.MalformedRequest, "grpc-timeout must be one to eight digits followed by one of H M S m u n")
+            : timeout.AsSpan(0, timeout.Length - 1).ContainsAnyExcept('0') ? null
+            : new RpcException(new Status(StatusCode.DeadlineExceeded, "the deadline of the call has passed"));
     }
 
     private static int SizeOf(IHeaderDictionary headers)

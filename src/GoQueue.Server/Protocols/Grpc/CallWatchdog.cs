@@ -89,7 +89,7 @@ internal sealed class CallWatchdog : IDisposable
         long now = time.GetTimestamp();
         lock (gate)
         {
-            for (Watch? watch = first; watch is not null;)
+            for (Watch? watch = first; watch is not null; )
             {
                 Watch? next = watch.Next;
                 if (watch.Due <= now)

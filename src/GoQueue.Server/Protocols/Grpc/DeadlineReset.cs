@@ -13,5 +13,9 @@ internal sealed class DeadlineReset(IFeatureCollection features, IHttpResetFeatu
     private const int NoError = 0;
 
     public void Reset(int errorCode) =>
-        stream.Reset(features.Get<IServerCallContextFeature>() is { ServerCallContext.Status.StatusCode: StatusCode.DeadlineExceeded } ? NoError : errorCode);
+        stream.Reset(
+            features.Get<IServerCallContextFeature>() is { ServerCallContext.Status.StatusCode: StatusCode.DeadlineExceeded }
+                ? NoError
+                : errorCode
+        );
 }

@@ -1,10 +1,10 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Contracts.Rpc;
 using GoQueue.Core;
 using GoQueue.Server.Errors;
-using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Status = Grpc.Core.Status;
 using Trailers = Grpc.Core.Metadata;
@@ -24,12 +24,17 @@ internal static class GrpcErrors
     public static RpcException Of(ErrorCode code, string detail) => Of(new Error(code, detail));
 
     /// <summary>Creates the error for a message above the listener's size limit, which is separate from the topic's limit.</summary>
-    public static RpcException TooLarge(int maxBytes) => Of(
-        new Error(ErrorCode.MessageTooLarge,
-            $"the message exceeds this server's gRPC limit of {maxBytes} bytes (grpc.max-message-bytes)"), status: StatusCode.ResourceExhausted);
+    public static RpcException TooLarge(int maxBytes) =>
+        Of(
+            new Error(
+                ErrorCode.MessageTooLarge,
+                $"the message exceeds this server's gRPC limit of {maxBytes} bytes (grpc.max-message-bytes)"
+            ),
+            status: StatusCode.ResourceExhausted
+        );
 
-    public static RpcException ShuttingDown() => Of(ErrorCode.ShuttingDown,
-        "the node is starting or stopping; retry shortly, or use another node");
+    public static RpcException ShuttingDown() =>
+        Of(ErrorCode.ShuttingDown, "the node is starting or stopping; retry shortly, or use another node");
 
     /// <summary>Converts a partition error. A not-leader error includes a leader hint.</summary>
     public static RpcException Of(Error error, IPartitionRoutes routes, TopicPartition partition) =>
@@ -37,7 +42,9 @@ internal static class GrpcErrors
 
     /// <summary>Converts a fetch error. After a log truncation, the error includes the divergence point.</summary>
     public static RpcException Of(FetchResult refused, IPartitionRoutes routes, TopicPartition partition) =>
-        refused.Error.Code == ErrorCode.LogTruncated ? Of(refused.Error, diverging: (refused.LastEpoch, refused.NextOffset)) : Of(refused.Error, routes, partition);
+        refused.Error.Code == ErrorCode.LogTruncated
+            ? Of(refused.Error, diverging: (refused.LastEpoch, refused.NextOffset))
+            : Of(refused.Error, routes, partition);
 
     /// <summary>Returns a copy of the error with a rewritten message.</summary>
     public static RpcException Reworded(RpcException refused, Func<string, string> reword)
@@ -63,12 +70,19 @@ internal static class GrpcErrors
     /// <param name="isRecognised">
     /// Whether the call is idempotent. If not, an error with an unknown outcome is not marked as retriable.
     /// </param>
-    public static RpcException Of(Error error, LeaderHint? leader = null, (LeaderEpoch Epoch, Offset Offset)? diverging = null, StatusCode? status = null, bool isRecognised = true)
+    public static RpcException Of(
+        Error error,
+        LeaderHint? leader = null,
+        (LeaderEpoch Epoch, Offset Offset)? diverging = null,
+        StatusCode? status = null,
+        bool isRecognised = true
+    )
     {
         string reason = ErrorCodes.Name(error.Code);
         ErrorInfo info = new() { Reason = reason, Domain = "goqueue" };
         info.Metadata["code"] = ((int)error.Code).ToString();
-        info.Metadata["retriable"] = ErrorCodes.IsRetriable(error.Code) && (isRecognised || !ErrorCodes.IsOutcomeUnknown(error.Code)) ? "true" : "false";
+        info.Metadata["retriable"] =
+            ErrorCodes.IsRetriable(error.Code) && (isRecognised || !ErrorCodes.IsOutcomeUnknown(error.Code)) ? "true" : "false";
         Trailers trailers = new() { { ReasonTrailer, reason } };
         if (leader is { } known)
         {
@@ -85,7 +99,15 @@ internal static class GrpcErrors
 
         string detail = error.Detail.Length > MaxDetail ? error.Detail[..MaxDetail] : error.Detail;
         StatusCode code = status ?? (StatusCode)ErrorMapping.ToGrpcStatus(error.Code);
-        trailers.Add(DetailsTrailer, new Contracts.Rpc.Status { Code = (int)code, Message = detail, Details = { Any.Pack(info) } }.ToByteArray());
+        trailers.Add(
+            DetailsTrailer,
+            new Contracts.Rpc.Status
+            {
+                Code = (int)code,
+                Message = detail,
+                Details = { Any.Pack(info) },
+            }.ToByteArray()
+        );
         return new CallRejectedException(error, new Status(code, detail), trailers);
 
         void Add(string name, string value)

@@ -16,7 +16,17 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// Middleware around the gRPC library. Validates headers, limits waits for the client, ends calls on shutdown, and adds error reasons to
 /// the library's own failures.
 /// </summary>
-internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, AccessMiddleware access, QuotaGate quotas, CallWatchdog watchdog, NodeShortages shortages, CountRejectedPublish count, IHostApplicationLifetime host, ILoggerFactory logging)
+internal sealed class GrpcMiddleware(
+    GrpcLimits limits,
+    NodeServing serving,
+    AccessMiddleware access,
+    QuotaGate quotas,
+    CallWatchdog watchdog,
+    NodeShortages shortages,
+    CountRejectedPublish count,
+    IHostApplicationLifetime host,
+    ILoggerFactory logging
+)
 {
     private static readonly string DeadlineExceeded = ((int)StatusCode.DeadlineExceeded).ToString();
 
@@ -32,9 +42,11 @@ internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, Acc
             return;
         }
 
-        RpcException? rejection = method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
+        RpcException? rejection =
+            method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
             : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? GrpcErrors.ShuttingDown()
-            : CallHeaders.Validate(http.Request.Headers, limits) ?? ((await access.CheckAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? GrpcErrors.Of(denied) : null);
+            : CallHeaders.Validate(http.Request.Headers, limits)
+                ?? ((await access.CheckAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? GrpcErrors.Of(denied) : null);
         if (rejection is null)
         {
             await RunAsync(http, next, method!.Method);
@@ -81,8 +93,12 @@ internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, Acc
         {
             await next(http);
             bool isEndedWithTheNode = ending is { IsCancellationRequested: true };
-            if (!clientGone.IsCancellationRequested && !IsPastDeadline(http)
-                && http.Features.Get<IServerCallContextFeature>() is { } call && Reason(call.ServerCallContext, isEndedWithTheNode) is { } reason)
+            if (
+                !clientGone.IsCancellationRequested
+                && !IsPastDeadline(http)
+                && http.Features.Get<IServerCallContextFeature>() is { } call
+                && Reason(call.ServerCallContext, isEndedWithTheNode) is { } reason
+            )
             {
                 Write(http, reason);
             }
@@ -114,8 +130,10 @@ internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, Acc
                 return GrpcErrors.Of(ErrorCode.MalformedRequest, "the request is not a valid message for this method");
             case { DebugException: OutOfMemoryException }:
                 shortages.Record(Shortage.Heap);
-                return GrpcErrors.Of(ErrorCode.Overloaded,
-                    "the node ran out of memory during this call; the call may or may not have taken effect");
+                return GrpcErrors.Of(
+                    ErrorCode.Overloaded,
+                    "the node ran out of memory during this call; the call may or may not have taken effect"
+                );
             case { DebugException: { } failure }:
                 Log.CallFailed(log, failure, call.Method);
                 return GrpcErrors.Of(ErrorCode.Internal, "internal server error; see the server log");
@@ -137,9 +155,11 @@ internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, Acc
     /// Returns whether the library ended the call with DEADLINE_EXCEEDED. Kestrel may still be sending that status, so it must not be
     /// modified.
     /// </summary>
-    private static bool IsPastDeadline(HttpContext http) => http.Response.Headers.GrpcStatus == DeadlineExceeded || Trailers(http).GrpcStatus == DeadlineExceeded;
+    private static bool IsPastDeadline(HttpContext http) =>
+        http.Response.Headers.GrpcStatus == DeadlineExceeded || Trailers(http).GrpcStatus == DeadlineExceeded;
 
-    private static IHeaderDictionary Trailers(HttpContext http) => http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
+    private static IHeaderDictionary Trailers(HttpContext http) =>
+        http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
 
     private static void Write(HttpContext http, RpcException rejection)
     {
@@ -155,7 +175,9 @@ internal sealed class GrpcMiddleware(GrpcLimits limits, NodeServing serving, Acc
     private static string ResultOf(HttpContext http)
     {
         string status = http.Response.Headers.GrpcStatus.ToString() is { Length: > 0 } early ? early : Trailers(http).GrpcStatus.ToString();
-        return status is "0" or "" ? "ok" : int.TryParse(status, out int code) ? $"refused: {(StatusCode)code}" : "refused";
+        return status is "0" or "" ? "ok"
+            : int.TryParse(status, out int code) ? $"refused: {(StatusCode)code}"
+            : "refused";
     }
 
     /// <summary>

@@ -6,7 +6,8 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// <summary>Unwraps a result, or ends the call with its error by throwing <see cref="CallRejectedException"/>.</summary>
 internal static class GrpcResults
 {
-    public static T OrThrowRpc<T>(this Result<T> result) => result.TryGet(out T? value, out Error error) ? value : throw GrpcErrors.Of(error);
+    public static T OrThrowRpc<T>(this Result<T> result) =>
+        result.TryGet(out T? value, out Error error) ? value : throw GrpcErrors.Of(error);
 
     /// <summary>Unwraps the result of a partition request. A not-leader error includes a leader hint.</summary>
     public static T OrThrowRpc<T>(this Result<T> result, IPartitionRoutes routes, TopicPartition partition) =>

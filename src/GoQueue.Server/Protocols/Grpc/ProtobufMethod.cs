@@ -31,7 +31,8 @@ internal static class ProtobufMethod
             method.Service.FullName,
             method.Name,
             Marshallers.Create<TRequest>(Write, message => parser.ParseFrom(message.PayloadAsReadOnlySequence())),
-            Marshallers.Create<TResponse>(Write, static _ => throw new NotSupportedException("a server reads no responses")));
+            Marshallers.Create<TResponse>(Write, static _ => throw new NotSupportedException("a server reads no responses"))
+        );
     }
 
     private static void Write(IMessage message, SerializationContext context)

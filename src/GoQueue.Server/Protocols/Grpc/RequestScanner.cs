@@ -33,18 +33,24 @@ internal sealed class RequestScanner
     }
 
     /// <summary>Returns null for the publish methods, whose own parsers enforce the limits.</summary>
-    public static RequestScanner? For(IMethod method) => ByMethodType.GetOrAdd(
-        method.GetType(),
-        static type => type.GenericTypeArguments[0].GetProperty(nameof(IMessage.Descriptor))?.GetValue(null) is MessageDescriptor request
-            ? new RequestScanner(request)
-            : null);
+    public static RequestScanner? For(IMethod method) =>
+        ByMethodType.GetOrAdd(method.GetType(), static type =>
+            type.GenericTypeArguments[0].GetProperty(nameof(IMessage.Descriptor))?.GetValue(null) is MessageDescriptor request
+                ? new RequestScanner(request)
+                : null
+        );
 
     /// <summary>Checks the first length-prefixed message in the buffer, provided that it has arrived completely.</summary>
     public Error? CheckFrame(in ReadOnlySequence<byte> buffer, int maxMessageBytes)
     {
         SequenceReader<byte> frame = new(buffer);
-        if (!frame.TryRead(out byte isCompressed) || !frame.TryReadBigEndian(out int length) || length < 0 || length > maxMessageBytes
-            || !frame.TryReadExact(length, out ReadOnlySequence<byte> message))
+        if (
+            !frame.TryRead(out byte isCompressed)
+            || !frame.TryReadBigEndian(out int length)
+            || length < 0
+            || length > maxMessageBytes
+            || !frame.TryReadExact(length, out ReadOnlySequence<byte> message)
+        )
         {
             return null;
         }
@@ -77,7 +83,12 @@ internal sealed class RequestScanner
         {
             long value = 0;
             ReadOnlySequence<byte> bytes = default;
-            openGroups += wire switch { WireType.StartGroup => 1, WireType.EndGroup => -1, _ => 0 };
+            openGroups += wire switch
+            {
+                WireType.StartGroup => 1,
+                WireType.EndGroup => -1,
+                _ => 0,
+            };
             bool isRead = wire switch
             {
                 WireType.Varint => reader.TryReadInt64(out value),
@@ -90,13 +101,14 @@ internal sealed class RequestScanner
             }
 
             FieldDescriptor? field = openGroups == 0 ? type.FindFieldByNumber(number) : null;
-            Error? error = Count(field, bytes, counts, ref total) ?? field switch
-            {
-                { FieldType: FieldType.Message } => CheckMessage(bytes, field.MessageType, depth + 1, ref total),
-                { FieldType: FieldType.Int64 } when IsTime(field) && value <= MaxTime && TimeParser.CheckMillis(value) is { } problem =>
-                    new Error(ErrorCode.InvalidArgument, $"{field.Name} {value} {problem}"),
-                _ => null,
-            };
+            Error? error = Count(field, bytes, counts, ref total)
+                ?? field switch
+                {
+                    { FieldType: FieldType.Message } => CheckMessage(bytes, field.MessageType, depth + 1, ref total),
+                    { FieldType: FieldType.Int64 } when IsTime(field) && value <= MaxTime && TimeParser.CheckMillis(value) is { } problem =>
+                        new Error(ErrorCode.InvalidArgument, $"{field.Name} {value} {problem}"),
+                    _ => null,
+                };
             if (error is not null)
             {
                 return error;
@@ -109,7 +121,9 @@ internal sealed class RequestScanner
     /// <summary>Unknown fields and repetitions of a singular field count towards the total, because the parser may keep them.</summary>
     private static Error? Count(FieldDescriptor? field, in ReadOnlySequence<byte> bytes, Span<int> counts, ref int total)
     {
-        int entries = field is { IsRepeated: true, FieldType: FieldType.Int32 or FieldType.Int64 or FieldType.Enum } ? CountPacked(bytes) : 1;
+        int entries = field is { IsRepeated: true, FieldType: FieldType.Int32 or FieldType.Int64 or FieldType.Enum }
+            ? CountPacked(bytes)
+            : 1;
         if (field is not null && (counts[field.Index] += entries) > ListLimits.Of(field.Name))
         {
             return ListLimits.TooLong(field.Name, ListLimits.Of(field.Name));
@@ -135,6 +149,7 @@ internal sealed class RequestScanner
         field.Name is "deliver_at_ms" or "start_at_ms" or "time_ms" or "from_time_ms" or "from_ms" or "to_ms";
 
     private static bool HasTimes(MessageDescriptor type, HashSet<MessageDescriptor> visited) =>
-        visited.Add(type) && type.Fields.InDeclarationOrder()
+        visited.Add(type)
+        && type.Fields.InDeclarationOrder()
             .Any(field => IsTime(field) || (field.FieldType == FieldType.Message && HasTimes(field.MessageType, visited)));
 }

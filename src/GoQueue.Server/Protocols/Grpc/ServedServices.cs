@@ -20,8 +20,11 @@ internal sealed class ServedServices
         Names = [.. All.Select(static service => service.FullName)];
 
         // Reflection also describes the error details in trailers.
-        SymbolRegistry symbols = SymbolRegistry.FromFiles(
-            [.. All.Select(static service => service.File), StatusReflection.Descriptor, ErrorDetailsReflection.Descriptor]);
+        SymbolRegistry symbols = SymbolRegistry.FromFiles([
+            .. All.Select(static service => service.File),
+            StatusReflection.Descriptor,
+            ErrorDetailsReflection.Descriptor,
+        ]);
         ReflectionV1 = new ReflectionV1ServiceImpl(Names, symbols);
         ReflectionV1Alpha = new ReflectionServiceImpl(Names, symbols);
     }

@@ -9,5 +9,6 @@ namespace GoQueue.Server.Protocols.Grpc;
 internal static class Transport
 {
     /// <summary>Use only for exceptions from transport reads and writes, because disk I/O throws the same types.</summary>
-    public static bool IsFailure(Exception thrown) => thrown is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException;
+    public static bool IsFailure(Exception thrown) =>
+        thrown is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException;
 }

@@ -43,8 +43,13 @@ internal sealed class KafkaCaller : IKafkaClient
     private ScramLogin? scram; // set while a SCRAM exchange is in progress
 
     public KafkaCaller(
-        ConnectionContext connection, Authorizer authorizer, AccessMiddleware access, CallerAuthentication authentication, CredentialCheck credentials,
-        QuotaGate quotas)
+        ConnectionContext connection,
+        Authorizer authorizer,
+        AccessMiddleware access,
+        CallerAuthentication authentication,
+        CredentialCheck credentials,
+        QuotaGate quotas
+    )
     {
         this.connection = connection;
         this.authorizer = authorizer;
@@ -121,7 +126,8 @@ internal sealed class KafkaCaller : IKafkaClient
             : new Error(ErrorCode.Unauthenticated, $"the password is not an API key: expected {ApiKey.Prefix} followed by 56 characters");
     }
 
-    public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) => authorizer.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
+    public async ValueTask<Error?> LogInAsync(string token, CancellationToken cancellationToken) =>
+        authorizer.IsOn ? await EstablishAsync($"Bearer {token}", cancellationToken) : null;
 
     public async ValueTask<Result<string>> ContinueScramAsync(bool isLong, string message, CancellationToken cancellationToken)
     {
@@ -129,7 +135,8 @@ internal sealed class KafkaCaller : IKafkaClient
         {
             return new Error(
                 ErrorCode.Unauthenticated,
-                "SCRAM is unavailable because authentication is disabled (auth.enabled); use security.protocol=PLAINTEXT or SSL");
+                "SCRAM is unavailable because authentication is disabled (auth.enabled); use security.protocol=PLAINTEXT or SSL"
+            );
         }
 
         AccessKey? key = null;
@@ -210,7 +217,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public IPublishShare Share => quotas.ShareOf(http);
 
-    public ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken) => quotas.PaceAsync(http, rate, bytes, cancellationToken);
+    public ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken) =>
+        quotas.PaceAsync(http, rate, bytes, cancellationToken);
 
     public void Begin(string? clientId, string? act)
     {

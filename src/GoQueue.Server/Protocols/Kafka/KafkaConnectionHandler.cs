@@ -17,21 +17,40 @@ namespace GoQueue.Server.Protocols.Kafka;
 /// Passes Kafka connections to the protocol implementation, with the broker's operations and the same access checks as the other listeners.
 /// </summary>
 internal sealed class KafkaConnectionHandler(
-    KafkaPorts ports, Authorizer authorizer, AccessMiddleware access, CallerAuthentication authentication, CredentialCheck credentials,
-    QuotaGate quotas, ServerOptions options, IMeterFactory meters, TimeProvider time, ILoggerFactory logging)
+    KafkaPorts ports,
+    Authorizer authorizer,
+    AccessMiddleware access,
+    CallerAuthentication authentication,
+    CredentialCheck credentials,
+    QuotaGate quotas,
+    ServerOptions options,
+    IMeterFactory meters,
+    TimeProvider time,
+    ILoggerFactory logging
+)
 {
     private const string LogCategory = "GoQueue.Server.Kafka.KafkaDoor";
 
     private readonly ILogger log = logging.CreateLogger(LogCategory);
-    private readonly KafkaListener listener = new(ports, new KafkaLimits { RequestTimeout = options.Http.HeaderTimeout }, meters, time, logging.CreateLogger(LogCategory));
+    private readonly KafkaListener listener = new(
+        ports,
+        new KafkaLimits { RequestTimeout = options.Http.HeaderTimeout },
+        meters,
+        time,
+        logging.CreateLogger(LogCategory)
+    );
 
     public async Task ServeAsync(ConnectionContext connection)
     {
         ListenerMark mark = connection.Features.GetRequiredFeature<ListenerMark>();
         string remote = connection.RemoteEndPoint?.ToString() ?? "a client";
-        string? flaw = !mark.IsEncrypted ? null
+        string? flaw =
+            !mark.IsEncrypted ? null
             : connection.Features.Get<ITlsHandshakeFeature>() is null ? "this port requires TLS; set security.protocol to SSL or SASL_SSL"
-            : mark.AsksForCertificates ? (connection.Features.Get<ClientCertificateCheck>() ?? new ClientCertificateCheck("no client certificate was verified")).RejectionReason
+            : mark.AsksForCertificates
+                ? (
+                    connection.Features.Get<ClientCertificateCheck>() ?? new ClientCertificateCheck("no client certificate was verified")
+                ).RejectionReason
             : null;
         if (flaw is not null)
         {
@@ -69,7 +88,9 @@ internal sealed class KafkaConnectionHandler(
     {
         try
         {
-            return connection.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket ? new NetworkStream(socket, ownsSocket: false) : null;
+            return connection.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket
+                ? new NetworkStream(socket, ownsSocket: false)
+                : null;
         }
         catch (Exception gone) when (gone is IOException or ObjectDisposedException)
         {

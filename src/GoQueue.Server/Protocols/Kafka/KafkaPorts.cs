@@ -24,7 +24,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public MetadataImage Image => broker.Image;
 
-    public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => broker.WaitForChangeAsync(seenVersion, cancellationToken);
+    public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
+        broker.WaitForChangeAsync(seenVersion, cancellationToken);
 
     public int DefaultPartitions => options.Broker.DefaultPartitions;
 

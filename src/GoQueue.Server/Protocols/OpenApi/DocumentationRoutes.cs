@@ -18,22 +18,24 @@ internal static class DocumentationRoutes
 
         byte[] page = Load();
         string policy = ContentSecurityPolicy(Encoding.UTF8.GetString(page));
-        endpoints.MapGet("/docs", context =>
-        {
-            HttpResponse response = context.Response;
-            response.ContentType = "text/html; charset=utf-8";
-            response.ContentLength = page.Length;
-            response.Headers.ContentSecurityPolicy = policy;
-            response.Headers.XFrameOptions = "DENY";
-            response.Headers["Referrer-Policy"] = "no-referrer";
-            return response.Body.WriteAsync(page, context.RequestAborted).AsTask();
-        }).AllowAnonymous();
+        endpoints
+            .MapGet("/docs", context =>
+            {
+                HttpResponse response = context.Response;
+                response.ContentType = "text/html; charset=utf-8";
+                response.ContentLength = page.Length;
+                response.Headers.ContentSecurityPolicy = policy;
+                response.Headers.XFrameOptions = "DENY";
+                response.Headers["Referrer-Policy"] = "no-referrer";
+                return response.Body.WriteAsync(page, context.RequestAborted).AsTask();
+            })
+            .AllowAnonymous();
     }
 
     /// <summary>Builds a policy that allows only the page's own script and style, and connections to this node.</summary>
     private static string ContentSecurityPolicy(string page) =>
-        $"default-src 'none'; script-src {HashOf(page, "script")}; style-src {HashOf(page, "style")}; connect-src 'self'; " +
-        "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        $"default-src 'none'; script-src {HashOf(page, "script")}; style-src {HashOf(page, "style")}; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static string HashOf(string page, string element)
     {
@@ -44,7 +46,8 @@ internal static class DocumentationRoutes
 
     private static byte[] Load()
     {
-        using Stream page = typeof(DocumentationRoutes).Assembly.GetManifestResourceStream("docs.html") ?? throw new InvalidOperationException("the page is not in the program");
+        using Stream page = typeof(DocumentationRoutes).Assembly.GetManifestResourceStream("docs.html")
+            ?? throw new InvalidOperationException("the page is not in the program");
         using MemoryStream bytes = new();
         page.CopyTo(bytes);
         return bytes.ToArray();

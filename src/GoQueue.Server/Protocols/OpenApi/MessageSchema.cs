@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using GoQueue.Contracts.Json;
 using Google.Protobuf.Reflection;
+using GoQueue.Contracts.Json;
 using Microsoft.OpenApi;
 
 namespace GoQueue.Server.Protocols.OpenApi;
@@ -13,7 +13,11 @@ internal static class MessageSchema
     {
         if (document.Components?.Schemas?.ContainsKey(message.Name) != true)
         {
-            OpenApiSchema schema = new() { Type = JsonSchemaType.Object, Properties = new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal) };
+            OpenApiSchema schema = new()
+            {
+                Type = JsonSchemaType.Object,
+                Properties = new Dictionary<string, IOpenApiSchema>(StringComparer.Ordinal),
+            };
             document.AddComponent(message.Name, schema);
             foreach (FieldDescriptor field in message.Fields.InDeclarationOrder())
             {
@@ -34,18 +38,19 @@ internal static class MessageSchema
         return One(field, document, field.HasPresence && field.FieldType != FieldType.Message ? JsonSchemaType.Null : default);
     }
 
-    private static IOpenApiSchema One(FieldDescriptor field, OpenApiDocument document, JsonSchemaType orNull) => field.FieldType switch
-    {
-        FieldType.Message => Of(field.MessageType, document),
-        FieldType.Enum => new OpenApiSchema
+    private static IOpenApiSchema One(FieldDescriptor field, OpenApiDocument document, JsonSchemaType orNull) =>
+        field.FieldType switch
         {
-            Type = JsonSchemaType.String | orNull,
-            Enum = [.. field.EnumType.Values.Select(static value => (JsonNode)JsonValue.Create(MessageJson.NameOf(value)))],
-        },
-        FieldType.Bool => new OpenApiSchema { Type = JsonSchemaType.Boolean | orNull },
-        FieldType.Int32 or FieldType.UInt32 => new OpenApiSchema { Type = JsonSchemaType.Integer | orNull, Format = "int32" },
-        FieldType.Int64 or FieldType.UInt64 => new OpenApiSchema { Type = JsonSchemaType.Integer | orNull, Format = "int64" },
-        FieldType.Double => new OpenApiSchema { Type = JsonSchemaType.Number | orNull, Format = "double" },
-        _ => new OpenApiSchema { Type = JsonSchemaType.String | orNull },
-    };
+            FieldType.Message => Of(field.MessageType, document),
+            FieldType.Enum => new OpenApiSchema
+            {
+                Type = JsonSchemaType.String | orNull,
+                Enum = [.. field.EnumType.Values.Select(static value => (JsonNode)JsonValue.Create(MessageJson.NameOf(value)))],
+            },
+            FieldType.Bool => new OpenApiSchema { Type = JsonSchemaType.Boolean | orNull },
+            FieldType.Int32 or FieldType.UInt32 => new OpenApiSchema { Type = JsonSchemaType.Integer | orNull, Format = "int32" },
+            FieldType.Int64 or FieldType.UInt64 => new OpenApiSchema { Type = JsonSchemaType.Integer | orNull, Format = "int64" },
+            FieldType.Double => new OpenApiSchema { Type = JsonSchemaType.Number | orNull, Format = "double" },
+            _ => new OpenApiSchema { Type = JsonSchemaType.String | orNull },
+        };
 }

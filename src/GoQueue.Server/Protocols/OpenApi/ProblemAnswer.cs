@@ -23,7 +23,8 @@ internal sealed record ProblemAnswer
 
     [Description(
         "For a publish: whether the message may have been stored despite the error. If so, a retry can store a duplicate unless the "
-        + "request specifies a producer.")]
+            + "request specifies a producer."
+    )]
     public bool? MayBeStored { get; init; }
 
     [Description("The trace id from the request's traceparent, if it had one. It also appears in the server log.")]

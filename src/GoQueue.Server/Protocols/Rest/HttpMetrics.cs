@@ -17,20 +17,36 @@ internal sealed class HttpMetrics
     {
         Meter meter = meters.Create("GoQueue.Http");
         requests = meter.CreateCounter<long>("goqueue.http.requests", null, "Completed HTTP requests, by method, route and status.");
-        duration = meter.CreateHistogram("goqueue.http.request.duration", "s",
-            "Time from the request headers to the end of the response, including long polls.", advice: new InstrumentAdvice<double>
+        duration = meter.CreateHistogram(
+            "goqueue.http.request.duration",
+            "s",
+            "Time from the request headers to the end of the response, including long polls.",
+            advice: new InstrumentAdvice<double>
             {
                 HistogramBucketBoundaries = [0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-            });
+            }
+        );
         active = meter.CreateUpDownCounter<long>("goqueue.http.requests.active", null, "HTTP requests in flight.");
         meter.CreateObservableGauge("goqueue.http.body.memory", () => memory.HeldBytes, "By", "Memory used by request bodies.");
         meter.CreateObservableGauge(
             "goqueue.connections.open",
-            () => connections.List().CountBy(static connection => connection.Listener).Select(static count => new Measurement<long>(count.Value, new KeyValuePair<string, object?>("listener", ListenerLabel(count.Key)))),
+            () =>
+                connections
+                    .List()
+                    .CountBy(static connection => connection.Listener)
+                    .Select(static count => new Measurement<long>(
+                        count.Value,
+                        new KeyValuePair<string, object?>("listener", ListenerLabel(count.Key))
+                    )),
             null,
-            "Open client connections, by listener.");
-        meter.CreateObservableCounter("goqueue.connections.refused", () => connections.Refused, null,
-            "Connections rejected by the per-address connection limit.");
+            "Open client connections, by listener."
+        );
+        meter.CreateObservableCounter(
+            "goqueue.connections.refused",
+            () => connections.Refused,
+            null,
+            "Connections rejected by the per-address connection limit."
+        );
         meter.CreateObservableGauge("goqueue.http.polls.waiting", () => (long)polls.Waiting, null, "Long polls waiting for messages.");
     }
 
@@ -46,24 +62,26 @@ internal sealed class HttpMetrics
         duration.Record(took.TotalSeconds, methodLabel, routeLabel, statusLabel);
     }
 
-    private static string ListenerLabel(ListenerKind listener) => listener switch
-    {
-        ListenerKind.Http => "http",
-        ListenerKind.Grpc => "grpc",
-        ListenerKind.Kafka => "kafka",
-        _ => "metrics",
-    };
+    private static string ListenerLabel(ListenerKind listener) =>
+        listener switch
+        {
+            ListenerKind.Http => "http",
+            ListenerKind.Grpc => "grpc",
+            ListenerKind.Kafka => "kafka",
+            _ => "metrics",
+        };
 
     /// <summary>Maps a method to a fixed set of labels, because clients can send arbitrary methods.</summary>
-    private static string MethodLabel(string method) => method switch
-    {
-        "GET" => "GET",
-        "POST" => "POST",
-        "PATCH" => "PATCH",
-        "DELETE" => "DELETE",
-        "HEAD" => "HEAD",
-        "PUT" => "PUT",
-        "OPTIONS" => "OPTIONS",
-        _ => "other",
-    };
+    private static string MethodLabel(string method) =>
+        method switch
+        {
+            "GET" => "GET",
+            "POST" => "POST",
+            "PATCH" => "PATCH",
+            "DELETE" => "DELETE",
+            "HEAD" => "HEAD",
+            "PUT" => "PUT",
+            "OPTIONS" => "OPTIONS",
+            _ => "other",
+        };
 }

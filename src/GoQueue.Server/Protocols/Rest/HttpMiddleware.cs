@@ -11,7 +11,14 @@ namespace GoQueue.Server.Protocols.Rest;
 /// The outer middleware of the HTTP listener. Records request metrics, rejects requests while the node is not serving, and converts
 /// failures into problem responses.
 /// </summary>
-internal sealed class HttpMiddleware(NodeState node, ServerOptions options, HttpMetrics metrics, NodeShortages shortages, TimeProvider time, ILoggerFactory logging)
+internal sealed class HttpMiddleware(
+    NodeState node,
+    ServerOptions options,
+    HttpMetrics metrics,
+    NodeShortages shortages,
+    TimeProvider time,
+    ILoggerFactory logging
+)
 {
     private const string UnmatchedRoute = "unmatched";
 
@@ -45,16 +52,31 @@ internal sealed class HttpMiddleware(NodeState node, ServerOptions options, Http
         try
         {
             PathString path = context.Request.Path;
-            if (!node.IsReady && (path.StartsWithSegments("/v1", StringComparison.Ordinal) || path.StartsWithSegments("/schemas", StringComparison.Ordinal)))
+            if (
+                !node.IsReady
+                && (
+                    path.StartsWithSegments("/v1", StringComparison.Ordinal)
+                    || path.StartsWithSegments("/schemas", StringComparison.Ordinal)
+                )
+            )
             {
-                await Problem.WriteAsync(context, ErrorCode.ShuttingDown, node.Phase == NodePhase.Starting
-                    ? "the node is starting and recovering its logs; retry shortly"
-                    : "the node is stopping; retry shortly, or use another node");
+                await Problem.WriteAsync(
+                    context,
+                    ErrorCode.ShuttingDown,
+                    node.Phase == NodePhase.Starting
+                        ? "the node is starting and recovering its logs; retry shortly"
+                        : "the node is stopping; retry shortly, or use another node"
+                );
                 return;
             }
 
             await next(context);
-            if (!context.Response.HasStarted && context.Response.StatusCode >= 400 && context.Response.ContentLength is null && context.Response.ContentType is null)
+            if (
+                !context.Response.HasStarted
+                && context.Response.StatusCode >= 400
+                && context.Response.ContentLength is null
+                && context.Response.ContentType is null
+            )
             {
                 await Problem.WriteAsync(context, ErrorForStatus(context), context.Response.StatusCode);
             }
@@ -63,10 +85,14 @@ internal sealed class HttpMiddleware(NodeState node, ServerOptions options, Http
         }
         catch (BadHttpRequestException bad)
         {
-            ErrorCode code = bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? ErrorCode.MessageTooLarge : ErrorCode.MalformedRequest;
+            ErrorCode code =
+                bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? ErrorCode.MessageTooLarge : ErrorCode.MalformedRequest;
             await Problem.WriteAsync(context, new Error(code, bad.Message), bad.StatusCode);
         }
-        catch (Exception gone) when (gone is OperationCanceledException || (context.RequestAborted.IsCancellationRequested && gone is IOException or ObjectDisposedException))
+        catch (Exception gone)
+            when (gone is OperationCanceledException
+                || (context.RequestAborted.IsCancellationRequested && gone is IOException or ObjectDisposedException)
+            )
         {
             // The client has disconnected; the status is only for metrics.
             if (!context.Response.HasStarted)
@@ -77,8 +103,11 @@ internal sealed class HttpMiddleware(NodeState node, ServerOptions options, Http
         catch (OutOfMemoryException)
         {
             shortages.Record(Shortage.Heap);
-            await Problem.WriteAsync(context, ErrorCode.Overloaded,
-                "the node ran out of memory during this request; the request may or may not have taken effect");
+            await Problem.WriteAsync(
+                context,
+                ErrorCode.Overloaded,
+                "the node ran out of memory during this request; the request may or may not have taken effect"
+            );
         }
         catch (Exception failure)
         {
@@ -87,13 +116,17 @@ internal sealed class HttpMiddleware(NodeState node, ServerOptions options, Http
         }
     }
 
-    private static Error ErrorForStatus(HttpContext context) => new(ErrorCode.MalformedRequest, context.Response.StatusCode switch
-    {
-        StatusCodes.Status404NotFound => "no endpoint exists at this path; GET / lists the endpoints",
-        StatusCodes.Status405MethodNotAllowed =>
-            $"method {ServerLogging.OneLine(context.Request.Method)} is not allowed for this path; use {context.Response.Headers.Allow}",
-        _ => "the request cannot be processed",
-    });
+    private static Error ErrorForStatus(HttpContext context) =>
+        new(
+            ErrorCode.MalformedRequest,
+            context.Response.StatusCode switch
+            {
+                StatusCodes.Status404NotFound => "no endpoint exists at this path; GET / lists the endpoints",
+                StatusCodes.Status405MethodNotAllowed =>
+                    $"method {ServerLogging.OneLine(context.Request.Method)} is not allowed for this path; use {context.Response.Headers.Allow}",
+                _ => "the request cannot be processed",
+            }
+        );
 
     private static string RouteOf(HttpContext context) => (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? UnmatchedRoute;
 }

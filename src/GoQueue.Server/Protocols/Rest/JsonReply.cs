@@ -11,7 +11,11 @@ namespace GoQueue.Server.Protocols.Rest;
 internal static class JsonReply
 {
     /// <summary>Uses minimal escaping, because responses are never embedded in HTML.</summary>
-    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    public static readonly JsonWriterOptions WriterOptions = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
 
     [ThreadStatic]
     private static Utf8JsonWriter? kept;
@@ -34,7 +38,12 @@ internal static class JsonReply
     }
 
     /// <summary>Responds with a protobuf message as JSON, or with a problem document.</summary>
-    public static Task RespondAsync<T>(HttpContext context, Result<T> result, Func<T, IMessage> toMessage, int status = StatusCodes.Status200OK)
+    public static Task RespondAsync<T>(
+        HttpContext context,
+        Result<T> result,
+        Func<T, IMessage> toMessage,
+        int status = StatusCodes.Status200OK
+    )
     {
         if (!result.TryGet(out T? response, out Error error))
         {

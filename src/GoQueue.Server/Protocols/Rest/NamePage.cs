@@ -15,27 +15,32 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
 
     public static readonly string[] Parameters = ["prefix", "search", "pageSize", "pageToken"];
 
-    public static NamePage Read(QueryReader query, int? usualSize) => new(
-        query.Text("prefix") ?? string.Empty,
-        query.Text("search") ?? string.Empty,
-        query.Has("pageSize") ? query.Number("pageSize", MaxSize, 1, MaxSize) : usualSize,
-        query.Text("pageToken") ?? string.Empty);
+    public static NamePage Read(QueryReader query, int? usualSize) =>
+        new(
+            query.Text("prefix") ?? string.Empty,
+            query.Text("search") ?? string.Empty,
+            query.Has("pageSize") ? query.Number("pageSize", MaxSize, 1, MaxSize) : usualSize,
+            query.Text("pageToken") ?? string.Empty
+        );
 
     /// <summary>Builds a page from the fields of a gRPC request. Code: InvalidArgument.</summary>
     public static Result<NamePage> Of(string search, int? size, string after) =>
-        size is < 1 or > MaxSize ? new Error(ErrorCode.InvalidArgument,
-            $"the page size must be 1 to {MaxSize}, not {size}") : new NamePage(string.Empty, search, size, after);
+        size is < 1 or > MaxSize
+            ? new Error(ErrorCode.InvalidArgument, $"the page size must be 1 to {MaxSize}, not {size}")
+            : new NamePage(string.Empty, search, size, after);
 
     /// <summary>Whether the token is valid for a listing that is not sorted by name.</summary>
     public bool IsValidForRankOrder => After.Length == 0 || Place.TryRead(After, out _);
 
-    public bool Matches(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.Contains(Search, StringComparison.OrdinalIgnoreCase);
+    public bool Matches(string name) =>
+        name.StartsWith(Prefix, StringComparison.Ordinal) && name.Contains(Search, StringComparison.OrdinalIgnoreCase);
 
     /// <param name="all">In ordinal order of their names.</param>
     /// <param name="rankOf">The sort key, descending, with ties ordered by name. Null sorts by name only.</param>
     public NamePageContent<T> Of<T>(HttpContext context, IEnumerable<T> all, Func<T, string> nameOf, Func<T, long>? rankOf = null)
     {
-        Place after = rankOf is not null && Place.TryRead(After, out Place last) ? last : new Place(rankOf is null ? 0 : long.MaxValue, After);
+        Place after =
+            rankOf is not null && Place.TryRead(After, out Place last) ? last : new Place(rankOf is null ? 0 : long.MaxValue, After);
         List<T> page = [];
         int total = 0;
         bool hasMore = false;
@@ -58,7 +63,11 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
             }
         }
 
-        return new NamePageContent<T>(page, hasMore ? new Place(rankOf?.Invoke(page[^1]) ?? 0, context.ToExternal(nameOf(page[^1]))).ToToken(rankOf is not null) : null, total);
+        return new NamePageContent<T>(
+            page,
+            hasMore ? new Place(rankOf?.Invoke(page[^1]) ?? 0, context.ToExternal(nameOf(page[^1]))).ToToken(rankOf is not null) : null,
+            total
+        );
     }
 
     private readonly record struct Place(long Rank, string Name)
@@ -70,7 +79,10 @@ internal sealed record NamePage(string Prefix, string Search, int? Size, string 
         public static bool TryRead(string token, out Place position)
         {
             int end = token.IndexOf(':', StringComparison.Ordinal);
-            position = end > 0 && long.TryParse(token.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out long rank) ? new Place(rank, token[(end + 1)..]) : default;
+            position =
+                end > 0 && long.TryParse(token.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out long rank)
+                    ? new Place(rank, token[(end + 1)..])
+                    : default;
             return position.Name is not null;
         }
     }

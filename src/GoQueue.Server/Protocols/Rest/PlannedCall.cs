@@ -34,8 +34,15 @@ internal static class PlannedCall
             context.Features.Get<AuditTrail>()?.Add("dry run");
         }
 
-        return query.Error ?? (request.DryRun && request.Plan.Length > 0 ? new Error(ErrorCode.InvalidArgument,
-            "dryRun and plan are mutually exclusive: dryRun creates a plan, and plan executes it") : null);
+        return query.Error
+            ?? (
+                request.DryRun && request.Plan.Length > 0
+                    ? new Error(
+                        ErrorCode.InvalidArgument,
+                        "dryRun and plan are mutually exclusive: dryRun creates a plan, and plan executes it"
+                    )
+                    : null
+            );
     }
 
     /// <summary>
@@ -43,20 +50,34 @@ internal static class PlannedCall
     /// </summary>
     public static Error? FindIgnored(HttpContext context)
     {
-        if (!context.Request.QueryString.HasValue || HttpMethods.IsGet(context.Request.Method) || context.GetEndpoint()?.Metadata.GetMetadata<PlanSupport>() is not { } support)
+        if (
+            !context.Request.QueryString.HasValue
+            || HttpMethods.IsGet(context.Request.Method)
+            || context.GetEndpoint()?.Metadata.GetMetadata<PlanSupport>() is not { } support
+        )
         {
             return null;
         }
 
-        string? ignored = Parameters.FirstOrDefault(name => context.Request.Query[name].ToString().ToLowerInvariant() is not ("" or "false") && !support.Parameters.Contains(name));
-        return ignored is null ? null : new Error(ErrorCode.InvalidArgument,
-            $"this call does not accept {ignored} as a query parameter; nothing was changed");
+        string? ignored = Parameters.FirstOrDefault(name =>
+            context.Request.Query[name].ToString().ToLowerInvariant() is not ("" or "false") && !support.Parameters.Contains(name)
+        );
+        return ignored is null
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"this call does not accept {ignored} as a query parameter; nothing was changed");
     }
 
     /// <summary>
     /// Rejects misspellings such as <c>dry-run</c>. Some endpoints ignore unknown parameters and would execute the operation.
     /// </summary>
     public static Error? FindMisspelled(HttpContext context) =>
-        context.Request.Query.Keys.FirstOrDefault(static key => key != DryRun && key.Replace("-", string.Empty, StringComparison.Ordinal).Replace("_", string.Empty, StringComparison.Ordinal).Equals(DryRun, StringComparison.OrdinalIgnoreCase)) is { } key
-            ? new Error(ErrorCode.InvalidArgument, $"unknown parameter '{key}'; did you mean {DryRun}? Nothing was changed") : null;
+        context.Request.Query.Keys.FirstOrDefault(static key =>
+            key != DryRun
+            && key.Replace("-", string.Empty, StringComparison.Ordinal)
+                .Replace("_", string.Empty, StringComparison.Ordinal)
+                .Equals(DryRun, StringComparison.OrdinalIgnoreCase)
+        )
+            is { } key
+            ? new Error(ErrorCode.InvalidArgument, $"unknown parameter '{key}'; did you mean {DryRun}? Nothing was changed")
+            : null;
 }

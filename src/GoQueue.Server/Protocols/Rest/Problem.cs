@@ -19,7 +19,13 @@ internal static class Problem
     /// <param name="isRecognised">
     /// Whether the request is idempotent. If not, an error with an unknown outcome is not marked as retriable.
     /// </param>
-    public static async Task WriteAsync(HttpContext context, Error error, int? status = null, Action<Utf8JsonWriter>? extra = null, bool isRecognised = true)
+    public static async Task WriteAsync(
+        HttpContext context,
+        Error error,
+        int? status = null,
+        Action<Utf8JsonWriter>? extra = null,
+        bool isRecognised = true
+    )
     {
         HttpResponse response = context.Response;
         if (response.HasStarted)
@@ -66,7 +72,12 @@ internal static class Problem
 
     /// <summary>Writes a publish error, including whether the message may have been stored anyway.</summary>
     public static Task WritePublishAsync(HttpContext context, Error error, bool isRecognised) =>
-        WriteAsync(context, error, extra: json => json.WriteBoolean("mayBeStored"u8, ErrorCodes.IsOutcomeUnknown(error.Code)), isRecognised: isRecognised);
+        WriteAsync(
+            context,
+            error,
+            extra: json => json.WriteBoolean("mayBeStored"u8, ErrorCodes.IsOutcomeUnknown(error.Code)),
+            isRecognised: isRecognised
+        );
 
     /// <summary>Writes the <c>error</c> member of one item in a multi-result response.</summary>
     public static void WriteShort(Utf8JsonWriter json, Error error, bool isRecognised = true)
@@ -78,7 +89,9 @@ internal static class Problem
         json.WriteEndObject();
     }
 
-    private static bool IsRetriable(ErrorCode code, bool isRecognised) => ErrorCodes.IsRetriable(code) && (isRecognised || !ErrorCodes.IsOutcomeUnknown(code));
+    private static bool IsRetriable(ErrorCode code, bool isRecognised) =>
+        ErrorCodes.IsRetriable(code) && (isRecognised || !ErrorCodes.IsOutcomeUnknown(code));
 
-    private static string Instance(string path) => path.Length <= MaxInstanceLength ? path : string.Concat(path.AsSpan(0, MaxInstanceLength), "...");
+    private static string Instance(string path) =>
+        path.Length <= MaxInstanceLength ? path : string.Concat(path.AsSpan(0, MaxInstanceLength), "...");
 }

@@ -18,7 +18,9 @@ internal sealed class QueryReader
             // The collection ignores case, but the API is case-sensitive so that each name has one spelling.
             if (!known.Contains(name, StringComparer.Ordinal))
             {
-                string hint = NearestName.Of(name, known) is { } nearest ? $"; did you mean {nearest}?" : $"; the valid parameters are {string.Join(", ", known)}";
+                string hint = NearestName.Of(name, known) is { } nearest
+                    ? $"; did you mean {nearest}?"
+                    : $"; the valid parameters are {string.Join(", ", known)}";
                 Fail($"unknown parameter '{Json.StrictJson.Shorten(name)}'{hint}");
             }
             else if (values.Count != 1)
@@ -33,7 +35,8 @@ internal sealed class QueryReader
     public bool Has(string name) => query.ContainsKey(name);
 
     /// <summary>Returns a parameter's value, or null if absent.</summary>
-    public string? Text(string name) => query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values) ? values.ToString() : null;
+    public string? Text(string name) =>
+        query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values) ? values.ToString() : null;
 
     /// <summary>Returns a case-insensitive value in lower case, or null if the parameter is absent.</summary>
     public string? Keyword(string name) => Text(name)?.Trim().ToLowerInvariant();
@@ -100,8 +103,8 @@ internal sealed class QueryReader
         return null;
     }
 
-    public void Refuse(string name, string allowed) => Fail(
-        $"parameter {name} is '{Json.StrictJson.Shorten(Text(name) ?? string.Empty)}', expected {allowed}");
+    public void Refuse(string name, string allowed) =>
+        Fail($"parameter {name} is '{Json.StrictJson.Shorten(Text(name) ?? string.Empty)}', expected {allowed}");
 
     private void Fail(string detail) => Error ??= new Error(ErrorCode.InvalidArgument, detail);
 }

@@ -34,8 +34,12 @@ internal sealed class RequestBody : IDisposable
         {
             await Problem.WriteAsync(
                 context,
-                new Error(ErrorCode.MalformedRequest, $"the content type is {(request.ContentType is null ? "missing" : $"'{request.ContentType}'")}, expected application/json (UTF-8)"),
-                StatusCodes.Status415UnsupportedMediaType);
+                new Error(
+                    ErrorCode.MalformedRequest,
+                    $"the content type is {(request.ContentType is null ? "missing" : $"'{request.ContentType}'")}, expected application/json (UTF-8)"
+                ),
+                StatusCodes.Status415UnsupportedMediaType
+            );
             return null;
         }
 
@@ -43,9 +47,12 @@ internal sealed class RequestBody : IDisposable
         {
             await Problem.WriteAsync(
                 context,
-                new Error(ErrorCode.MalformedRequest,
-                    $"content encoding '{request.Headers.ContentEncoding}' is not supported; send the body uncompressed"),
-                StatusCodes.Status415UnsupportedMediaType);
+                new Error(
+                    ErrorCode.MalformedRequest,
+                    $"content encoding '{request.Headers.ContentEncoding}' is not supported; send the body uncompressed"
+                ),
+                StatusCodes.Status415UnsupportedMediaType
+            );
             return null;
         }
 
@@ -177,15 +184,23 @@ internal sealed class RequestBody : IDisposable
         }
 
         return MediaTypeHeaderValue.TryParse(contentType, out MediaTypeHeaderValue? parsed)
-            && (parsed.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase)
-                || parsed.MediaType.Equals("application/merge-patch+json", StringComparison.OrdinalIgnoreCase))
-            && (!parsed.Charset.HasValue || parsed.Charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase)
-                || parsed.Charset.Equals("\"utf-8\"", StringComparison.OrdinalIgnoreCase));
+            && (
+                parsed.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase)
+                || parsed.MediaType.Equals("application/merge-patch+json", StringComparison.OrdinalIgnoreCase)
+            )
+            && (
+                !parsed.Charset.HasValue
+                || parsed.Charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase)
+                || parsed.Charset.Equals("\"utf-8\"", StringComparison.OrdinalIgnoreCase)
+            );
     }
 
     private static Error TooLarge(long bytes, HttpOptions limits) =>
         new(ErrorCode.MessageTooLarge, $"the body has {bytes} bytes or more; the limit is {limits.MaxBodyBytes} (http.max-body-bytes)");
 
-    private static Error Full() => new(ErrorCode.Overloaded,
-        "the memory for request bodies (http.body-memory) or the node's memory budget is exhausted; the request had no effect");
+    private static Error Full() =>
+        new(
+            ErrorCode.Overloaded,
+            "the memory for request bodies (http.body-memory) or the node's memory budget is exhausted; the request had no effect"
+        );
 }

@@ -29,7 +29,8 @@ internal sealed class RestContext(
     NodeState node,
     Authorizer access,
     QuotaGate quotas,
-    TimeProvider time)
+    TimeProvider time
+)
 {
     public HttpOptions Limits { get; } = options.Http;
 
@@ -74,7 +75,10 @@ internal sealed class RestContext(
     }
 
     public static bool Publishes(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need is { Action: AccessActions.Publish, Resource: ResourceKind.Topic }) == true;
+        context
+            .GetEndpoint()
+            ?.Metadata.GetOrderedMetadata<NeedsAttribute>()
+            .Any(static need => need is { Action: AccessActions.Publish, Resource: ResourceKind.Topic }) == true;
 
     /// <summary>Reads a JSON body and applies quota delays to publishes. Returns null if an error response was sent.</summary>
     public async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context)
@@ -84,9 +88,8 @@ internal sealed class RestContext(
             return null;
         }
 
-        Error? exceeded = Quotas.IsOn && Publishes(context)
-            ? await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length)
-            : null;
+        Error? exceeded =
+            Quotas.IsOn && Publishes(context) ? await Quotas.EnterAsync(context, QuotaResource.PublishRate, body.Span.Length) : null;
         if ((exceeded ?? Access.Reauthorize(context)) is not { } rejection)
         {
             return body;
@@ -195,8 +198,10 @@ internal sealed class RestContext(
     }
 
     public static Error UnknownPartition(TopicImage topic, int index) =>
-        new(ErrorCode.UnknownPartition,
-            $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {index} does not exist");
+        new(
+            ErrorCode.UnknownPartition,
+            $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}; partition {index} does not exist"
+        );
 
     /// <summary>Returns true if the body exceeds a list limit, in which case the error response has been written.</summary>
     private static async ValueTask<bool> RejectLongListsAsync(HttpContext context, RequestBody body)

@@ -7,7 +7,12 @@ namespace GoQueue.Server.Protocols.Rest;
 internal static class SlowCaller
 {
     /// <exception cref="OperationCanceledException">The client disconnected or timed out.</exception>
-    public static ValueTask WaitForWriteAsync(HttpContext context, ValueTask<System.IO.Pipelines.FlushResult> writing, TimeSpan limit, TimeProvider time)
+    public static ValueTask WaitForWriteAsync(
+        HttpContext context,
+        ValueTask<System.IO.Pipelines.FlushResult> writing,
+        TimeSpan limit,
+        TimeProvider time
+    )
     {
         if (writing.IsCompletedSuccessfully && !writing.Result.IsCompleted)
         {

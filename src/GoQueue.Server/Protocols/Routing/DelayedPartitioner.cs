@@ -14,10 +14,22 @@ internal static class DelayedPartitioner
     /// <param name="partition">The partition that currently owns the keys of all messages.</param>
     /// <param name="refusedBy">The last partition tried. It and its ancestors are skipped.</param>
     public static async ValueTask<PublishReceipt> ScheduleAsync(
-        IDelayedRequests delayed, TopicImage topic, PartitionIndex partition, IReadOnlyList<DelayedMessage> messages, UnixMillis now, PartitionIndex? refusedBy = null)
+        IDelayedRequests delayed,
+        TopicImage topic,
+        PartitionIndex partition,
+        IReadOnlyList<DelayedMessage> messages,
+        UnixMillis now,
+        PartitionIndex? refusedBy = null
+    )
     {
         (PartitionIndex first, int known) = messages.Any(static message => !message.Id.IsNone)
-            ? PreSplitPartitions.FirstOf(topic, partition, TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now, refusedBy)
+            ? PreSplitPartitions.FirstOf(
+                topic,
+                partition,
+                TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis),
+                now,
+                refusedBy
+            )
             : (partition, 0);
         if (first == partition)
         {
@@ -39,7 +51,11 @@ internal static class DelayedPartitioner
         }
 
         // Sent on their own, the duplicates return their original results.
-        PublishReceipt repeated = At(first, await delayed.ScheduleAsync(new TopicPartition(topic.Id, first), [.. there.Select(i => messages[i])], known), there.Length);
+        PublishReceipt repeated = At(
+            first,
+            await delayed.ScheduleAsync(new TopicPartition(topic.Id, first), [.. there.Select(i => messages[i])], known),
+            there.Length
+        );
         if (!repeated.IsOk)
         {
             return repeated;
@@ -56,12 +72,24 @@ internal static class DelayedPartitioner
             stored[others[i]] = rest.Find(i);
         }
 
-        return rest with { Duplicates = null, Moved = stored, Replicas = Math.Min(rest.Replicas, repeated.Replicas), Flushed = rest.Flushed && repeated.Flushed };
+        return rest with
+        {
+            Duplicates = null,
+            Moved = stored,
+            Replicas = Math.Min(rest.Replicas, repeated.Replicas),
+            Flushed = rest.Flushed && repeated.Flushed,
+        };
     }
 
     private static PublishReceipt At(PartitionIndex partition, in PublishReceipt receipt, int messages)
     {
         PublishReceipt known = receipt;
-        return receipt.IsOk ? receipt with { Duplicates = null, Moved = [.. Enumerable.Range(0, messages).Select(i => known.Find(i) with { MovedTo = partition })] } : receipt;
+        return receipt.IsOk
+            ? receipt with
+            {
+                Duplicates = null,
+                Moved = [.. Enumerable.Range(0, messages).Select(i => known.Find(i) with { MovedTo = partition })],
+            }
+            : receipt;
     }
 }

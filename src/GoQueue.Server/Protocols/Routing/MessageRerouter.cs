@@ -16,7 +16,8 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns whether the messages must be rerouted.</summary>
-    public static bool NeedsRerouting(in PublishRequest request, in PublishReceipt receipt) => request.KnownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
+    public static bool NeedsRerouting(in PublishRequest request, in PublishReceipt receipt) =>
+        request.KnownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
 
     /// <summary>Republishes a rejected batch. The resulting batches are sent sequentially to preserve per-key order.</summary>
     /// <param name="refused">The rejected request. The caller keeps ownership of its batch.</param>
@@ -35,17 +36,33 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
         foreach (Part part in parts)
         {
             using SharedBuffer batch = part.Batch;
-            PublishRequest request = refused with { Partition = refused.Partition with { Partition = part.Partition }, Batch = batch.Retain(), KnownPartitions = part.KnownPartitions };
+            PublishRequest request = refused with
+            {
+                Partition = refused.Partition with { Partition = part.Partition },
+                Batch = batch.Retain(),
+                KnownPartitions = part.KnownPartitions,
+            };
             PublishReceipt receipt = await partitions.PublishAsync(request);
             receipt = NeedsRerouting(request, receipt) ? await PublishAsync(request with { Batch = batch }, receipt.Duplicates) : receipt;
             if (!receipt.IsOk)
             {
                 parts.Skip(done + 1).ToList().ForEach(static left => left.Batch.Release());
-                return done == 0 ? receipt : PublishReceipt.Refused(ErrorCode.OutcomeUnknown,
-                    $"partitions were added during the request, and only some of the messages were stored: {receipt.Error.Detail}");
+                return done == 0
+                    ? receipt
+                    : PublishReceipt.Refused(
+                        ErrorCode.OutcomeUnknown,
+                        $"partitions were added during the request, and only some of the messages were stored: {receipt.Error.Detail}"
+                    );
             }
 
-            weakest = done++ == 0 ? receipt : receipt with { Replicas = Math.Min(weakest.Replicas, receipt.Replicas), Flushed = weakest.Flushed && receipt.Flushed };
+            weakest =
+                done++ == 0
+                    ? receipt
+                    : receipt with
+                    {
+                        Replicas = Math.Min(weakest.Replicas, receipt.Replicas),
+                        Flushed = weakest.Flushed && receipt.Flushed,
+                    };
             for (int i = 0; i < part.Indexes.Count; i++)
             {
                 StoredMessage message = receipt.Find(i);
@@ -53,7 +70,11 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
             }
         }
 
-        return weakest with { Duplicates = null, Moved = stored };
+        return weakest with
+        {
+            Duplicates = null,
+            Moved = stored,
+        };
     }
 
     /// <summary>Waits until the metadata shows more partitions than the request knew.</summary>
@@ -77,9 +98,11 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
         }
         catch (OperationCanceledException)
         {
-            return new Error(ErrorCode.MetadataUnavailable,
+            return new Error(
+                ErrorCode.MetadataUnavailable,
                 $"partitions were added to the topic, but this node did not learn about them within {MetadataTimeout.TotalSeconds} s: nothing "
-                + "was stored");
+                    + "was stored"
+            );
         }
     }
 
@@ -93,20 +116,33 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
             int index = 0;
             foreach (Record record in reader)
             {
-                PartitionIndex now = !record.KeyIsNull ? topic.PartitionOf(record.Key)
+                PartitionIndex now =
+                    !record.KeyIsNull ? topic.PartitionOf(record.Key)
                     : header.HasMessageIds && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? topic.PartitionOf(id)
                     : !header.ProducerId.IsNone && !header.IsTransactional ? topic.PartitionOf(header.ProducerEpoch)
                     : from;
-                (PartitionIndex, int) partition = Array.Exists(repeats, repeat => repeat.Index == index) ? (from, refused.KnownPartitions)
+                (PartitionIndex, int) partition =
+                    Array.Exists(repeats, repeat => repeat.Index == index) ? (from, refused.KnownPartitions)
                     : now == from ? (from, topic.Partitions.Count)
-                    : PreSplitPartitions.FirstOf(topic, now, header.ProducerId.IsNone ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : PreSplitPartitions.ProducerWindow, UnixMillis.From(time), from);
+                    : PreSplitPartitions.FirstOf(
+                        topic,
+                        now,
+                        header.ProducerId.IsNone
+                            ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis)
+                            : PreSplitPartitions.ProducerWindow,
+                        UnixMillis.From(time),
+                        from
+                    );
                 if (!open.TryGetValue(partition, out (RecordBatchBuilder Builder, List<int> Places) part))
                 {
                     open.Add(partition, part = (new RecordBatchBuilder(), []));
                     part.Builder.Reset(lane: header.Lane, isTransactional: header.IsTransactional);
                 }
 
-                Invariant.Check(part.Builder.TryAppendCopy(record.Timestamp, record, [], [], int.MaxValue), "a part of a batch is no larger than the batch");
+                Invariant.Check(
+                    part.Builder.TryAppendCopy(record.Timestamp, record, [], [], int.MaxValue),
+                    "a part of a batch is no larger than the batch"
+                );
                 part.Places.Add(index++);
             }
         }
@@ -121,7 +157,16 @@ internal sealed class MessageRerouter(IPartitionRequests partitions, IMetadataVi
                     builder.KeepMessageIds();
                 }
 
-                parts.Add(new Part(partition, known, header.ProducerId.IsNone ? builder.Build() : builder.Build(header.ProducerId, header.ProducerEpoch, header.BaseSequence), places));
+                parts.Add(
+                    new Part(
+                        partition,
+                        known,
+                        header.ProducerId.IsNone
+                            ? builder.Build()
+                            : builder.Build(header.ProducerId, header.ProducerEpoch, header.BaseSequence),
+                        places
+                    )
+                );
             }
         }
 

@@ -25,7 +25,13 @@ internal static class PartitionLookup
     /// MetadataUnavailable.
     /// </summary>
     /// <param name="topicId">The ID of the topic that the consumer has been reading; empty skips the check.</param>
-    public static async ValueTask<Result<PartitionTarget>> FindAsync(ITopicRequests topics, string topic, string topicId, int partition, CancellationToken cancellationToken)
+    public static async ValueTask<Result<PartitionTarget>> FindAsync(
+        ITopicRequests topics,
+        string topic,
+        string topicId,
+        int partition,
+        CancellationToken cancellationToken
+    )
     {
         Result<PartitionTarget> target = Find(topics, topic, partition);
         if (topicId.Length == 0 || !target.IsOk)
@@ -38,15 +44,16 @@ internal static class PartitionLookup
             return new Error(ErrorCode.InvalidArgument, "topic_id must be the 32 hexadecimal digits from an earlier response");
         }
 
-        return target.Value.Topic.Id == known || (await topics.DescribeAsync(topic, known, cancellationToken)).TryGet(out _, out Error another)
+        return
+            target.Value.Topic.Id == known || (await topics.DescribeAsync(topic, known, cancellationToken)).TryGet(out _, out Error another)
             ? Find(topics, topic, partition)
             : another;
     }
 
     public static bool IsPartitionOf(TopicImage topic, int partition) => (uint)partition < (uint)topic.Partitions.Count;
 
-    public static Error Unknown(TopicImage topic, int partition) => new(
-        ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {partition}");
+    public static Error Unknown(TopicImage topic, int partition) =>
+        new(ErrorCode.UnknownPartition, $"topic {topic.Name} has partitions 0 to {topic.Partitions.Count - 1}, not {partition}");
 }
 
 /// <summary>A partition and its topic.</summary>

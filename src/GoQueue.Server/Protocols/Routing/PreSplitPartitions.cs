@@ -19,11 +19,22 @@ internal static class PreSplitPartitions
     /// <summary>Returns the next partition to try, and the topic's partition count when that partition owned the key.</summary>
     /// <param name="now">The partition that currently owns the key.</param>
     /// <param name="refusedBy">The last partition tried. It and its ancestors are skipped.</param>
-    public static (PartitionIndex Partition, int KnownPartitions) FirstOf(TopicImage topic, PartitionIndex now, TimeSpan window, UnixMillis time, PartitionIndex? refusedBy = null)
+    public static (PartitionIndex Partition, int KnownPartitions) FirstOf(
+        TopicImage topic,
+        PartitionIndex now,
+        TimeSpan window,
+        UnixMillis time,
+        PartitionIndex? refusedBy = null
+    )
     {
         (PartitionIndex at, int known) = (now, topic.Partitions.Count);
         double remembered = (window.TotalMilliseconds * 17 / 16) + ClockMillis; // ADR 0025: up to a sixteenth longer
-        while (topic.Settings.Partitioner == Partitioner.Ranges && topic.Partitions[at.Value].Origin is { } origin && origin.Parent != refusedBy && time.Value - origin.AddedAt.Value < remembered)
+        while (
+            topic.Settings.Partitioner == Partitioner.Ranges
+            && topic.Partitions[at.Value].Origin is { } origin
+            && origin.Parent != refusedBy
+            && time.Value - origin.AddedAt.Value < remembered
+        )
         {
             (at, known) = (origin.Parent, at.Value);
         }

@@ -9,10 +9,21 @@ internal static class TopicQueries
     private const int MaxConcurrency = 16;
 
     /// <summary>Returns the results in topic order, or the error of the first topic that failed.</summary>
-    public static async ValueTask<Result<(TopicImage Topic, T Answer)[]>> QueryAllAsync<T>(this IReadOnlyList<TopicImage> topics, Func<TopicImage, CancellationToken, ValueTask<Result<T>>> ask, CancellationToken cancellationToken)
+    public static async ValueTask<Result<(TopicImage Topic, T Answer)[]>> QueryAllAsync<T>(
+        this IReadOnlyList<TopicImage> topics,
+        Func<TopicImage, CancellationToken, ValueTask<Result<T>>> ask,
+        CancellationToken cancellationToken
+    )
     {
         Result<T>[] responses = new Result<T>[topics.Count];
-        await Parallel.ForAsync(0, topics.Count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken }, async (i, token) => responses[i] = await ask(topics[i], token));
-        return Array.FindIndex(responses, static response => !response.IsOk) is >= 0 and int failed ? responses[failed].Error : responses.Select((reply, i) => (topics[i], reply.Value)).ToArray();
+        await Parallel.ForAsync(
+            0,
+            topics.Count,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
+            async (i, token) => responses[i] = await ask(topics[i], token)
+        );
+        return Array.FindIndex(responses, static response => !response.IsOk) is >= 0 and int failed
+            ? responses[failed].Error
+            : responses.Select((reply, i) => (topics[i], reply.Value)).ToArray();
     }
 }

@@ -11,9 +11,7 @@ internal sealed class ConsoleFiles
     private readonly Dictionary<string, ConsoleFile> files = new(StringComparer.Ordinal);
 
     public ConsoleFiles()
-        : this(typeof(ConsoleFiles).Assembly)
-    {
-    }
+        : this(typeof(ConsoleFiles).Assembly) { }
 
     /// <param name="program">The assembly that contains the resources.</param>
     internal ConsoleFiles(Assembly program)
@@ -32,14 +30,15 @@ internal sealed class ConsoleFiles
 
     public ConsoleFile? Find(string path) => files.GetValueOrDefault(path.Length == 0 ? "index.html" : path);
 
-    private static string TypeOf(string path) => Path.GetExtension(path) switch
-    {
-        ".html" => "text/html; charset=utf-8",
-        ".js" => "text/javascript; charset=utf-8",
-        ".css" => "text/css; charset=utf-8",
-        ".svg" => "image/svg+xml",
-        _ => "application/octet-stream",
-    };
+    private static string TypeOf(string path) =>
+        Path.GetExtension(path) switch
+        {
+            ".html" => "text/html; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".svg" => "image/svg+xml",
+            _ => "application/octet-stream",
+        };
 }
 
 /// <param name="IsImmutable">Its name changes with its content.</param>

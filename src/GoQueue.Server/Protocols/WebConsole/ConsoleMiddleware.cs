@@ -48,17 +48,28 @@ internal sealed class ConsoleMiddleware(ServerOptions options)
         ConsoleMode mode = options.Console.Mode;
         (int status, Error rejection) = true switch
         {
-            _ when mode == ConsoleMode.Off => (StatusCodes.Status404NotFound, new Error(ErrorCode.MalformedRequest,
-                "the console is disabled on this node (console.mode)")),
+            _ when mode == ConsoleMode.Off => (
+                StatusCodes.Status404NotFound,
+                new Error(ErrorCode.MalformedRequest, "the console is disabled on this node (console.mode)")
+            ),
             _ when !IsChange(context) => default,
-            _ when mode != ConsoleMode.Write =>
-                (StatusCodes.Status403Forbidden, new Error(ErrorCode.PermissionDenied,
+            _ when mode != ConsoleMode.Write => (
+                StatusCodes.Status403Forbidden,
+                new Error(
+                    ErrorCode.PermissionDenied,
                     "this console is read-only (console.mode is read); use the command line, or ask an administrator to set "
-                    + "console.mode to write")),
+                        + "console.mode to write"
+                )
+            ),
 
             // Another site can make a browser send a form or plain text, but not JSON.
-            _ when !request.HasJsonContentType() => (StatusCodes.Status415UnsupportedMediaType, new Error(ErrorCode.MalformedRequest,
-                "console requests that make changes require content-type: application/json, even without a body")),
+            _ when !request.HasJsonContentType() => (
+                StatusCodes.Status415UnsupportedMediaType,
+                new Error(
+                    ErrorCode.MalformedRequest,
+                    "console requests that make changes require content-type: application/json, even without a body"
+                )
+            ),
             _ => default,
         };
         if (status == 0)
@@ -71,7 +82,9 @@ internal sealed class ConsoleMiddleware(ServerOptions options)
     }
 
     private static bool IsChange(HttpContext context) =>
-        !HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method) && context.GetEndpoint()?.Metadata.GetMetadata<ChangesNothingAttribute>() is null;
+        !HttpMethods.IsGet(context.Request.Method)
+        && !HttpMethods.IsHead(context.Request.Method)
+        && context.GetEndpoint()?.Metadata.GetMetadata<ChangesNothingAttribute>() is null;
 }
 
 /// <summary>Set on requests that came to <c>/console</c> or below it.</summary>

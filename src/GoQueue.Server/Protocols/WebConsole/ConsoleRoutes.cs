@@ -14,14 +14,16 @@ internal static class ConsoleRoutes
 
     private static readonly ConsoleFile NotBuilt = new("text/html; charset=utf-8", IsImmutable: false, []);
 
-    private static readonly byte[] HowToGetIt = Encoding.UTF8.GetBytes("""
+    private static readonly byte[] HowToGetIt = Encoding.UTF8.GetBytes(
+        """
         <!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark"><title>GoQueue</title>
         <h1>This program was built without the web console</h1>
         <p>The console needs Node.js 18 or newer with npm when the program is built. In a checkout of the source:</p>
         <pre>make console-tools   # installs Node.js from the distribution, as root on Debian or Ubuntu
         make build</pre>
         <p>Then start the node again. Until then, the <a href="../docs">REST interface</a> and the command line (<code>goqueue help</code>) have everything.</p>
-        """);
+        """
+    );
 
     public static void MapConsole(this IEndpointRouteBuilder endpoints)
     {
@@ -41,7 +43,14 @@ internal static class ConsoleRoutes
             return Task.CompletedTask;
         }
 
-        if ((files.IsThere ? files.Find(path) : path.Length == 0 ? NotBuilt : null) is not { } file)
+        if (
+            (
+                files.IsThere ? files.Find(path)
+                : path.Length == 0 ? NotBuilt
+                : null
+            )
+            is not { } file
+        )
         {
             response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;
@@ -54,13 +63,17 @@ internal static class ConsoleRoutes
         response.Headers["Referrer-Policy"] = "no-referrer";
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
         response.Headers.Vary = "Accept-Encoding";
-        bool isCompressed = file != NotBuilt && context.Request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
+        bool isCompressed =
+            file != NotBuilt && context.Request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
         if (isCompressed)
         {
             response.Headers.ContentEncoding = "gzip";
         }
 
-        byte[] content = file == NotBuilt ? HowToGetIt : isCompressed ? file.Compressed : file.Inflate();
+        byte[] content =
+            file == NotBuilt ? HowToGetIt
+            : isCompressed ? file.Compressed
+            : file.Inflate();
         response.ContentLength = content.Length;
         return response.Body.WriteAsync(content, context.RequestAborted).AsTask();
     }

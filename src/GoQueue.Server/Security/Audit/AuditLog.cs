@@ -20,7 +20,9 @@ internal sealed class AuditLog : IAsyncDisposable
     private readonly AuditOptions options;
     private readonly TimeProvider time;
     private readonly ILogger log;
-    private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(new BoundedChannelOptions(MaxPending) { SingleReader = true });
+    private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(
+        new BoundedChannelOptions(MaxPending) { SingleReader = true }
+    );
     private readonly Dictionary<(string, string, string), (long Since, long Count)> aggregates = [];
     private readonly Lock gate = new();
     private readonly Task writing;
@@ -37,7 +39,15 @@ internal sealed class AuditLog : IAsyncDisposable
 
     /// <summary>Records an administrative operation and its outcome.</summary>
     public ValueTask RecordAsync(Caller caller, string act, AuditTrail about, string result) =>
-        IsOn ? entries.Writer.WriteAsync(new AuditEntry(time.GetUtcNow(), caller, act, about.Resources, result, 1) { Request = about.Request, Changes = about.Changes }) : ValueTask.CompletedTask;
+        IsOn
+            ? entries.Writer.WriteAsync(
+                new AuditEntry(time.GetUtcNow(), caller, act, about.Resources, result, 1)
+                {
+                    Request = about.Request,
+                    Changes = about.Changes,
+                }
+            )
+            : ValueTask.CompletedTask;
 
     /// <summary>Records a high-frequency event, such as a denial. A recent duplicate costs only a lookup.</summary>
     public void RecordAggregated(Caller caller, string act, string on, string result)
@@ -110,7 +120,12 @@ internal sealed class AuditLog : IAsyncDisposable
 
     private FileStream Open()
     {
-        FileStreamOptions mode = new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete };
+        FileStreamOptions mode = new()
+        {
+            Mode = FileMode.Append,
+            Access = FileAccess.Write,
+            Share = FileShare.ReadWrite | FileShare.Delete,
+        };
         if (!OperatingSystem.IsWindows())
         {
             mode.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -43,13 +43,17 @@ internal sealed class AuditTrail
     {
         if (Current.Value is { } trail)
         {
-            trail.Changes = [.. changes.Take(MaxChanges).Select(static change => new PlannedChange(change.What, Cut(change.From), Cut(change.To)))];
+            trail.Changes =
+            [
+                .. changes.Take(MaxChanges).Select(static change => new PlannedChange(change.What, Cut(change.From), Cut(change.To))),
+            ];
         }
 
         static string? Cut(string? text) => text is { Length: > MaxChangeText } ? text[..MaxChangeText] + "..." : text;
     }
 
-    public void Add(ResourceKind kind, string name) => Add(name.Length == 0 ? AccessRule.NameOf(kind) : $"{AccessRule.NameOf(kind)} {name}");
+    public void Add(ResourceKind kind, string name) =>
+        Add(name.Length == 0 ? AccessRule.NameOf(kind) : $"{AccessRule.NameOf(kind)} {name}");
 
     public void Add(string one)
     {

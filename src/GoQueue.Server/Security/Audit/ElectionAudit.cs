@@ -18,7 +18,9 @@ internal sealed class ElectionAudit(AuditLog audit, NodeId self, IMetadataLog me
     private async Task WriteAsync(PartitionChange change)
     {
         AuditTrail about = new();
-        about.Add($"topic {(metadata.Image.TryGetTopic(change.Partition.Topic, out TopicImage? topic) ? topic.Name : change.Partition.Topic)}");
+        about.Add(
+            $"topic {(metadata.Image.TryGetTopic(change.Partition.Topic, out TopicImage? topic) ? topic.Name : change.Partition.Topic)}"
+        );
         about.SetRequest($$"""{"partition":{{change.Partition.Partition.Value}},"leader":"{{change.Leader}}"}""");
         try
         {

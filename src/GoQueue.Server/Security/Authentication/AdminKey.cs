@@ -44,15 +44,28 @@ internal sealed class AdminKey
                 throw new StartupException(
                     ExitCodes.BadConfiguration,
                     $"{path} (auth.admin-key-file) does not contain an API key (one line that starts with {ApiKey.Prefix}). "
-                    + "Delete the file to have a new key created at the next start.");
+                        + "Delete the file to have a new key created at the next start."
+                );
             }
 
-            bool isReadByOthers = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0;
-            return new AdminKey(key!.ToStored(User, [AccessRoles.Admin], AccessKey.DefaultTenant, UnixMillis.From(time), UnixMillis.None), path, isNew) { IsReadByOthers = isReadByOthers };
+            bool isReadByOthers =
+                !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0;
+            return new AdminKey(
+                key!.ToStored(User, [AccessRoles.Admin], AccessKey.DefaultTenant, UnixMillis.From(time), UnixMillis.None),
+                path,
+                isNew
+            )
+            {
+                IsReadByOthers = isReadByOthers,
+            };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new StartupException(ExitCodes.BadConfiguration, $"{path} (auth.admin-key-file) cannot be used: {failure.Message}", failure);
+            throw new StartupException(
+                ExitCodes.BadConfiguration,
+                $"{path} (auth.admin-key-file) cannot be used: {failure.Message}",
+                failure
+            );
         }
     }
 

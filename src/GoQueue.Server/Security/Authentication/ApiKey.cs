@@ -29,14 +29,19 @@ internal sealed class ApiKey
 
     public override string ToString() => $"{Prefix}{Id}_...";
 
-    public static ApiKey Generate() => new(RandomNumberGenerator.GetString(IdCharacters, AccessKey.IdLength), RandomNumberGenerator.GetBytes(SecretBytes));
+    public static ApiKey Generate() =>
+        new(RandomNumberGenerator.GetString(IdCharacters, AccessKey.IdLength), RandomNumberGenerator.GetBytes(SecretBytes));
 
     /// <summary>Parses exactly the format that <see cref="Reveal"/> produces.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out ApiKey? key)
     {
         key = null;
         int idEnd = Prefix.Length + AccessKey.IdLength;
-        if (text.Length != idEnd + 1 + Base64Url.GetEncodedLength(SecretBytes) || !text.StartsWith(Prefix, StringComparison.Ordinal) || text[idEnd] != '_')
+        if (
+            text.Length != idEnd + 1 + Base64Url.GetEncodedLength(SecretBytes)
+            || !text.StartsWith(Prefix, StringComparison.Ordinal)
+            || text[idEnd] != '_'
+        )
         {
             return false;
         }

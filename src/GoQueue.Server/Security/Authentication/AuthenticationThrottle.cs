@@ -65,9 +65,12 @@ internal sealed class AuthenticationThrottle(TimeProvider time)
             address,
             static (_, at) => new Failures(1, at.now),
             static (_, known, at) => new Failures(at.time.GetElapsedTime(known.Last, at.now) > FailureWindow ? 1 : known.Count + 1, at.now),
-            (now, time));
+            (now, time)
+        );
         int over = failures.Count - FreeFailures;
-        return over <= 0 ? TimeSpan.Zero : over > 5 ? LongestWait : FirstWait * (1 << (over - 1));
+        return over <= 0 ? TimeSpan.Zero
+            : over > 5 ? LongestWait
+            : FirstWait * (1 << (over - 1));
     }
 
     private readonly record struct Failures(int Count, long Last);

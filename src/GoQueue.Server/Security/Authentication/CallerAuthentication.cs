@@ -13,7 +13,12 @@ namespace GoQueue.Server.Security.Authentication;
 /// <param name="keys">Null while authentication is disabled.</param>
 /// <param name="tokens">Null if no issuer is configured.</param>
 internal sealed class CallerAuthentication(
-    KeyAuthentication? keys, TokenAuthentication? tokens, CredentialCheck credentials, IMetadataView metadata, TimeProvider time)
+    KeyAuthentication? keys,
+    TokenAuthentication? tokens,
+    CredentialCheck credentials,
+    IMetadataView metadata,
+    TimeProvider time
+)
 {
     /// <summary>Sets the caller of the request. Codes: Unauthenticated, MetadataUnavailable (the issuer is unreachable).</summary>
     public async ValueTask<Error?> EstablishAsync(HttpContext http)
@@ -55,7 +60,8 @@ internal sealed class CallerAuthentication(
             return Caller.CertificateOf(http) is { } certificate
                 ? CallerOf(certificate, http)
                 : Unauthenticated(
-                    "the request has no credential; send an API key or a token in 'Authorization: Bearer', or a client certificate");
+                    "the request has no credential; send an API key or a token in 'Authorization: Bearer', or a client certificate"
+                );
         }
 
         if (keys is not null && KeyAuthentication.KeyIn(header) is { Length: > 0 } key)
@@ -66,11 +72,14 @@ internal sealed class CallerAuthentication(
         if (tokens is null)
         {
             return Unauthenticated(
-                "the Authorization header contains no API key, and token authentication is not configured (auth.jwt-issuer)");
+                "the Authorization header contains no API key, and token authentication is not configured (auth.jwt-issuer)"
+            );
         }
 
-        return AuthenticationHeaderValue.TryParse(header, out AuthenticationHeaderValue? parsed)
-            && parsed.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) && parsed.Parameter is { } token
+        return
+            AuthenticationHeaderValue.TryParse(header, out AuthenticationHeaderValue? parsed)
+            && parsed.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+            && parsed.Parameter is { } token
             ? await tokens.AuthenticateAsync(token, http)
             : Unauthenticated("the Authorization header contains neither an API key nor a bearer token");
     }
@@ -83,7 +92,10 @@ internal sealed class CallerAuthentication(
             : certificate.Subject;
         Caller caller = metadata.Image.Access.OfCertificate(name) is { } key
             ? Caller.Of(key, http)
-            : Caller.Anonymous(http) with { User = name };
+            : Caller.Anonymous(http) with
+            {
+                User = name,
+            };
         return caller with { Credential = CredentialKind.Certificate };
     }
 

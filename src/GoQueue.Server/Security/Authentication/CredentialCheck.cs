@@ -31,9 +31,10 @@ internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer,
     }
 
     /// <summary>TLS verifies a certificate only during the handshake, and a connection can outlive it. Code: Unauthenticated.</summary>
-    public Error? CheckCertificate(DateTimeOffset? expires) => expires is { } end && end <= time.GetUtcNow()
-        ? new Error(ErrorCode.Unauthenticated, $"the client certificate expired at {end:u}; reconnect with a renewed certificate")
-        : null;
+    public Error? CheckCertificate(DateTimeOffset? expires) =>
+        expires is { } end && end <= time.GetUtcNow()
+            ? new Error(ErrorCode.Unauthenticated, $"the client certificate expired at {end:u}; reconnect with a renewed certificate")
+            : null;
 
     /// <summary>The time until the client has to present a new key or token; null if its credential does not expire.</summary>
     public TimeSpan? LifetimeOf(Caller caller)
@@ -46,8 +47,12 @@ internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer,
     {
         MetadataImage image = metadata.Image;
         SigningKeySet? signingKeys = issuer?.Current;
-        if (caller.Status is { } cached && ReferenceEquals(cached.Access, image.Access) && ReferenceEquals(cached.Tenants, image.Tenants)
-            && ReferenceEquals(cached.SigningKeys, signingKeys))
+        if (
+            caller.Status is { } cached
+            && ReferenceEquals(cached.Access, image.Access)
+            && ReferenceEquals(cached.Tenants, image.Tenants)
+            && ReferenceEquals(cached.SigningKeys, signingKeys)
+        )
         {
             return cached;
         }
@@ -86,4 +91,9 @@ internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer,
 /// <summary>When and why a credential ends, with the state that this was derived from.</summary>
 /// <param name="End">Null if the credential does not expire; in the past if it was revoked.</param>
 internal sealed record CredentialStatus(
-    AccessRegistry Access, TenantRegistry Tenants, SigningKeySet? SigningKeys, DateTimeOffset? End, string Reason);
+    AccessRegistry Access,
+    TenantRegistry Tenants,
+    SigningKeySet? SigningKeys,
+    DateTimeOffset? End,
+    string Reason
+);

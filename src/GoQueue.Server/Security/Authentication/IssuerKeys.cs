@@ -59,8 +59,10 @@ internal sealed class IssuerKeys(TokenOptions options, TimeProvider time, ILogge
         {
             await foreach (bool _ in requests.Reader.ReadAllAsync(stoppingToken))
             {
-                TaskCompletionSource<bool> read =
-                    Interlocked.Exchange(ref nextRead, new(TaskCreationOptions.RunContinuationsAsynchronously));
+                TaskCompletionSource<bool> read = Interlocked.Exchange(
+                    ref nextRead,
+                    new(TaskCreationOptions.RunContinuationsAsynchronously)
+                );
                 bool isRead = await TryReadAsync(stoppingToken);
                 read.SetResult(isRead);
                 timer.Change(isRead || options.KeysRefresh < RetryInterval ? options.KeysRefresh : RetryInterval, Timeout.InfiniteTimeSpan);

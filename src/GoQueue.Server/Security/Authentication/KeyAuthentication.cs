@@ -12,8 +12,10 @@ internal sealed class KeyAuthentication(IMetadataView metadata, AdminKey adminKe
     /// <summary>The API key in a Bearer or Basic header; empty if there is none.</summary>
     public static string KeyIn(string? authorization)
     {
-        if (!AuthenticationHeaderValue.TryParse(authorization, out AuthenticationHeaderValue? header)
-            || header.Parameter is not { } credential)
+        if (
+            !AuthenticationHeaderValue.TryParse(authorization, out AuthenticationHeaderValue? header)
+            || header.Parameter is not { } credential
+        )
         {
             return string.Empty;
         }
@@ -24,8 +26,10 @@ internal sealed class KeyAuthentication(IMetadataView metadata, AdminKey adminKe
         }
 
         Span<byte> decoded = stackalloc byte[256];
-        if (!header.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase)
-            || !Convert.TryFromBase64String(credential, decoded, out int length))
+        if (
+            !header.Scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase)
+            || !Convert.TryFromBase64String(credential, decoded, out int length)
+        )
         {
             return string.Empty;
         }

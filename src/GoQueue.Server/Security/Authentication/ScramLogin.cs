@@ -22,7 +22,13 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
     {
         int bare = message.IndexOf(',') is var first and >= 0 ? message.IndexOf(',', first + 1) + 1 : 0;
         string[] fields = message[bare..].Split(',');
-        if (bare == 0 || message[0] is not ('n' or 'y') || fields.Length < 2 || FieldOf(fields[0], 'n') is not { Length: > 0 } name || FieldOf(fields[1], 'r') is not { Length: > 0 } drawn)
+        if (
+            bare == 0
+            || message[0] is not ('n' or 'y')
+            || fields.Length < 2
+            || FieldOf(fields[0], 'n') is not { Length: > 0 } name
+            || FieldOf(fields[1], 'r') is not { Length: > 0 } drawn
+        )
         {
             return Refused("the first SCRAM message must contain a user name and a nonce, and must not require channel binding");
         }
@@ -45,7 +51,12 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         string[] fields = proofAt < 0 ? [] : message[..proofAt].Split(',');
         byte[] proof = new byte[SHA512.HashSizeInBytes];
         // librdkafka before 2.6.1 sends its part of the nonce twice. Its proof covers the nonce as sent.
-        if (fields.Length < 2 || FieldOf(fields[0], 'c') != channel || FieldOf(fields[1], 'r')?.EndsWith(nonce, StringComparison.Ordinal) != true || !Convert.TryFromBase64String(message[(proofAt + 3)..], proof, out int length))
+        if (
+            fields.Length < 2
+            || FieldOf(fields[0], 'c') != channel
+            || FieldOf(fields[1], 'r')?.EndsWith(nonce, StringComparison.Ordinal) != true
+            || !Convert.TryFromBase64String(message[(proofAt + 3)..], proof, out int length)
+        )
         {
             return Refused("the final SCRAM message is malformed or does not match the first message");
         }
@@ -62,8 +73,9 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
 
         return Refused(
             $"the password matches no valid API key of user '{user}'. Use the user that `goqueue key list` shows for the key, "
-            + "and the whole key as the password. A key created before SCRAM was supported must be rotated (`goqueue key rotate`) "
-            + "or used with PLAIN");
+                + "and the whole key as the password. A key created before SCRAM was supported must be rotated (`goqueue key rotate`) "
+                + "or used with PLAIN"
+        );
     }
 
     private bool Fits(AccessKey key, byte[] all, ReadOnlySpan<byte> proof)

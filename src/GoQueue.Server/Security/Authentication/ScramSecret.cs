@@ -19,12 +19,14 @@ internal static class ScramSecret
 
     /// <summary>Computes the value of <see cref="AccessKey.Scram"/>.</summary>
     /// <param name="password">The full plaintext API key.</param>
-    public static byte[] Derive(string user, string password) => [.. Derive(HashAlgorithmName.SHA256, user, password), .. Derive(HashAlgorithmName.SHA512, user, password)];
+    public static byte[] Derive(string user, string password) =>
+        [.. Derive(HashAlgorithmName.SHA256, user, password), .. Derive(HashAlgorithmName.SHA512, user, password)];
 
     /// <summary>Returns the keys for one hash algorithm. StoredKey verifies the client, and ServerKey authenticates the server.</summary>
     public static (ReadOnlyMemory<byte> StoredKey, ReadOnlyMemory<byte> ServerKey) Of(AccessKey key, HashAlgorithmName hash)
     {
-        (int at, int length) = hash == HashAlgorithmName.SHA256 ? (0, SHA256.HashSizeInBytes) : (2 * SHA256.HashSizeInBytes, SHA512.HashSizeInBytes);
+        (int at, int length) =
+            hash == HashAlgorithmName.SHA256 ? (0, SHA256.HashSizeInBytes) : (2 * SHA256.HashSizeInBytes, SHA512.HashSizeInBytes);
         return (key.Scram.AsMemory(at, length), key.Scram.AsMemory(at + length, length));
     }
 
@@ -33,6 +35,10 @@ internal static class ScramSecret
         int length = hash == HashAlgorithmName.SHA256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
         byte[] salted = Rfc2898DeriveBytes.Pbkdf2(password, SaltOf(user), Iterations, hash, length);
         byte[] clientKey = CryptographicOperations.HmacData(hash, salted, "Client Key"u8.ToArray());
-        return [.. CryptographicOperations.HashData(hash, clientKey), .. CryptographicOperations.HmacData(hash, salted, "Server Key"u8.ToArray())];
+        return
+        [
+            .. CryptographicOperations.HashData(hash, clientKey),
+            .. CryptographicOperations.HmacData(hash, salted, "Server Key"u8.ToArray()),
+        ];
     }
 }

@@ -28,7 +28,9 @@ internal sealed class SigningKeySet
     public static SigningKeySet Parse(string json, string? discoveredIssuer)
     {
         JsonElement root = JsonElement.Parse(json);
-        return root.ValueKind == JsonValueKind.Object && root.TryGetProperty("keys", out JsonElement keys)
+        return
+            root.ValueKind == JsonValueKind.Object
+            && root.TryGetProperty("keys", out JsonElement keys)
             && keys.ValueKind == JsonValueKind.Array
             ? new SigningKeySet([.. new JsonWebKeySet(json).GetSigningKeys()], discoveredIssuer)
             : throw new JsonException("the document is not a JSON Web Key Set: it has no 'keys' array");

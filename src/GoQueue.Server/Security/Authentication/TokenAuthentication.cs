@@ -31,7 +31,8 @@ internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issue
             {
                 return new Error(
                     ErrorCode.MetadataUnavailable,
-                    "the token cannot be verified because the issuer's signing keys are unavailable; retry later");
+                    "the token cannot be verified because the issuer's signing keys are unavailable; retry later"
+                );
             }
         }
 
@@ -71,16 +72,19 @@ internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issue
     private Task<TokenValidationResult> ValidateAsync(string token)
     {
         SigningKeySet keys = issuer.Current;
-        return handler.ValidateTokenAsync(token, new TokenValidationParameters
-        {
-            IssuerSigningKeys = keys.Keys,
-            ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
-            ValidAudience = options.Audience,
-            ValidAlgorithms = Algorithms,
-            ClockSkew = options.ClockSkew,
-            RequireExpirationTime = true,
-            RequireSignedTokens = true,
-        });
+        return handler.ValidateTokenAsync(
+            token,
+            new TokenValidationParameters
+            {
+                IssuerSigningKeys = keys.Keys,
+                ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
+                ValidAudience = options.Audience,
+                ValidAlgorithms = Algorithms,
+                ClockSkew = options.ClockSkew,
+                RequireExpirationTime = true,
+                RequireSignedTokens = true,
+            }
+        );
     }
 }
 

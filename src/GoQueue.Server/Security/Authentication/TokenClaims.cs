@@ -19,7 +19,8 @@ internal static class TokenClaims
             return Rejected(options.UserClaim, "auth.jwt-user-claim", "is missing or does not contain exactly one user name");
         }
 
-        return ReadTenant(claims, options).TryGet(out string? tenant, out Error error)
+        return
+            ReadTenant(claims, options).TryGet(out string? tenant, out Error error)
             && ReadRoles(claims, options).TryGet(out string[]? roles, out error)
             ? new TokenIdentity(user, tenant, roles)
             : error;
@@ -38,9 +39,10 @@ internal static class TokenClaims
             return Rejected(claim, Option, "is missing or does not contain a tenant");
         }
 
-        string[] tenants = options.Tenants.Count == 0
-            ? values
-            : [.. values.Select(value => options.Tenants.GetValueOrDefault(TokenOptions.Normalize(value))).OfType<string>().Distinct()];
+        string[] tenants =
+            options.Tenants.Count == 0
+                ? values
+                : [.. values.Select(value => options.Tenants.GetValueOrDefault(TokenOptions.Normalize(value))).OfType<string>().Distinct()];
         return tenants switch
         {
             [] => Rejected(claim, Option, "has no value that auth.jwt-tenants maps to a tenant"),
@@ -79,8 +81,10 @@ internal static class TokenClaims
 
         for (int end = path.Length; end > 0 && parent.ValueKind == JsonValueKind.Object; end = path.LastIndexOf('.', end - 1))
         {
-            if (parent.TryGetProperty(path.AsSpan(0, end), out JsonElement child)
-                && (end == path.Length ? child : Find(child, path[(end + 1)..])) is { ValueKind: not JsonValueKind.Undefined } found)
+            if (
+                parent.TryGetProperty(path.AsSpan(0, end), out JsonElement child)
+                && (end == path.Length ? child : Find(child, path[(end + 1)..])) is { ValueKind: not JsonValueKind.Undefined } found
+            )
             {
                 return found;
             }

@@ -31,7 +31,8 @@ internal sealed partial class ForeignNames(MetadataImage image)
         }
 
         MetadataImage image = http.RequestServices.GetRequiredService<IMetadataView>().Image;
-        return image.Tenants.Count == 0
+        return
+            image.Tenants.Count == 0
             || http.RequestServices.GetRequiredService<Authorizer>().Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant)
             ? null
             : new ForeignNames(image);
@@ -106,19 +107,21 @@ internal sealed partial class ForeignNames(MetadataImage image)
         }
     }
 
-    public string Hide(string text) => QualifiedName().Replace(text, match =>
-    {
-        string name = match.Value;
-        if (image.Tenants.OwnerOf(name) == TenantName.Default)
-        {
-            return name;
-        }
+    public string Hide(string text) =>
+        QualifiedName()
+            .Replace(text, match =>
+            {
+                string name = match.Value;
+                if (image.Tenants.OwnerOf(name) == TenantName.Default)
+                {
+                    return name;
+                }
 
-        // A topic of the default tenant may have the name of a tenant, and is followed by its partition.
-        return image.TryGetTopic(name, out TopicImage? topic) ? $"{AliasMark}{topic.Id}"
-            : int.TryParse(TenantName.Unqualified(name), out _) && image.TryGetTopic(TenantName.Of(name)!, out _) ? name
-            : $"{AliasMark}hidden";
-    });
+                // A topic of the default tenant may have the name of a tenant, and is followed by its partition.
+                return image.TryGetTopic(name, out TopicImage? topic) ? $"{AliasMark}{topic.Id}"
+                    : int.TryParse(TenantName.Unqualified(name), out _) && image.TryGetTopic(TenantName.Of(name)!, out _) ? name
+                    : $"{AliasMark}hidden";
+            });
 
     /// <summary>Log lines and metrics also contain groups, users and free text, so each line that mentions a tenant is omitted.</summary>
     private void HideLines(V1.GetDiagnosticsResponse diagnostics)

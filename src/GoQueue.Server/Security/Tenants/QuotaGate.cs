@@ -31,14 +31,26 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     /// proceed. Codes: Overloaded, QuotaExceeded.
     /// </summary>
     public ValueTask<Error?> AdmitAsync(HttpContext http) =>
-        quotas() is null || !IsOn || http.GetEndpoint() is not { } endpoint || endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null || endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null
-            || endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>() is var needs && needs.Any(static need => need.Resource == ResourceKind.Cluster) ? default
-            : AdmitAsync(http, isRead: HttpMethods.IsGet(http.Request.Method) && needs.Any(static need => need is { Action: AccessActions.Consume, Resource: ResourceKind.Topic }));
+        quotas() is null
+        || !IsOn
+        || http.GetEndpoint() is not { } endpoint
+        || endpoint.Metadata.GetMetadata<IAllowAnonymous>() is not null
+        || endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is not null
+        || endpoint.Metadata.GetOrderedMetadata<NeedsAttribute>() is var needs
+            && needs.Any(static need => need.Resource == ResourceKind.Cluster)
+            ? default
+            : AdmitAsync(
+                http,
+                isRead: HttpMethods.IsGet(http.Request.Method)
+                    && needs.Any(static need => need is { Action: AccessActions.Consume, Resource: ResourceKind.Topic })
+            );
 
     /// <inheritdoc cref="AdmitAsync(HttpContext)"/>
     /// <param name="isRead">The request reads messages, so it first waits until the quota debt of earlier reads is repaid.</param>
     public async ValueTask<Error?> AdmitAsync(HttpContext http, bool isRead) =>
-        await ConnectAsync(http) ?? await EnterAsync(http, QuotaResource.RequestRate, 1) ?? (isRead ? await EnterAsync(http, QuotaResource.ReadRate, 0) : null);
+        await ConnectAsync(http)
+        ?? await EnterAsync(http, QuotaResource.RequestRate, 1)
+        ?? (isRead ? await EnterAsync(http, QuotaResource.ReadRate, 0) : null);
 
     /// <summary>
     /// Waits for quota and returns the delay in milliseconds, which the response should report. Codes: Overloaded if the delay would be too
@@ -89,7 +101,9 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     /// <summary>Charges bytes that were already read. Any resulting delay applies to the next read.</summary>
     /// <returns>The delay of the next read.</returns>
     public ValueTask<TimeSpan> ChargeReadAsync(HttpContext http, long bytes) =>
-        IsOn && bytes > 0 && quotas() is { } rates ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, CancellationToken.None) : default;
+        IsOn && bytes > 0 && quotas() is { } rates
+            ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, CancellationToken.None)
+            : default;
 
     /// <summary>
     /// Throttles streams and connections without ever rejecting them. Waits as long as needed to repay earlier quota debt, then charges the
@@ -99,7 +113,13 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     public ValueTask<TimeSpan> PaceAsync(HttpContext http, QuotaResource rate, long amount, CancellationToken cancellationToken) =>
         IsOn && amount > 0 && quotas() is { } rates ? PaceAsync(rates, SubjectsOf(http), rate, amount, cancellationToken) : default;
 
-    private async ValueTask<TimeSpan> PaceAsync(IQuotas rates, IReadOnlyList<QuotaSubject> subjects, QuotaResource rate, long amount, CancellationToken cancellationToken)
+    private async ValueTask<TimeSpan> PaceAsync(
+        IQuotas rates,
+        IReadOnlyList<QuotaSubject> subjects,
+        QuotaResource rate,
+        long amount,
+        CancellationToken cancellationToken
+    )
     {
         while (await rates.SpendAsync(subjects, rate, 0, cancellationToken) is var wait && wait > TimeSpan.Zero)
         {
@@ -122,7 +142,11 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         }
 
         IReadOnlyList<QuotaSubject> subjects = SubjectsOf(http);
-        if (http.Features.Get<ClientConnection>() is not { } connection || quotas() is not { } limits || connection.Holders.SequenceEqual(subjects))
+        if (
+            http.Features.Get<ClientConnection>() is not { } connection
+            || quotas() is not { } limits
+            || connection.Holders.SequenceEqual(subjects)
+        )
         {
             return null;
         }

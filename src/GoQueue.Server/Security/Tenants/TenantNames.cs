@@ -32,7 +32,7 @@ internal sealed class TenantNames
     /// <summary>Removes the tenant prefix from all names in a text.</summary>
     public string ToExternalText(string text)
     {
-        for (int at = 0; !IsDefault && (at = text.IndexOf(prefix, at, StringComparison.Ordinal)) >= 0;)
+        for (int at = 0; !IsDefault && (at = text.IndexOf(prefix, at, StringComparison.Ordinal)) >= 0; )
         {
             if (at > 0 && (char.IsAsciiLetterOrDigit(text[at - 1]) || text[at - 1] is '-' or '.' or '_' or '/'))
             {
@@ -53,13 +53,23 @@ internal sealed class TenantNames
         {
             string name = (string)value!;
             // The web server does not decode slashes within a path segment.
-            request.RouteValues[key] = ToInternal(key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name);
+            request.RouteValues[key] = ToInternal(
+                key is "topic" or "group" ? name.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) : name
+            );
         }
 
         if (!IsDefault && request.Query.Count > 0)
         {
-            request.Query = new QueryCollection(request.Query.ToDictionary(
-                static pair => pair.Key, pair => NamedFields.IsName(pair.Key) ? new StringValues([.. pair.Value.Select(name => ToInternal(name ?? string.Empty))]) : pair.Value, StringComparer.OrdinalIgnoreCase));
+            request.Query = new QueryCollection(
+                request.Query.ToDictionary(
+                    static pair => pair.Key,
+                    pair =>
+                        NamedFields.IsName(pair.Key)
+                            ? new StringValues([.. pair.Value.Select(name => ToInternal(name ?? string.Empty))])
+                            : pair.Value,
+                    StringComparer.OrdinalIgnoreCase
+                )
+            );
         }
     }
 
@@ -84,11 +94,15 @@ internal sealed class TenantNames
 internal static class TenantNamesExtensions
 {
     /// <summary>Converts an internal name to the caller's name. A no-op when authentication is off.</summary>
-    public static string ToExternal(this HttpContext http, string name) => http.Features.Get<Caller>() is { } caller ? caller.Names.ToExternal(name) : name;
+    public static string ToExternal(this HttpContext http, string name) =>
+        http.Features.Get<Caller>() is { } caller ? caller.Names.ToExternal(name) : name;
 
     public static Error ToExternal(this HttpContext http, in Error error) =>
         http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
-            ? error with { Detail = caller.Names.ToExternalText(error.Detail) }
+            ? error with
+            {
+                Detail = caller.Names.ToExternalText(error.Detail),
+            }
         : ForeignNames.ForClusterCall(http) is { } foreign ? error with { Detail = foreign.Hide(error.Detail) }
         : error;
 }

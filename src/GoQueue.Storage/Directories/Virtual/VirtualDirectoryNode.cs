@@ -65,7 +65,8 @@ internal sealed class VirtualDirectoryNode
     }
 
     /// <summary>Bytes of all files below.</summary>
-    public long UsedBytes() => Entries.Values.Sum(node => node is VirtualFileNode file ? file.Length : ((VirtualDirectoryNode)node).UsedBytes());
+    public long UsedBytes() =>
+        Entries.Values.Sum(node => node is VirtualFileNode file ? file.Length : ((VirtualDirectoryNode)node).UsedBytes());
 
     private void Do(Change change)
     {

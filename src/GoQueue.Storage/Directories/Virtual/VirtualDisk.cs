@@ -105,7 +105,13 @@ public sealed class VirtualDisk(int seed = 0)
 
     internal void CheckCapacity(long more, string path)
     {
-        if (more > 0 && ((Capacity < long.MaxValue && UsedBytes + more > Capacity) || (FullVolume is { } full && path.Contains(full, StringComparison.Ordinal))))
+        if (
+            more > 0
+            && (
+                (Capacity < long.MaxValue && UsedBytes + more > Capacity)
+                || (FullVolume is { } full && path.Contains(full, StringComparison.Ordinal))
+            )
+        )
         {
             throw new DiskFullException(path);
         }

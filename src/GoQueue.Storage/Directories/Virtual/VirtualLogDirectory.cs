@@ -35,9 +35,14 @@ public sealed class VirtualLogDirectory : ILogDirectory
         lock (disk.Gate)
         {
             disk.CheckBoot(boot);
-            return [.. node.Entries.Select(entry => entry.Value is VirtualFileNode file
-                ? new LogDirectoryEntry(entry.Key, file.Length, IsDirectory: false)
-                : new LogDirectoryEntry(entry.Key, 0, IsDirectory: true))];
+            return
+            [
+                .. node.Entries.Select(entry =>
+                    entry.Value is VirtualFileNode file
+                        ? new LogDirectoryEntry(entry.Key, file.Length, IsDirectory: false)
+                        : new LogDirectoryEntry(entry.Key, 0, IsDirectory: true)
+                ),
+            ];
         }
     }
 
@@ -76,23 +81,25 @@ public sealed class VirtualLogDirectory : ILogDirectory
         }
     }
 
-    public void Rename(string from, string to) => Change(() =>
-    {
-        if (!node.Entries.ContainsKey(from))
+    public void Rename(string from, string to) =>
+        Change(() =>
         {
-            throw new FileNotFoundException($"there is no {Path}/{from}", from);
-        }
+            if (!node.Entries.ContainsKey(from))
+            {
+                throw new FileNotFoundException($"there is no {Path}/{from}", from);
+            }
 
-        node.Rename(from, to);
-    });
+            node.Rename(from, to);
+        });
 
-    public void Delete(string name) => Change(() =>
-    {
-        if (node.Entries.ContainsKey(name))
+    public void Delete(string name) =>
+        Change(() =>
         {
-            node.Remove(name);
-        }
-    });
+            if (node.Entries.ContainsKey(name))
+            {
+                node.Remove(name);
+            }
+        });
 
     public bool CanSyncTree => true;
 

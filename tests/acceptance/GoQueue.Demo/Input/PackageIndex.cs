@@ -40,17 +40,34 @@ internal static class PackageIndex
     private static async Task<List<string>> FilesAsync(CancellationToken cancellationToken)
     {
         using MemoryStream output = new();
-        await RunAsync("apt-get", ["indextargets", "--format", "$(FILENAME)", "Created-By: Packages"], bytes => output.Write(bytes), cancellationToken);
-        return [.. System.Text.Encoding.UTF8.GetString(output.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(File.Exists).Order(StringComparer.Ordinal)];
+        await RunAsync(
+            "apt-get",
+            ["indextargets", "--format", "$(FILENAME)", "Created-By: Packages"],
+            bytes => output.Write(bytes),
+            cancellationToken
+        );
+        return
+        [
+            .. System
+                .Text.Encoding.UTF8.GetString(output.ToArray())
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Where(File.Exists)
+                .Order(StringComparer.Ordinal),
+        ];
     }
 
     private static async Task RunAsync(string program, string[] arguments, ByteSink sink, CancellationToken cancellationToken)
     {
-        using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, UseShellExecute = false })
-            ?? throw new DemoException($"{program} did not start");
+        using Process process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, UseShellExecute = false }
+        ) ?? throw new DemoException($"{program} did not start");
         byte[] buffer = new byte[1 << 16];
         Stream output = process.StandardOutput.BaseStream;
-        for (int read = await output.ReadAsync(buffer, cancellationToken); read > 0; read = await output.ReadAsync(buffer, cancellationToken))
+        for (
+            int read = await output.ReadAsync(buffer, cancellationToken);
+            read > 0;
+            read = await output.ReadAsync(buffer, cancellationToken)
+        )
         {
             sink(buffer.AsSpan(0, read));
         }

@@ -50,8 +50,18 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         long started = Stopwatch.GetTimestamp();
         string[] arguments =
         [
-            "--data", data, "--bind", "127.0.0.1",
-            "--http-port", $"{ports.Http}", "--grpc-port", $"{ports.Grpc}", "--metrics-port", $"{ports.Metrics}", "--peer-port", "0",
+            "--data",
+            data,
+            "--bind",
+            "127.0.0.1",
+            "--http-port",
+            $"{ports.Http}",
+            "--grpc-port",
+            $"{ports.Grpc}",
+            "--metrics-port",
+            $"{ports.Metrics}",
+            "--peer-port",
+            "0",
         ];
         ProcessStartInfo start = new(Path.Combine(bin, "goqueue-server"), arguments)
         {

@@ -10,7 +10,14 @@ internal sealed class ClientReader(GoQueueClient client) : ITopicReader
     public async Task<List<StoredMessage>> ReadAsync(string topic, int partition, CancellationToken cancellationToken)
     {
         List<StoredMessage> messages = [];
-        await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = topic, Partitions = [partition], StopAtEnd = true });
+        await using GoQueueConsumer consumer = client.CreateConsumer(
+            new ConsumerOptions
+            {
+                Topic = topic,
+                Partitions = [partition],
+                StopAtEnd = true,
+            }
+        );
         await foreach (ConsumedMessage message in consumer.ReadAsync(cancellationToken))
         {
             messages.Add(new StoredMessage(message.Partition, message.Offset, message.Key ?? [], message.Value ?? []));

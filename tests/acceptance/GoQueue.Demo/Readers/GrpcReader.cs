@@ -27,7 +27,12 @@ internal sealed class GrpcReader(Uri address) : ITopicReader, IDisposable
     {
         List<StoredMessage> messages = [];
         GetOffsetsResponse range = new();
-        await CallAsync("GetOffsets", new GetOffsetsRequest { Topic = topic, Partition = partition }, frame => range.MergeFrom(frame), cancellationToken);
+        await CallAsync(
+            "GetOffsets",
+            new GetOffsetsRequest { Topic = topic, Partition = partition },
+            frame => range.MergeFrom(frame),
+            cancellationToken
+        );
         long count = range.HighWatermark - range.LogStartOffset;
         if (count > 0)
         {
@@ -44,8 +49,17 @@ internal sealed class GrpcReader(Uri address) : ITopicReader, IDisposable
 
         return messages;
 
-        void Take(byte[] frame) => messages.AddRange(SubscribeResponse.Parser.ParseFrom(frame).Messages
-            .Select(message => new StoredMessage(partition, message.Offset, message.Key.ToByteArray(), message.Value.ToByteArray())));
+        void Take(byte[] frame) =>
+            messages.AddRange(
+                SubscribeResponse
+                    .Parser.ParseFrom(frame)
+                    .Messages.Select(message => new StoredMessage(
+                        partition,
+                        message.Offset,
+                        message.Key.ToByteArray(),
+                        message.Value.ToByteArray()
+                    ))
+            );
     }
 
     public void Dispose() => http.Dispose();
@@ -76,7 +90,9 @@ internal sealed class GrpcReader(Uri address) : ITopicReader, IDisposable
         string status = Value(response, "grpc-status") ?? "missing";
         if (!response.IsSuccessStatusCode || status != "0")
         {
-            throw new DemoException($"{method} answered HTTP {(int)response.StatusCode}, grpc-status {status}: {Value(response, "grpc-message")}");
+            throw new DemoException(
+                $"{method} answered HTTP {(int)response.StatusCode}, grpc-status {status}: {Value(response, "grpc-message")}"
+            );
         }
     }
 

@@ -16,7 +16,10 @@ internal sealed class RestReader(Uri address) : ITopicReader, IDisposable
         long offset = 0;
         while (true)
         {
-            Uri page = new($"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=1000&maxBytes=1048576", UriKind.Relative);
+            Uri page = new(
+                $"/v1/topics/{topic}/partitions/{partition}/messages?offset={offset}&limit=1000&maxBytes=1048576",
+                UriKind.Relative
+            );
             using HttpResponseMessage response = await http.GetAsync(page, cancellationToken);
             byte[] body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
             if (!response.IsSuccessStatusCode)
@@ -38,13 +41,16 @@ internal sealed class RestReader(Uri address) : ITopicReader, IDisposable
 
     public void Dispose() => http.Dispose();
 
-    private static StoredMessage Read(JsonElement message) => new(
-        message.GetProperty("partition").GetInt32(),
-        message.GetProperty("offset").GetInt64(),
-        Bytes(message, "key"),
-        Bytes(message, "value"));
+    private static StoredMessage Read(JsonElement message) =>
+        new(
+            message.GetProperty("partition").GetInt32(),
+            message.GetProperty("offset").GetInt64(),
+            Bytes(message, "key"),
+            Bytes(message, "value")
+        );
 
-    private static byte[] Bytes(JsonElement message, string name) => message.TryGetProperty(name + "Base64", out JsonElement encoded) && encoded.ValueKind == JsonValueKind.String
-        ? encoded.GetBytesFromBase64()
-        : Encoding.UTF8.GetBytes(message.GetProperty(name).GetString() ?? "");
+    private static byte[] Bytes(JsonElement message, string name) =>
+        message.TryGetProperty(name + "Base64", out JsonElement encoded) && encoded.ValueKind == JsonValueKind.String
+            ? encoded.GetBytesFromBase64()
+            : Encoding.UTF8.GetBytes(message.GetProperty(name).GetString() ?? "");
 }

@@ -26,7 +26,8 @@ internal static class Comparison
             }
         }
 
-        ILookup<string, SentMessage> unanswered = sent.Where(message => message.Acknowledged is null).ToLookup(message => Content(message.Key, message.Value));
+        ILookup<string, SentMessage> unanswered = sent.Where(message => message.Acknowledged is null)
+            .ToLookup(message => Content(message.Key, message.Value));
         int[] seen = new int[sent.Count];
         List<(StoredMessage Stored, SentMessage Sent)> matched = new(stored.Count);
         foreach (StoredMessage message in stored)
@@ -48,21 +49,34 @@ internal static class Comparison
             }
         }
 
-        differences.AddRange(sent.Where(message => message.Acknowledged is not null && seen[message.Index] == 0)
-            .Select(message => $"message {message.Index} ({Encoding.UTF8.GetString(message.Key)}) was acknowledged at {message.Acknowledged} and is not there"));
-        differences.AddRange(sent.Where(message => seen[message.Index] > 1).Select(message => $"message {message.Index} is there {seen[message.Index]} times"));
+        differences.AddRange(
+            sent.Where(message => message.Acknowledged is not null && seen[message.Index] == 0)
+                .Select(message =>
+                    $"message {message.Index} ({Encoding.UTF8.GetString(message.Key)}) was acknowledged at {message.Acknowledged} and is not there"
+                )
+        );
+        differences.AddRange(
+            sent.Where(message => seen[message.Index] > 1)
+                .Select(message => $"message {message.Index} is there {seen[message.Index]} times")
+        );
         differences.AddRange(OffsetsOutOfOrder(stored));
         differences.AddRange(KeysOutOfOrder(matched));
         return Shorten(differences);
     }
 
-    private static IEnumerable<string> OffsetsOutOfOrder(IReadOnlyList<StoredMessage> stored) => stored.Zip(stored.Skip(1))
-        .Where(pair => pair.First.Partition == pair.Second.Partition && pair.First.Offset >= pair.Second.Offset)
-        .Select(pair => $"{Describe(pair.Second)} was read after offset {pair.First.Offset}");
+    private static IEnumerable<string> OffsetsOutOfOrder(IReadOnlyList<StoredMessage> stored) =>
+        stored
+            .Zip(stored.Skip(1))
+            .Where(pair => pair.First.Partition == pair.Second.Partition && pair.First.Offset >= pair.Second.Offset)
+            .Select(pair => $"{Describe(pair.Second)} was read after offset {pair.First.Offset}");
 
     private static IEnumerable<string> KeysOutOfOrder(IEnumerable<(StoredMessage Stored, SentMessage Sent)> matched)
     {
-        foreach (IGrouping<string, (StoredMessage Stored, SentMessage Sent)> key in matched.GroupBy(pair => Convert.ToBase64String(pair.Sent.Key)))
+        foreach (
+            IGrouping<string, (StoredMessage Stored, SentMessage Sent)> key in matched.GroupBy(pair =>
+                Convert.ToBase64String(pair.Sent.Key)
+            )
+        )
         {
             SentMessage? before = null;
             int? partition = null;
@@ -84,11 +98,14 @@ internal static class Comparison
         }
     }
 
-    private static List<string> Shorten(List<string> differences) => differences.Count <= MaxExamples
-        ? differences
-        : [.. differences.Take(MaxExamples), $"... and {differences.Count - MaxExamples:N0} more"];
+    private static List<string> Shorten(List<string> differences) =>
+        differences.Count <= MaxExamples
+            ? differences
+            : [.. differences.Take(MaxExamples), $"... and {differences.Count - MaxExamples:N0} more"];
 
-    private static string Describe(StoredMessage message) => $"partition {message.Partition} offset {message.Offset} ({Encoding.UTF8.GetString(message.Key)})";
+    private static string Describe(StoredMessage message) =>
+        $"partition {message.Partition} offset {message.Offset} ({Encoding.UTF8.GetString(message.Key)})";
 
-    private static string Content(byte[] key, byte[] value) => Convert.ToBase64String(System.Security.Cryptography.SHA256.HashData([.. BitConverter.GetBytes(key.Length), .. key, .. value]));
+    private static string Content(byte[] key, byte[] value) =>
+        Convert.ToBase64String(System.Security.Cryptography.SHA256.HashData([.. BitConverter.GetBytes(key.Length), .. key, .. value]));
 }

@@ -10,7 +10,9 @@ internal static class Sabotage
     /// <summary>The kinds of damage that were not seen; empty when the comparison is worth something.</summary>
     public static List<string> Unseen(IReadOnlyList<SentMessage> sent, IReadOnlyList<StoredMessage> stored)
     {
-        int at = Enumerable.Range(0, stored.Count - 1).First(i => i >= (stored.Count / 2) - 1 && stored[i].Partition == stored[i + 1].Partition);
+        int at = Enumerable
+            .Range(0, stored.Count - 1)
+            .First(i => i >= (stored.Count / 2) - 1 && stored[i].Partition == stored[i + 1].Partition);
         StoredMessage victim = stored[at];
         long end = stored.Max(message => message.Offset) + 1;
         Dictionary<string, List<StoredMessage>> damaged = new()
@@ -35,7 +37,8 @@ internal static class Sabotage
     private static bool SeesOrderPerKey(IReadOnlyList<SentMessage> sent, IReadOnlyList<StoredMessage> stored)
     {
         IGrouping<string, SentMessage>? key = sent.Where(message => message.Acknowledged is not null)
-            .GroupBy(message => Convert.ToBase64String(message.Key)).FirstOrDefault(group => group.Count() > 1);
+            .GroupBy(message => Convert.ToBase64String(message.Key))
+            .FirstOrDefault(group => group.Count() > 1);
         if (key is null)
         {
             return true; // a short run may have no key twice; the full index has
@@ -43,11 +46,21 @@ internal static class Sabotage
 
         SentMessage first = key.First();
         SentMessage second = key.Last();
-        List<SentMessage> told = [.. sent.Select(message => new SentMessage(message.Index, message.Key, message.Value) { Acknowledged = message.Acknowledged })];
+        List<SentMessage> told =
+        [
+            .. sent.Select(message => new SentMessage(message.Index, message.Key, message.Value) { Acknowledged = message.Acknowledged }),
+        ];
         (told[first.Index].Acknowledged, told[second.Index].Acknowledged) = (second.Acknowledged, first.Acknowledged);
         StoredMessage atFirst = stored.First(message => (message.Partition, message.Offset) == first.Acknowledged);
         StoredMessage atSecond = stored.First(message => (message.Partition, message.Offset) == second.Acknowledged);
-        List<StoredMessage> turned = Replace(Replace(stored, atFirst, atFirst with { Value = second.Value }), atSecond, atSecond with { Value = first.Value });
+        List<StoredMessage> turned = Replace(
+            Replace(stored, atFirst, atFirst with { Value = second.Value }),
+            atSecond,
+            atSecond with
+            {
+                Value = first.Value,
+            }
+        );
         return Comparison.Differences(told, turned).Count > 0;
     }
 

@@ -13,7 +13,11 @@ public class RecordBatchBuilderBenchmarks
 
     private readonly RecordBatchBuilder builder = new();
     private readonly byte[] key = new byte[16];
-    private readonly RecordHeader[] headers = [RecordHeader.OfText("trace-id", "0123456789abcdef"), RecordHeader.OfText(RecordTtl.HeaderName, "60000")];
+    private readonly RecordHeader[] headers =
+    [
+        RecordHeader.OfText("trace-id", "0123456789abcdef"),
+        RecordHeader.OfText(RecordTtl.HeaderName, "60000"),
+    ];
     private byte[] value = [];
 
     [Params(100, 1024)]
@@ -47,7 +51,15 @@ public class RecordBatchBuilderBenchmarks
         builder.Reset();
         for (int i = 0; i < RecordsPerBatch; i++)
         {
-            builder.TryAppend(new UnixMillis(1_700_000_000_000 + i), key, keyIsNull: false, value, valueIsNull: false, headers, MaxBatchBytes);
+            builder.TryAppend(
+                new UnixMillis(1_700_000_000_000 + i),
+                key,
+                keyIsNull: false,
+                value,
+                valueIsNull: false,
+                headers,
+                MaxBatchBytes
+            );
         }
 
         return builder.Count;

@@ -83,7 +83,8 @@ public sealed record BatchDescription
         };
     }
 
-    public static BatchDescription Parse(string json) => JsonSerializer.Deserialize<BatchDescription>(json, Json) ?? throw new JsonException("null is no batch");
+    public static BatchDescription Parse(string json) =>
+        JsonSerializer.Deserialize<BatchDescription>(json, Json) ?? throw new JsonException("null is no batch");
 
     public string ToJson() => JsonSerializer.Serialize(this, Json);
 

@@ -61,7 +61,12 @@ internal static class BatchFiles
         builder.Reset(lane: lane, codec: codec, isTransactional: isTransactional);
         long firstTimestamp = random.NextInt64(0, 4_000_000_000_000);
         List<RecordDescription> records = [];
-        int count = random.Next(5) switch { 0 => 1, 1 => random.Next(200, 2000), _ => random.Next(1, 30) };
+        int count = random.Next(5) switch
+        {
+            0 => 1,
+            1 => random.Next(200, 2000),
+            _ => random.Next(1, 30),
+        };
         long maxTimestamp = 0;
         for (int i = 0; i < count; i++)
         {
@@ -70,38 +75,45 @@ internal static class BatchFiles
             byte[]? value = Field(random);
             RecordHeader[] headers = [.. Enumerable.Range(0, random.Next(4)).Select(_ => Header(random))];
             Invariant.Check(
-                builder.TryAppend(new UnixMillis(timestamp), key, key is null, value, value is null, headers, 64 << 20), "the record fits");
+                builder.TryAppend(new UnixMillis(timestamp), key, key is null, value, value is null, headers, 64 << 20),
+                "the record fits"
+            );
             maxTimestamp = Math.Max(maxTimestamp, timestamp);
-            records.Add(new RecordDescription
-            {
-                Offset = BatchDescription.Text(i),
-                Timestamp = BatchDescription.Text(timestamp),
-                Key = Base64(key),
-                Value = Base64(value),
-                Headers = [.. headers.Select(h => new[] { h.Key, h.ValueIsNull ? null : Convert.ToBase64String(h.Value.Span) })],
-            });
+            records.Add(
+                new RecordDescription
+                {
+                    Offset = BatchDescription.Text(i),
+                    Timestamp = BatchDescription.Text(timestamp),
+                    Key = Base64(key),
+                    Value = Base64(value),
+                    Headers = [.. headers.Select(h => new[] { h.Key, h.ValueIsNull ? null : Convert.ToBase64String(h.Value.Span) })],
+                }
+            );
         }
 
         bool hasProducer = random.Next(2) == 0;
         ProducerId producer = hasProducer ? new ProducerId(random.NextInt64()) : ProducerId.None;
         (short epoch, int sequence) = hasProducer ? ((short)random.Next(32768), random.Next()) : ((short)-1, -1);
         using SharedBuffer batch = builder.Build(producer, epoch, sequence);
-        return (batch.Span.ToArray(), new BatchDescription
-        {
-            BaseOffset = "0",
-            LeaderEpoch = -1,
-            Compression = (int)new RecordBatchHeader(batch.Span).Compression, // plain when compression would not have helped
-            Lane = (int)lane,
-            IsTransactional = isTransactional,
-            IsControl = false,
-            LastOffsetDelta = count - 1,
-            BaseTimestamp = BatchDescription.Text(firstTimestamp),
-            MaxTimestamp = BatchDescription.Text(maxTimestamp),
-            ProducerId = BatchDescription.Text(producer.Value),
-            ProducerEpoch = epoch,
-            BaseSequence = sequence,
-            Records = records,
-        });
+        return (
+            batch.Span.ToArray(),
+            new BatchDescription
+            {
+                BaseOffset = "0",
+                LeaderEpoch = -1,
+                Compression = (int)new RecordBatchHeader(batch.Span).Compression, // plain when compression would not have helped
+                Lane = (int)lane,
+                IsTransactional = isTransactional,
+                IsControl = false,
+                LastOffsetDelta = count - 1,
+                BaseTimestamp = BatchDescription.Text(firstTimestamp),
+                MaxTimestamp = BatchDescription.Text(maxTimestamp),
+                ProducerId = BatchDescription.Text(producer.Value),
+                ProducerEpoch = epoch,
+                BaseSequence = sequence,
+                Records = records,
+            }
+        );
     }
 
     private static RecordHeader Header(Random random)

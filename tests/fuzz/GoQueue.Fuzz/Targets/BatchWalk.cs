@@ -38,7 +38,12 @@ internal static class BatchWalk
             rewriter.Keep(record);
         }
 
-        Invariant.Check(count == new RecordBatchHeader(batch).RecordCount, "all records are walked", new RecordBatchHeader(batch).RecordCount, count);
+        Invariant.Check(
+            count == new RecordBatchHeader(batch).RecordCount,
+            "all records are walked",
+            new RecordBatchHeader(batch).RecordCount,
+            count
+        );
         using SharedBuffer rewritten = rewriter.Build();
         Invariant.Check(RecordBatchValidator.ValidateStored(rewritten.Span) is null, "a rewritten batch is sound");
         return true;

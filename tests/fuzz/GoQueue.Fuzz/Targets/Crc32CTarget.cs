@@ -7,7 +7,15 @@ internal sealed class Crc32CTarget : IFuzzTarget
 {
     public string Name => "crc32c";
 
-    public IEnumerable<byte[]> Seeds { get; } = [[], new byte[100], new byte[3071], new byte[3072], new byte[3073], new byte[7000]];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [
+        [],
+        new byte[100],
+        new byte[3071],
+        new byte[3072],
+        new byte[3073],
+        new byte[7000],
+    ];
 
     public void Run(ReadOnlySpan<byte> input)
     {

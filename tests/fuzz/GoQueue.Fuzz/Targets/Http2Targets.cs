@@ -69,7 +69,7 @@ internal sealed class Http2FramesTarget : IFuzzTarget
         FrameReader reader = new(recorder);
         try
         {
-            for (int at = 0; at < sent.Length;)
+            for (int at = 0; at < sent.Length; )
             {
                 Memory<byte> room = reader.GetMemory();
                 Invariant.Check(!room.IsEmpty, "there is always room for more");
@@ -117,9 +117,7 @@ internal sealed class Http2FramesTarget : IFuzzTarget
 
         public void Advance(int count) => seen.Append(Convert.ToHexString(room, 0, count));
 
-        public void End(Exception? failure)
-        {
-        }
+        public void End(Exception? failure) { }
 
         public override string ToString() => seen.ToString();
     }

@@ -14,7 +14,12 @@ internal sealed class KafkaRequestTarget : IFuzzTarget
     /// <summary>
     /// Of each request the oldest and the newest version, filled with zeros, ones and twos, which are lengths in both encodings.
     /// </summary>
-    public IEnumerable<byte[]> Seeds { get; } = [.. Api.All.SelectMany(static api => new[] { api.Oldest, api.Newest }.SelectMany(version => new byte[] { 0, 1, 2 }.Select(fill => Request(api, version, fill))))];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [
+        .. Api.All.SelectMany(static api =>
+            new[] { api.Oldest, api.Newest }.SelectMany(version => new byte[] { 0, 1, 2 }.Select(fill => Request(api, version, fill)))
+        ),
+    ];
 
     public void Run(ReadOnlySpan<byte> input)
     {

@@ -21,7 +21,10 @@ internal sealed class MetadataCommandTarget : IFuzzTarget
     {
         if (!MetadataCommandCodec.Decode(input).TryGet(out MetadataCommand? command, out Error error))
         {
-            Invariant.Check(error.Code is ErrorCode.CorruptLog or ErrorCode.UnsupportedBatchVersion, "a command is refused for damage or age only");
+            Invariant.Check(
+                error.Code is ErrorCode.CorruptLog or ErrorCode.UnsupportedBatchVersion,
+                "a command is refused for damage or age only"
+            );
             return;
         }
 
@@ -64,7 +67,10 @@ internal sealed class MetadataSnapshotTarget : IFuzzTarget
     {
         if (MetadataState.ReadSnapshot(input).TryGet(out MetadataState? state, out _))
         {
-            Invariant.Check(!input.StartsWith(Head) || input.SequenceEqual(SeedCommands.Snapshot(state)), "what is read of the newest version is written back the same");
+            Invariant.Check(
+                !input.StartsWith(Head) || input.SequenceEqual(SeedCommands.Snapshot(state)),
+                "what is read of the newest version is written back the same"
+            );
         }
     }
 }
@@ -80,11 +86,22 @@ internal static class SeedCommands
         new CreateTopicCommand(Id(2), "Payments.v1", TopicSettings.Default, PartitionLayout.Equal(1, new NodeId("n")), new UnixMillis(2)),
         new AlterTopicCommand(Id(1), TopicSettings.Default with { RetentionMillis = -1 }, 3),
         new DeleteTopicCommand(Id(2)),
-        new RegisterBrokerCommand(new NodeId("node-1"), new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), new(new("a", 1), new("b", 2), new("c", 3)), "rack", new BrokerEpoch(0)),
+        new RegisterBrokerCommand(
+            new NodeId("node-1"),
+            new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11),
+            new(new("a", 1), new("b", 2), new("c", 3)),
+            "rack",
+            new BrokerEpoch(0)
+        ),
         new AlterBrokerCommand(new NodeId("node-1"), new BrokerEpoch(7), BrokerChange.Unfence),
-        new AlterPartitionsCommand(
-        [
-            new PartitionChange { Partition = new(Id(1), new(0)), Expected = new(1), Leader = new("node-1"), InSync = NodeList.Of(new NodeId("node-1")) },
+        new AlterPartitionsCommand([
+            new PartitionChange
+            {
+                Partition = new(Id(1), new(0)),
+                Expected = new(1),
+                Leader = new("node-1"),
+                InSync = NodeList.Of(new NodeId("node-1")),
+            },
             new PartitionChange
             {
                 Partition = new(Id(1), new(1)),
@@ -99,16 +116,46 @@ internal static class SeedCommands
         ]),
         new AlterInSyncCommand(new(Id(1), new(0)), new("node-1"), new(2), new(2), [new(new("node-1"), new(7))]),
         new AddPartitionsCommand(
-            Id(1), 5, [new(new(2), new(0xAAAAAAAA, 0xBFFFFFFF))], [PartitionImage.New(new(3), new(0xC0000000, uint.MaxValue), NodeList.Of(new NodeId("node-1")))]) { AddedAt = new UnixMillis(2) },
+            Id(1),
+            5,
+            [new(new(2), new(0xAAAAAAAA, 0xBFFFFFFF))],
+            [PartitionImage.New(new(3), new(0xC0000000, uint.MaxValue), NodeList.Of(new NodeId("node-1")))]
+        )
+        {
+            AddedAt = new UnixMillis(2),
+        },
         new EndSplitCommand(new(Id(1), new(2)), new(0), new Offset(8), 3),
         new SetReassignmentRateCommand(1 << 20),
         new ReportLossCommand(new(Id(1), new(1)), new(1), new(new Offset(1), new Offset(9))),
         new UnregisterBrokerCommand(new NodeId("node-1"), new BrokerEpoch(7)),
         new CreateGroupCommand(Group, "billing", GroupType.Exclusive, Assignor.Sticky, GroupStart.Earliest, new UnixMillis(3)),
-        new RebalanceGroupCommand(Group, 15, new UnixMillis(4), "member joined", [], [Member(1), Member(2) with { InstanceId = "w" }], [new(Id(1), "orders", 2, [new(0, 1), new(1, 2)])]),
-        new RebalanceGroupCommand(Group, 16, new UnixMillis(5), string.Empty, [1], [Member(3)], [new(Id(1), "orders", 3, [new(1, OwnerChange.Revoke), new(2, 3)])]),
+        new RebalanceGroupCommand(
+            Group,
+            15,
+            new UnixMillis(4),
+            "member joined",
+            [],
+            [Member(1), Member(2) with { InstanceId = "w" }],
+            [new(Id(1), "orders", 2, [new(0, 1), new(1, 2)])]
+        ),
+        new RebalanceGroupCommand(
+            Group,
+            16,
+            new UnixMillis(5),
+            string.Empty,
+            [1],
+            [Member(3)],
+            [new(Id(1), "orders", 3, [new(1, OwnerChange.Revoke), new(2, 3)])]
+        ),
         new AlterGroupCommand(Group, GroupChange.Pause, new UnixMillis(6)),
-        new CreateGroupCommand(new GroupId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12)), "jobs", GroupType.Shared, Assignor.Range, GroupStart.Latest, new UnixMillis(3)),
+        new CreateGroupCommand(
+            new GroupId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12)),
+            "jobs",
+            GroupType.Shared,
+            Assignor.Range,
+            GroupStart.Latest,
+            new UnixMillis(3)
+        ),
         new DeleteGroupCommand(new GroupId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 13)), 19),
         new AlterTransactionsCommand(
             [
@@ -121,10 +168,14 @@ internal static class SeedCommands
                 new TransactionChange.RecordHeartbeat(Txn(1001)),
                 new TransactionChange.Expire(Txn(1002)),
             ],
-            new UnixMillis(7)),
+            new UnixMillis(7)
+        ),
         new AlterSettingsCommand(null, [new("http.idle-timeout", "2m"), new("log-level", "debug")]),
         new AlterSettingsCommand(new NodeId("node-1"), [new("log-level", null)]),
-        new AlterTransactionsCommand([new TransactionChange.Complete(new(new ProducerId(1000), 1)), new TransactionChange.End(Txn(1001), TransactionEnd.TimedOut)], new UnixMillis(8)),
+        new AlterTransactionsCommand(
+            [new TransactionChange.Complete(new(new ProducerId(1000), 1)), new TransactionChange.End(Txn(1001), TransactionEnd.TimedOut)],
+            new UnixMillis(8)
+        ),
         new CreateTopicCommand(Id(3), "old", TopicSettings.Default, PartitionLayout.Equal(1, new NodeId("n")), new UnixMillis(2)),
         new DeleteTopicCommand(Id(3)) { At = new UnixMillis(8), KeptUntil = new UnixMillis(9) },
         new RestoreTopicCommand(Id(3), "back", new UnixMillis(9)),
@@ -132,7 +183,14 @@ internal static class SeedCommands
         new DeleteTopicCommand(Id(3)) { At = new UnixMillis(10), KeptUntil = new UnixMillis(11) },
         new AlterJobCommand(0, 0, IsActive: true, "{}"),
         new RegisterSchemaCommand("orders-value", 0, new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), SchemaType.Avro, "\"int\"", []),
-        new RegisterSchemaCommand("prices", 0, new Guid(2, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), SchemaType.Json, "{}", [new SchemaReference("a", "orders-value", 1)]),
+        new RegisterSchemaCommand(
+            "prices",
+            0,
+            new Guid(2, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11),
+            SchemaType.Json,
+            "{}",
+            [new SchemaReference("a", "orders-value", 1)]
+        ),
         new SetSchemaSettingCommand("orders-value", SchemaSetting.Compatibility, 6, IsForced: false),
         new DeleteSchemasCommand("prices", 1, IsPermanent: false),
     ];
@@ -164,7 +222,15 @@ internal static class SeedCommands
 
     private static GroupId Group => new(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11));
 
-    private static MemberImage Member(int number) => new() { Id = new MemberId(Group, number), JoinId = JoinId.Of($"{number}"), ClientHost = "h", Topics = ["orders"], SessionTimeout = TimeSpan.FromSeconds(30) };
+    private static MemberImage Member(int number) =>
+        new()
+        {
+            Id = new MemberId(Group, number),
+            JoinId = JoinId.Of($"{number}"),
+            ClientHost = "h",
+            Topics = ["orders"],
+            SessionTimeout = TimeSpan.FromSeconds(30),
+        };
 
     private static TransactionId Txn(long producer) => new(new ProducerId(producer), 0);
 

@@ -16,7 +16,14 @@ internal sealed class PartitionStateTarget : IFuzzTarget
 
     public string Name => "partition-state";
 
-    public IEnumerable<byte[]> Seeds { get; } = [Snapshot(new PartitionState()), Snapshot(PartitionFoldTarget.Fold(PartitionFoldTarget.Headers(1, 3))), Snapshot(PartitionFoldTarget.Fold(PartitionFoldTarget.Headers(9, 40))), Snapshot(WithTransactions()), Snapshot(WithIds())];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [
+        Snapshot(new PartitionState()),
+        Snapshot(PartitionFoldTarget.Fold(PartitionFoldTarget.Headers(1, 3))),
+        Snapshot(PartitionFoldTarget.Fold(PartitionFoldTarget.Headers(9, 40))),
+        Snapshot(WithTransactions()),
+        Snapshot(WithIds()),
+    ];
 
     public void Run(ReadOnlySpan<byte> input)
     {
@@ -60,8 +67,14 @@ internal sealed class PartitionStateTarget : IFuzzTarget
         builder.TryAppend(now, "k"u8, "v"u8, int.MaxValue);
         SharedBuffer[] log =
         [
-            builder.Build(new ProducerId(7), 0, 0), TransactionRecords.Marker(new ProducerId(7), 1, isCommit: false, now), builder.Build(new ProducerId(7), 1, 0),
-            TransactionRecords.Enlisted(new ProducerId(7), 1, CursorRecords.Committed(new GroupId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new Offset(1), 0, isReset: false, now)),
+            builder.Build(new ProducerId(7), 0, 0),
+            TransactionRecords.Marker(new ProducerId(7), 1, isCommit: false, now),
+            builder.Build(new ProducerId(7), 1, 0),
+            TransactionRecords.Enlisted(
+                new ProducerId(7),
+                1,
+                CursorRecords.Committed(new GroupId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new Offset(1), 0, isReset: false, now)
+            ),
         ];
         for (int i = 0; i < log.Length; i++)
         {
@@ -79,7 +92,10 @@ internal sealed class PartitionStateTarget : IFuzzTarget
         {
             byte[] written = Snapshot(state);
             Result<PartitionState> again = PartitionState.ReadSnapshot(written, End);
-            Invariant.Check(again.IsOk && written.AsSpan().SequenceEqual(Snapshot(again.Value)), "what is read is written and read again the same");
+            Invariant.Check(
+                again.IsOk && written.AsSpan().SequenceEqual(Snapshot(again.Value)),
+                "what is read is written and read again the same"
+            );
         }
     }
 }

@@ -36,14 +36,20 @@ internal sealed class PendingFileTarget : IFuzzTarget
         int listAt = file.Length - PendingLayout.BlockSize;
         Span<byte> list = file.AsSpan(listAt);
         BinaryPrimitives.WriteInt32BigEndian(list, listAt - PendingLayout.HeaderSize);
-        BinaryPrimitives.WriteUInt32BigEndian(list[4..], Crc32C.Compute(file.AsSpan(PendingLayout.HeaderSize, listAt - PendingLayout.HeaderSize)));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            list[4..],
+            Crc32C.Compute(file.AsSpan(PendingLayout.HeaderSize, listAt - PendingLayout.HeaderSize))
+        );
         "GQ\u0001\u000e"u8.CopyTo(file);
         file[2] = version;
         BinaryPrimitives.WriteInt64BigEndian(file.AsSpan(32), listAt);
         BinaryPrimitives.WriteInt32BigEndian(file.AsSpan(40), 1);
         file.AsSpan(44, 8).Clear(); // no filter
         uint place = FramedFile.ChecksumSeed(SeedLog.Identity, Name1);
-        BinaryPrimitives.WriteUInt32BigEndian(file.AsSpan(4), Crc32C.Append(Crc32C.Append(Crc32C.Append(place, file.AsSpan(0, 4)), file.AsSpan(8, PendingLayout.HeaderSize - 8)), list));
+        BinaryPrimitives.WriteUInt32BigEndian(
+            file.AsSpan(4),
+            Crc32C.Append(Crc32C.Append(Crc32C.Append(place, file.AsSpan(0, 4)), file.AsSpan(8, PendingLayout.HeaderSize - 8)), list)
+        );
         return file;
     }
 
@@ -84,7 +90,19 @@ internal sealed class PendingFileTarget : IFuzzTarget
     {
         VirtualDisk disk = new();
         using PendingFiles files = new(new LogFolder(disk.Root, SeedLog.Identity), 3, isSearched: true);
-        files.Write(new SealedEntries(1, [.. Enumerable.Range(0, count).Select(static i => new PendingEntry(new PendingKey(i, i * 2), i % 3 == 0 ? (ReadOnlyMemory<byte>?)null : new byte[i]))]));
+        files.Write(
+            new SealedEntries(
+                1,
+                [
+                    .. Enumerable
+                        .Range(0, count)
+                        .Select(static i => new PendingEntry(
+                            new PendingKey(i, i * 2),
+                            i % 3 == 0 ? (ReadOnlyMemory<byte>?)null : new byte[i]
+                        )),
+                ]
+            )
+        );
         using ILogFile file = disk.Root.Open(Name1, writable: false);
         byte[] bytes = new byte[file.Length];
         file.Read(0, bytes);

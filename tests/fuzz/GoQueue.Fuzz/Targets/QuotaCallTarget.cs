@@ -7,7 +7,13 @@ namespace GoQueue.Fuzz.Targets;
 /// <summary>What nodes tell the one that counts for a quota: refused, or canonical.</summary>
 internal sealed class QuotaCallTarget : IFuzzTarget
 {
-    private static readonly QuotaCall Example = new(QuotaCallKind.Report, [new(new QuotaSubject(QuotaKind.Tenant, "acme"), QuotaResource.StoredBytes, 1 << 20), new(new QuotaSubject(QuotaKind.Client, "acme/importer"), QuotaResource.PublishRate, 7)]);
+    private static readonly QuotaCall Example = new(
+        QuotaCallKind.Report,
+        [
+            new(new QuotaSubject(QuotaKind.Tenant, "acme"), QuotaResource.StoredBytes, 1 << 20),
+            new(new QuotaSubject(QuotaKind.Client, "acme/importer"), QuotaResource.PublishRate, 7),
+        ]
+    );
 
     public string Name => "quota-call";
 

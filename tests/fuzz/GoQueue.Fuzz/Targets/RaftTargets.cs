@@ -13,7 +13,16 @@ namespace GoQueue.Fuzz.Targets;
 internal sealed class RaftMessageTarget : IFuzzTarget
 {
     private static readonly QuorumMember[] Members =
-        [.. Enumerable.Range(1, 3).Select(number => new QuorumMember(new NodeId($"n{number}"), new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "host", 7000 + number))];
+    [
+        .. Enumerable
+            .Range(1, 3)
+            .Select(number => new QuorumMember(
+                new NodeId($"n{number}"),
+                new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+                "host",
+                7000 + number
+            )),
+    ];
 
     private static readonly RaftConfiguration Configuration = new(Members, []);
 
@@ -24,7 +33,15 @@ internal sealed class RaftMessageTarget : IFuzzTarget
         Write(new RaftMessage.PreVote(2, 3, 1)),
         Write(new RaftMessage.Vote(2, 3, 1, true)),
         Write(new RaftMessage.VoteReply(2, true)),
-        Write(new RaftMessage.Append(1, 2, 1, 2, [new(3, 1, RaftEntryKind.Command, new byte[] { 1, 2, 3 }), new(4, 1, RaftEntryKind.Configuration, Configuration.ToBytes())])),
+        Write(
+            new RaftMessage.Append(
+                1,
+                2,
+                1,
+                2,
+                [new(3, 1, RaftEntryKind.Command, new byte[] { 1, 2, 3 }), new(4, 1, RaftEntryKind.Configuration, Configuration.ToBytes())]
+            )
+        ),
         Write(new RaftMessage.AppendAccepted(1, 2, true)),
         Write(new RaftMessage.AppendRejected(1, 2, 1, 1)),
         Write(new RaftMessage.Heartbeat(1, 4, 2)),
@@ -52,24 +69,29 @@ internal sealed class RaftMessageTarget : IFuzzTarget
         RaftCore core = Follower();
         List<RaftEffect> effects = [];
         core.Step(new RaftInput.Received(MemberId.Of(Members[0]), message), TimeSpan.FromSeconds(1), effects);
-        Invariant.Check(core.Commit <= core.Log.LastIndex || effects.OfType<RaftEffect.InstallSnapshot>().Any(), "nothing is decided that is not there");
+        Invariant.Check(
+            core.Commit <= core.Log.LastIndex || effects.OfType<RaftEffect.InstallSnapshot>().Any(),
+            "nothing is decided that is not there"
+        );
     }
 
-    private static RaftCore Follower() => new(
-        new RaftStart
-        {
-            Self = MemberId.Of(Members[2]),
-            HardState = new HardState(1, null),
-            Snapshot = null,
-            Configuration = Configuration,
-            Entries = [new(1, 1, RaftEntryKind.NoOp, default), new(2, 1, RaftEntryKind.Command, new byte[] { 1 })],
-            BaseTerm = 0,
-            Commit = 0,
-            MayVote = true,
-        },
-        new RaftOptions(),
-        new Random(1),
-        TimeSpan.Zero);
+    private static RaftCore Follower() =>
+        new(
+            new RaftStart
+            {
+                Self = MemberId.Of(Members[2]),
+                HardState = new HardState(1, null),
+                Snapshot = null,
+                Configuration = Configuration,
+                Entries = [new(1, 1, RaftEntryKind.NoOp, default), new(2, 1, RaftEntryKind.Command, new byte[] { 1 })],
+                BaseTerm = 0,
+                Commit = 0,
+                MayVote = true,
+            },
+            new RaftOptions(),
+            new Random(1),
+            TimeSpan.Zero
+        );
 
     private static byte[] Write(RaftMessage message)
     {
@@ -82,7 +104,10 @@ internal sealed class RaftMessageTarget : IFuzzTarget
 /// <summary>What a member keeps on its disk: refused, or canonical.</summary>
 internal sealed class RaftFileTarget : IFuzzTarget
 {
-    private static readonly RaftConfiguration One = new([new QuorumMember(new NodeId("n1"), new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "host", 7000)], []);
+    private static readonly RaftConfiguration One = new(
+        [new QuorumMember(new NodeId("n1"), new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "host", 7000)],
+        []
+    );
 
     public string Name => "raft-file";
 

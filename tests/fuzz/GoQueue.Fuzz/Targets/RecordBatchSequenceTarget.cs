@@ -12,7 +12,11 @@ internal sealed class RecordBatchSequenceTarget : IFuzzTarget
 
     public IEnumerable<byte[]> Seeds { get; } =
     [
-        [.. SeedBatches.Build(1, CompressionCodec.None), .. SeedBatches.Build(4, CompressionCodec.Gzip), .. SeedBatches.Build(2, CompressionCodec.None)],
+        [
+            .. SeedBatches.Build(1, CompressionCodec.None),
+            .. SeedBatches.Build(4, CompressionCodec.Gzip),
+            .. SeedBatches.Build(2, CompressionCodec.None),
+        ],
         [.. SeedBatches.Build(1, CompressionCodec.None), .. new byte[61]],
     ];
 

@@ -36,7 +36,8 @@ internal sealed class RecordBatchTarget : IFuzzTarget
 
     private static void Check(ReadOnlySpan<byte> batch)
     {
-        bool isFresh = RecordBatchValidator.Validate(batch, MaxBatchBytes, RecordBatchKinds.Control | RecordBatchKinds.Transactional) is null;
+        bool isFresh =
+            RecordBatchValidator.Validate(batch, MaxBatchBytes, RecordBatchKinds.Control | RecordBatchKinds.Transactional) is null;
         bool isStored = RecordBatchValidator.ValidateStored(batch) is null;
         bool isDeep = RecordBatchValidator.ValidateRecords(batch, Limits) is null;
         Invariant.Check(!isFresh || isStored, "a fresh batch that is accepted is sound when stored");

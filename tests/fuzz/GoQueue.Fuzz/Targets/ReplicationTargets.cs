@@ -16,12 +16,62 @@ internal sealed class ReplicaFetchTarget : IFuzzTarget
 
     public IEnumerable<byte[]> Seeds { get; } =
     [
-        Bytes(ReplicaFetchCodec.Encode(new ReplicaFetchRequest(
-            5, 2, new BrokerEpoch(9), 500, 8 << 20, [new PartitionPosition(Partition, new FetchPosition(new LeaderEpoch(1), new Offset(100), new LeaderEpoch(1), Offset.Zero, 4))], [Partition]))),
-        Bytes(ReplicaFetchCodec.Encode(new ReplicaFetchResponse(
-            ErrorCode.None, 5, 2, [new PartitionFetched(Partition, new PartitionFetchResponse(new LeaderEpoch(1), 4, ErrorCode.None, EpochEnd.Undefined, new Offset(90), Offset.Zero) { PromisedStart = new Offset(20), LogStart = new Offset(10) }, 0)]))),
+        Bytes(
+            ReplicaFetchCodec.Encode(
+                new ReplicaFetchRequest(
+                    5,
+                    2,
+                    new BrokerEpoch(9),
+                    500,
+                    8 << 20,
+                    [
+                        new PartitionPosition(
+                            Partition,
+                            new FetchPosition(new LeaderEpoch(1), new Offset(100), new LeaderEpoch(1), Offset.Zero, 4)
+                        ),
+                    ],
+                    [Partition]
+                )
+            )
+        ),
+        Bytes(
+            ReplicaFetchCodec.Encode(
+                new ReplicaFetchResponse(
+                    ErrorCode.None,
+                    5,
+                    2,
+                    [
+                        new PartitionFetched(
+                            Partition,
+                            new PartitionFetchResponse(
+                                new LeaderEpoch(1),
+                                4,
+                                ErrorCode.None,
+                                EpochEnd.Undefined,
+                                new Offset(90),
+                                Offset.Zero
+                            )
+                            {
+                                PromisedStart = new Offset(20),
+                                LogStart = new Offset(10),
+                            },
+                            0
+                        ),
+                    ]
+                )
+            )
+        ),
         Bytes(StateFetchCodec.Encode(new StateFetchRequest(Partition, new LeaderEpoch(1), new BrokerEpoch(9), Offset.None, 0, 1 << 20))),
-        Bytes(StateFetchCodec.Encode(new StateFetchResponse(new Offset(40), new Offset(50), 3, 0) { EpochBefore = new LeaderEpoch(1), EpochBeganAt = new Offset(7) }, [1, 2, 3])),
+        Bytes(
+            StateFetchCodec.Encode(
+                new StateFetchResponse(new Offset(40), new Offset(50), 3, 0)
+                {
+                    EpochBefore = new LeaderEpoch(1),
+                    EpochBeganAt = new Offset(7),
+                },
+                [1, 2, 3]
+            )
+        ),
         Bytes(CatchUpCodec.Encode([Partition, Partition])),
         Bytes(CatchUpCodec.Encode([new CatchUpReport(Partition, new NodeId("n4"), 1 << 30, 5000)])),
     ];
@@ -87,7 +137,16 @@ internal sealed class FormationViewTarget : IFuzzTarget
     public IEnumerable<byte[]> Seeds { get; } =
     [
         Write(new FormationView(new NodeId("n1"), Incarnation, "host", 7000, 0, null)),
-        Write(new FormationView(new NodeId("n2"), Incarnation, string.Empty, 0, 2, new FormationRecord(FormationStage.Formed, new FormationProposal(new NodeId("n1"), Incarnation, 1, Incarnation), Genesis, 2))),
+        Write(
+            new FormationView(
+                new NodeId("n2"),
+                Incarnation,
+                string.Empty,
+                0,
+                2,
+                new FormationRecord(FormationStage.Formed, new FormationProposal(new NodeId("n1"), Incarnation, 1, Incarnation), Genesis, 2)
+            )
+        ),
     ];
 
     public void Run(ReadOnlySpan<byte> input)

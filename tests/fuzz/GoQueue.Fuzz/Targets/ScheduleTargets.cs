@@ -32,7 +32,12 @@ internal sealed class ScheduleRecordTarget : IFuzzTarget
             ReadOnlySpan<byte> value = rest.Slice(2, Math.Min(rest[1], rest.Length - 2));
             using RecordBatchBuilder builder = new();
             builder.Reset(isControl: true);
-            builder.TryAppendControl(new UnixMillis(1), new ControlRecordKey(0, (short)(FirstType + (rest[0] % Types))), value, int.MaxValue);
+            builder.TryAppendControl(
+                new UnixMillis(1),
+                new ControlRecordKey(0, (short)(FirstType + (rest[0] % Types))),
+                value,
+                int.MaxValue
+            );
             using (SharedBuffer record = builder.Build())
             {
                 RecordBatchHeader.Stamp(record.Span, end, new LeaderEpoch(1));
@@ -48,7 +53,10 @@ internal sealed class ScheduleRecordTarget : IFuzzTarget
             rest = rest[(2 + value.Length)..];
         }
 
-        Invariant.Check(whole.Snapshot(end).Write().Span.SequenceEqual(restored.Snapshot(end).Write().Span), "a restored replica folds the same");
+        Invariant.Check(
+            whole.Snapshot(end).Write().Span.SequenceEqual(restored.Snapshot(end).Write().Span),
+            "a restored replica folds the same"
+        );
     }
 
     private static byte[] Rows()
@@ -98,7 +106,9 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
         ScheduleOperation.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], knownPartitions: 3).Body.ToArray(),
         ScheduleOperation.Write(new PooledBytes(0), [new DelayedMessage(Now, Message())], producer: "ann"u8).Body.ToArray(),
         new ScheduleQuery(new Offset(7), 10, "key"u8.ToArray()).ToOperation().Body.ToArray(),
-        new RecurringOperation("daily", new ScheduleRule { Cron = "0 9 * * MON-FRI", TimeZone = "Europe/Berlin" }, Message()).ToOperation().Body.ToArray(),
+        new RecurringOperation("daily", new ScheduleRule { Cron = "0 9 * * MON-FRI", TimeZone = "Europe/Berlin" }, Message())
+            .ToOperation()
+            .Body.ToArray(),
         DelayDescription.Reply(3, 4, new LatenessHistogram()).Body.ToArray(),
         .. new[] { "0 9 * * MON-FRI", "*/5 1,2-4 L * 5#3 ?", "@daily", "0 0 30 2 *", "@daily\0é" }.Select(Encoding.Latin1.GetBytes),
     ];
@@ -106,7 +116,15 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
     public static byte[] Message()
     {
         using RecordBatchBuilder builder = new();
-        builder.TryAppend(new UnixMillis(1), default, keyIsNull: true, "v"u8, valueIsNull: false, [RecordHeader.OfText(DelayHeaders.ScheduleKey, "k")], int.MaxValue);
+        builder.TryAppend(
+            new UnixMillis(1),
+            default,
+            keyIsNull: true,
+            "v"u8,
+            valueIsNull: false,
+            [RecordHeader.OfText(DelayHeaders.ScheduleKey, "k")],
+            int.MaxValue
+        );
         using SharedBuffer batch = builder.Build();
         return batch.Span.ToArray();
     }
@@ -115,7 +133,10 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
     {
         if (ScheduleOperation.Read(input.ToArray(), out int known, out byte[] producer) is { } order)
         {
-            Invariant.Check(input.SequenceEqual(ScheduleOperation.Write(new PooledBytes(0), order, known, producer).Body.Span), "an order is written back the same");
+            Invariant.Check(
+                input.SequenceEqual(ScheduleOperation.Write(new PooledBytes(0), order, known, producer).Body.Span),
+                "an order is written back the same"
+            );
         }
 
         if (ScheduleQuery.Read(input) is { } question)
@@ -129,7 +150,14 @@ internal sealed class ScheduleCallTarget : IFuzzTarget
         DelayDescription.Read(input, new LatenessHistogram());
 
         string text = Encoding.Latin1.GetString(input[..Math.Min(input.Length, 200)]);
-        foreach (ScheduleRule rule in new[] { new ScheduleRule { Cron = text }, new ScheduleRule { Cron = "0 9 * * *", TimeZone = text }, ScheduleRules.Read(input) })
+        foreach (
+            ScheduleRule rule in new[]
+            {
+                new ScheduleRule { Cron = text },
+                new ScheduleRule { Cron = "0 9 * * *", TimeZone = text },
+                ScheduleRules.Read(input),
+            }
+        )
         {
             if (Recurrence.Check(rule, Now).TryGet(out ScheduleRule? meant, out _))
             {

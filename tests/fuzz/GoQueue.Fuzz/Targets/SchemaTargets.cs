@@ -11,7 +11,8 @@ internal sealed class SchemaTextTarget : IFuzzTarget
 {
     public string Name => "schema-text";
 
-    public IEnumerable<byte[]> Seeds { get; } = [.. SeedSchemas.All.Select(static seed => (byte[])[(byte)seed.Type, .. Encoding.UTF8.GetBytes(seed.Text)])];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [.. SeedSchemas.All.Select(static seed => (byte[])[(byte)seed.Type, .. Encoding.UTF8.GetBytes(seed.Text)])];
 
     public void Run(ReadOnlySpan<byte> input)
     {
@@ -40,7 +41,13 @@ internal sealed class SchemaPayloadTarget : IFuzzTarget
 
     public string Name => "schema-payload";
 
-    public IEnumerable<byte[]> Seeds { get; } = [[], [14, 2, 2, 97, 0], [8, 7, 18, 1, 97], "{\"id\":7,\"tags\":[\"a\"]}"u8.ToArray()];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [
+        [],
+        [14, 2, 2, 97, 0],
+        [8, 7, 18, 1, 97],
+        "{\"id\":7,\"tags\":[\"a\"]}"u8.ToArray(),
+    ];
 
     public void Run(ReadOnlySpan<byte> input)
     {
@@ -62,8 +69,16 @@ internal static class SeedSchemas
 {
     public static SchemaSource[] All { get; } =
     [
-        new(SchemaType.Avro, """{"type":"record","name":"A","fields":[{"name":"id","type":"int"},{"name":"tags","type":{"type":"array","items":["null","string","A"]}}]}""", []),
-        new(SchemaType.Json, """{"type":"object","required":["id"],"properties":{"id":{"type":"integer","minimum":1},"tags":{"type":"array","items":{"pattern":"^a+$"},"uniqueItems":true}},"additionalProperties":false}""", []),
+        new(
+            SchemaType.Avro,
+            """{"type":"record","name":"A","fields":[{"name":"id","type":"int"},{"name":"tags","type":{"type":"array","items":["null","string","A"]}}]}""",
+            []
+        ),
+        new(
+            SchemaType.Json,
+            """{"type":"object","required":["id"],"properties":{"id":{"type":"integer","minimum":1},"tags":{"type":"array","items":{"pattern":"^a+$"},"uniqueItems":true}},"additionalProperties":false}""",
+            []
+        ),
         new(SchemaType.Protobuf, "syntax = \"proto3\"; message A { int32 id = 1; repeated string tags = 2; map<string, A> more = 3; }", []),
     ];
 }

@@ -11,12 +11,24 @@ internal static class SeedBatches
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(lane: lane, codec: codec, isControl: isControl);
-        RecordHeader[] headers = [RecordHeader.OfText("trace", "0123456789abcdef"), new("none", default, ValueIsNull: true), RecordHeader.OfText(RecordTtl.HeaderName, "60000")];
+        RecordHeader[] headers =
+        [
+            RecordHeader.OfText("trace", "0123456789abcdef"),
+            new("none", default, ValueIsNull: true),
+            RecordHeader.OfText(RecordTtl.HeaderName, "60000"),
+        ];
         for (int i = 0; i < count; i++)
         {
             Span<RecordHeader> some = headers.AsSpan(0, i % 4);
             bool isAppended = builder.TryAppend(
-                new UnixMillis(1_700_000_000_000 + i), "key"u8, keyIsNull: i % 5 == 4, "the value, the same again and again"u8, valueIsNull: i % 7 == 6, some, 1 << 20);
+                new UnixMillis(1_700_000_000_000 + i),
+                "key"u8,
+                keyIsNull: i % 5 == 4,
+                "the value, the same again and again"u8,
+                valueIsNull: i % 7 == 6,
+                some,
+                1 << 20
+            );
             Invariant.Check(isAppended, "a seed is small");
         }
 

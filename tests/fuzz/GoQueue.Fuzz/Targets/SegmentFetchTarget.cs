@@ -8,7 +8,11 @@ namespace GoQueue.Fuzz.Targets;
 /// </summary>
 internal sealed class SegmentFetchTarget : IFuzzTarget
 {
-    private static readonly SegmentRequester Asker = new(new TopicPartition(new TopicId(new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(3)), new LeaderEpoch(1), new BrokerEpoch(9));
+    private static readonly SegmentRequester Asker = new(
+        new TopicPartition(new TopicId(new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(3)),
+        new LeaderEpoch(1),
+        new BrokerEpoch(9)
+    );
     private static readonly SegmentManifest Manifest = new(new Offset(100), new Offset(250), 4096, 0x12345678);
 
     public string Name => "segment-fetch";
@@ -35,14 +39,21 @@ internal sealed class SegmentFetchTarget : IFuzzTarget
             Check(input, SegmentFetchCodec.EncodeManifest(manifest));
         }
 
-        if (SegmentFetchCodec.DecodePartRequest(input).TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) part, out _))
+        if (
+            SegmentFetchCodec
+                .DecodePartRequest(input)
+                .TryGet(out (SegmentRequester Asker, SegmentManifest Segment, long Position, int MaxBytes) part, out _)
+        )
         {
             Invariant.Check(SegmentFetchCodec.IsPart(kind), "a part request says so in its kind");
             Check(input, SegmentFetchCodec.EncodePartRequest(part.Asker, part.Segment, part.Position, part.MaxBytes));
         }
 
         // Whatever length was asked for: also one that the answer cannot have.
-        foreach (int expected in (ReadOnlySpan<int>)[0, 3, int.MaxValue - SegmentFetchCodec.PartHead, Math.Max(0, input.Length - SegmentFetchCodec.PartHead)])
+        foreach (
+            int expected in (ReadOnlySpan<int>)
+                [0, 3, int.MaxValue - SegmentFetchCodec.PartHead, Math.Max(0, input.Length - SegmentFetchCodec.PartHead)]
+        )
         {
             if (SegmentFetchCodec.CheckPart(input, expected) is null)
             {

@@ -41,7 +41,10 @@ internal sealed class StateRecordTarget : IFuzzTarget
             rest = rest[(2 + value.Length)..];
         }
 
-        Invariant.Check(whole.Snapshot(end.Next).Write().Span.SequenceEqual(restored.Snapshot(end.Next).Write().Span), "a restored replica folds the same");
+        Invariant.Check(
+            whole.Snapshot(end.Next).Write().Span.SequenceEqual(restored.Snapshot(end.Next).Write().Span),
+            "a restored replica folds the same"
+        );
     }
 
     private static SharedBuffer Record(short type, ReadOnlySpan<byte> value)

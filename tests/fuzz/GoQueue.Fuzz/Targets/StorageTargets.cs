@@ -27,7 +27,10 @@ internal sealed class StorageFileTarget : IFuzzTarget
             byte[] repaired = input.ToArray();
             "GQ\u0002"u8.CopyTo(repaired);
             BinaryPrimitives.WriteInt32BigEndian(repaired.AsSpan(4), repaired.Length - FramedFile.HeaderSize);
-            BinaryPrimitives.WriteUInt32BigEndian(repaired.AsSpan(8), Crc32C.Append(Crc32C.Append(Place, repaired.AsSpan(0, 8)), repaired.AsSpan(12)));
+            BinaryPrimitives.WriteUInt32BigEndian(
+                repaired.AsSpan(8),
+                Crc32C.Append(Crc32C.Append(Place, repaired.AsSpan(0, 8)), repaired.AsSpan(12))
+            );
             Check(repaired);
         }
 
@@ -68,7 +71,12 @@ internal sealed class StorageFileTarget : IFuzzTarget
         switch (kind)
         {
             case FileKind.LeaderEpochs when LeaderEpochs.Parse(payload) is { } entries:
-                Invariant.Check(entries.Zip(entries.Skip(1)).All(pair => pair.First.Epoch < pair.Second.Epoch && pair.First.StartOffset < pair.Second.StartOffset), "epochs rise");
+                Invariant.Check(
+                    entries
+                        .Zip(entries.Skip(1))
+                        .All(pair => pair.First.Epoch < pair.Second.Epoch && pair.First.StartOffset < pair.Second.StartOffset),
+                    "epochs rise"
+                );
                 break;
             case FileKind.CleanShutdown when CleanMarker.Parse(payload) is { } end:
                 Invariant.Check(end.End >= end.SegmentBase, "a clean end makes sense");
@@ -124,7 +132,12 @@ internal sealed class SegmentHeaderTarget : IFuzzTarget
 
     public string Name => "segment-header";
 
-    public IEnumerable<byte[]> Seeds { get; } = [.. SeedLog.Files(name => name == Name0), SegmentHeader.Make(default, Offset.Zero), SegmentHeader.Make(SeedLog.Identity, new Offset(7))];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [
+        .. SeedLog.Files(name => name == Name0),
+        SegmentHeader.Make(default, Offset.Zero),
+        SegmentHeader.Make(SeedLog.Identity, new Offset(7)),
+    ];
 
     public long MaxAllocatedBytes => 64 << 20;
 
@@ -135,7 +148,10 @@ internal sealed class SegmentHeaderTarget : IFuzzTarget
         {
             byte[] repaired = input.ToArray();
             "GQ\u0002\u000c"u8.CopyTo(repaired);
-            BinaryPrimitives.WriteUInt32BigEndian(repaired.AsSpan(4), Crc32C.Append(Crc32C.Compute(repaired.AsSpan(0, 4)), repaired.AsSpan(8, SegmentHeader.Size - 8)));
+            BinaryPrimitives.WriteUInt32BigEndian(
+                repaired.AsSpan(4),
+                Crc32C.Append(Crc32C.Compute(repaired.AsSpan(0, 4)), repaired.AsSpan(8, SegmentHeader.Size - 8))
+            );
             Check(repaired);
         }
     }
@@ -150,7 +166,10 @@ internal sealed class SegmentHeaderTarget : IFuzzTarget
 
         try
         {
-            bool isOwn = SegmentHeader.TryParse(input, "fuzz", out LogIdentity identity, out Offset first) && identity == SeedLog.Identity && first == Offset.Zero;
+            bool isOwn =
+                SegmentHeader.TryParse(input, "fuzz", out LogIdentity identity, out Offset first)
+                && identity == SeedLog.Identity
+                && first == Offset.Zero;
             using PartitionLog log = PartitionLog.Open(disk.Root, SeedLog.Identity, SeedLog.Options, SeedLog.Now);
             LogRead read = log.Read(Offset.Zero, log.EndOffset, 1);
             Invariant.Check(isOwn || read.Error is { Code: ErrorCode.CorruptLog }, "what is not the log's own is not served");
@@ -173,7 +192,8 @@ internal sealed class LogRecoveryTarget : IFuzzTarget
 {
     public string Name => "log-recovery";
 
-    public IEnumerable<byte[]> Seeds { get; } = [.. SeedLog.Files(name => name.EndsWith(".log", StringComparison.Ordinal)).Select(file => file[SegmentHeader.Size..])];
+    public IEnumerable<byte[]> Seeds { get; } =
+    [.. SeedLog.Files(name => name.EndsWith(".log", StringComparison.Ordinal)).Select(file => file[SegmentHeader.Size..])];
 
     public long MaxAllocatedBytes => 64 << 20;
 
@@ -222,7 +242,10 @@ internal sealed class LogRecoveryTarget : IFuzzTarget
             Invariant.Check(read.NextOffset > at, "a read moves on");
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(read.Slices[0].Span))
             {
-                Invariant.Check(Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)) == new RecordBatchHeader(batch).Crc, "what is served is sound");
+                Invariant.Check(
+                    Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)) == new RecordBatchHeader(batch).Crc,
+                    "what is served is sound"
+                );
             }
 
             read.Slices[0].Buffer.Release();
@@ -238,7 +261,14 @@ internal static class SeedLog
 
     public static readonly LogIdentity Identity = new(new Guid("00112233-4455-6677-8899-aabbccddeeff"), 3);
 
-    public static readonly PartitionLogOptions Options = new() { SegmentBytes = 1024, IndexIntervalBytes = 100, TailCacheBytes = 0, ReserveBytes = 1024, RecycleSegments = false };
+    public static readonly PartitionLogOptions Options = new()
+    {
+        SegmentBytes = 1024,
+        IndexIntervalBytes = 100,
+        TailCacheBytes = 0,
+        ReserveBytes = 1024,
+        RecycleSegments = false,
+    };
 
     public static VirtualDisk Make()
     {

@@ -26,7 +26,10 @@ internal sealed class VarintTarget : IFuzzTarget
         {
             if (Varint.TryRead(input[at..], out int value, out int consumed))
             {
-                Invariant.Check(consumed is > 0 and <= Varint.MaxIntBytes && consumed <= input.Length - at, "a varint ends within its bounds");
+                Invariant.Check(
+                    consumed is > 0 and <= Varint.MaxIntBytes && consumed <= input.Length - at,
+                    "a varint ends within its bounds"
+                );
                 int size = Varint.Write(shortest, value);
                 Invariant.Check(size <= consumed && size == Varint.SizeOf(value), "the written form is the shortest");
                 Invariant.Check(Varint.TryRead(shortest[..size], out int again, out _) && again == value, "a varint reads back");
@@ -34,7 +37,10 @@ internal sealed class VarintTarget : IFuzzTarget
 
             if (Varint.TryRead(input[at..], out long wide, out consumed))
             {
-                Invariant.Check(consumed is > 0 and <= Varint.MaxLongBytes && consumed <= input.Length - at, "a varlong ends within its bounds");
+                Invariant.Check(
+                    consumed is > 0 and <= Varint.MaxLongBytes && consumed <= input.Length - at,
+                    "a varlong ends within its bounds"
+                );
                 int size = Varint.Write(shortest, wide);
                 Invariant.Check(size <= consumed && size == Varint.SizeOf(wide), "the written form is the shortest");
                 Invariant.Check(Varint.TryRead(shortest[..size], out long again, out _) && again == wide, "a varlong reads back");

@@ -22,11 +22,25 @@ public sealed class RestTests : IDisposable
         Task<int> serving = ServeAsync();
 
         Assert.True((await rest.GetAsync(node, "/first", CancellationToken.None)).IsOk);
-        NodeRestResponse second = await rest.SendAsync(node, HttpMethod.Delete, "/second", null, TimeSpan.FromSeconds(20), CancellationToken.None);
+        NodeRestResponse second = await rest.SendAsync(
+            node,
+            HttpMethod.Delete,
+            "/second",
+            null,
+            TimeSpan.FromSeconds(20),
+            CancellationToken.None
+        );
         Assert.Equal(2, await serving);
         Assert.False(second.IsUnsent);
 
-        NodeRestResponse third = await rest.SendAsync(node, HttpMethod.Delete, "/third", null, TimeSpan.FromSeconds(20), CancellationToken.None);
+        NodeRestResponse third = await rest.SendAsync(
+            node,
+            HttpMethod.Delete,
+            "/third",
+            null,
+            TimeSpan.FromSeconds(20),
+            CancellationToken.None
+        );
         Assert.True(third.IsUnsent);
     }
 

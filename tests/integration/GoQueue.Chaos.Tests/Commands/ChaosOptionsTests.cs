@@ -18,7 +18,20 @@ public sealed class ChaosOptionsTests
     [Fact]
     public void What_is_asked_for_is_what_is_run()
     {
-        ChaosOptions options = Parse("--faults", "kill-one,cut-one", "--pairs=3", "--seed", "9", "--seconds", "180", "--plain", "--workloads", "log,offsets", "--replicas", "1");
+        ChaosOptions options = Parse(
+            "--faults",
+            "kill-one,cut-one",
+            "--pairs=3",
+            "--seed",
+            "9",
+            "--seconds",
+            "180",
+            "--plain",
+            "--workloads",
+            "log,offsets",
+            "--replicas",
+            "1"
+        );
         Assert.Equal(["kill-one", "cut-one"], options.Faults);
         Assert.Equal((3, 0, 9, true), (options.Pairs, options.Mixtures, options.Seed, options.IsPlain));
         Assert.Equal(TimeSpan.FromMinutes(3), options.Length);
@@ -29,7 +42,16 @@ public sealed class ChaosOptionsTests
     [Fact]
     public void Settings_of_the_nodes_go_to_all_of_them_as_they_are()
     {
-        ChaosOptions options = Parse("--set", "metadata.engine=dotnext", "--set=groups.session-timeout=10s", "--per-trial", "8", "--only", "turns-2", "--dry-run");
+        ChaosOptions options = Parse(
+            "--set",
+            "metadata.engine=dotnext",
+            "--set=groups.session-timeout=10s",
+            "--per-trial",
+            "8",
+            "--only",
+            "turns-2",
+            "--dry-run"
+        );
         Assert.Equal(["metadata.engine=dotnext", "groups.session-timeout=10s"], options.Settings);
         Assert.Equal((8, "turns-2", true), (options.PerTrial, options.Only, options.IsDryRun));
     }

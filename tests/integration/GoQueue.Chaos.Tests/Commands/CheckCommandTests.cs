@@ -79,7 +79,12 @@ public sealed class CheckCommandTests : IDisposable
     {
         string[] one = Lines(Whole(1));
         string[] other = Lines(Whole(2));
-        string[] woven = [one[0], .. one.Skip(1).Take(200).Zip(other.Skip(1).Take(200)).SelectMany(static pair => new[] { pair.First, pair.Second }), .. one[201..]];
+        string[] woven =
+        [
+            one[0],
+            .. one.Skip(1).Take(200).Zip(other.Skip(1).Take(200)).SelectMany(static pair => new[] { pair.First, pair.Second }),
+            .. one[201..],
+        ];
 
         AssertUnknown(woven, "is duplicated");
     }
@@ -215,7 +220,17 @@ public sealed class CheckCommandTests : IDisposable
     private string Whole(int seed = 1, bool isLogOnly = true)
     {
         string file = NewFile();
-        ModelHistory.Generate(new ModelOptions { Seed = seed, Operations = 600, UnknownPercent = 1, Partitions = 3, IsLogOnly = isLogOnly }, file);
+        ModelHistory.Generate(
+            new ModelOptions
+            {
+                Seed = seed,
+                Operations = 600,
+                UnknownPercent = 1,
+                Partitions = 3,
+                IsLogOnly = isLogOnly,
+            },
+            file
+        );
         return file;
     }
 

@@ -39,9 +39,21 @@ public sealed class CommandLineTests : IDisposable
     {
         string history = Path.Combine(folder, "history.jsonl");
         Assert.Equal(0, ModelCommand.Run(new Arguments(["--operations", "200", "--to", history])));
-        string[] filled = [.. arguments.Select(argument => argument.Replace("{file}", server, StringComparison.Ordinal).Replace("{history}", history, StringComparison.Ordinal))];
+        string[] filled =
+        [
+            .. arguments.Select(argument =>
+                argument.Replace("{file}", server, StringComparison.Ordinal).Replace("{history}", history, StringComparison.Ordinal)
+            ),
+        ];
 
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "goqueue-chaos.dll"), .. filled]) { RedirectStandardError = true, RedirectStandardOutput = true, UseShellExecute = false })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "goqueue-chaos.dll"), .. filled])
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+                UseShellExecute = false,
+            }
+        )!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         string error = await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -16,7 +16,11 @@ public sealed class RunCommandTests : IDisposable
         await File.WriteAllTextAsync(history, "kept");
         string server = Path.Combine(folder, "goqueue-server");
         await File.WriteAllTextAsync(server, string.Empty);
-        ChaosOptions options = ChaosOptions.Parse(["--plain", "--faults", "kill-one", "--seconds", "5", "--server", server, "--out", folder], folder, 1);
+        ChaosOptions options = ChaosOptions.Parse(
+            ["--plain", "--faults", "kill-one", "--seconds", "5", "--server", server, "--out", folder],
+            folder,
+            1
+        );
 
         UsageException refusal = await Assert.ThrowsAsync<UsageException>(() => new RunCommand(options).RunAsync());
 

@@ -38,9 +38,19 @@ public sealed class CleaningPlanTests
             [Dead.Namespace("n1"), Alive.Namespace("n1"), "mine"],
             ["lo", "eth0", Dead.Bridge, Alive.Bridge, Dead.Link(1)],
             [Dead.Group("n2"), "system.slice"],
-            [("/dev/loop0", $"/out/kill-one/{Dead}/n1.img"), ("/dev/loop1", $"/out/kill-one/{Alive}/n1.img"), ("/dev/loop2", "/home/disk.img")],
-            [("/dev/loop0", $"/out/kill-one/{Dead}/n1"), ("/dev/loop1", $"/out/kill-one/{Alive}/n1"), ("/dev/loop2", "/mnt"), ("/dev/vda", "/")],
-            [(5, Dead), (6, Alive)]);
+            [
+                ("/dev/loop0", $"/out/kill-one/{Dead}/n1.img"),
+                ("/dev/loop1", $"/out/kill-one/{Alive}/n1.img"),
+                ("/dev/loop2", "/home/disk.img"),
+            ],
+            [
+                ("/dev/loop0", $"/out/kill-one/{Dead}/n1"),
+                ("/dev/loop1", $"/out/kill-one/{Alive}/n1"),
+                ("/dev/loop2", "/mnt"),
+                ("/dev/vda", "/"),
+            ],
+            [(5, Dead), (6, Alive)]
+        );
 
         CleaningPlan plan = CleaningPlan.For(found, process => process == Alive.ProcessId);
 

@@ -16,7 +16,9 @@ public sealed class ToolTests
     [Fact]
     public async Task A_program_that_fails_is_quoted()
     {
-        HarnessException failure = await Assert.ThrowsAsync<HarnessException>(() => Tool.RunAsync("sh", "-c", "echo no such bridge >&2; exit 3"));
+        HarnessException failure = await Assert.ThrowsAsync<HarnessException>(() =>
+            Tool.RunAsync("sh", "-c", "echo no such bridge >&2; exit 3")
+        );
         Assert.Contains("no such bridge", failure.Message, StringComparison.Ordinal);
     }
 

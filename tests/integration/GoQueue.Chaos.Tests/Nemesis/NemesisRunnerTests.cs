@@ -48,7 +48,14 @@ public sealed class NemesisRunnerTests
     [Fact]
     public async Task One_that_takes_longer_than_planned_is_waited_for()
     {
-        (NemesisValue begin, _, Deed deed) = await HappenAsync(new Deed { SeenInstead = "not yet", LooksUntilSeen = 3, Patience = TimeSpan.FromMinutes(1) });
+        (NemesisValue begin, _, Deed deed) = await HappenAsync(
+            new Deed
+            {
+                SeenInstead = "not yet",
+                LooksUntilSeen = 3,
+                Patience = TimeSpan.FromMinutes(1),
+            }
+        );
 
         Assert.True(begin.TookEffect);
         Assert.Equal(3, deed.Looks);
@@ -86,19 +93,33 @@ public sealed class NemesisRunnerTests
     {
         using TempFolder folder = new();
         await using Cluster cluster = Cluster.Empty(string.Empty, folder.Path);
-        TestNodeResources[] grounds = [.. Enumerable.Range(1, 3).Select(number => new TestNodeResources(cluster.NewNode($"n{number}"), null, null, null))];
-        TestBed bed = new(cluster, null, null, grounds, "n2", "chaos") { AddNodeAsync = static _ => throw new NotSupportedException(), SparesDamagedNode = true };
+        TestNodeResources[] grounds =
+        [
+            .. Enumerable.Range(1, 3).Select(number => new TestNodeResources(cluster.NewNode($"n{number}"), null, null, null)),
+        ];
+        TestBed bed = new(cluster, null, null, grounds, "n2", "chaos")
+        {
+            AddNodeAsync = static _ => throw new NotSupportedException(),
+            SparesDamagedNode = true,
+        };
 
         Assert.Equal(["n1", "n2", "n3"], Drawn());
         bed.IsDamageDue = true;
         Assert.Equal(["n1", "n3"], Drawn());
 
-        string[] Drawn() => [.. Enumerable.Range(0, 50).Select(seed =>
-        {
-            IReadOnlyList<TestNodeResources> taken = bed.Take(new Random(seed), 1);
-            bed.Release(taken);
-            return taken[0].Node.Id;
-        }).Distinct().Order(StringComparer.Ordinal)];
+        string[] Drawn() =>
+            [
+                .. Enumerable
+                    .Range(0, 50)
+                    .Select(seed =>
+                    {
+                        IReadOnlyList<TestNodeResources> taken = bed.Take(new Random(seed), 1);
+                        bed.Release(taken);
+                        return taken[0].Node.Id;
+                    })
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ];
     }
 
     private static FaultKind Kind(string name) => Catalogue.Find(name)!;
@@ -115,7 +136,11 @@ public sealed class NemesisRunnerTests
             FaultKind kind = new("deed", "a deed", FaultScope.Loose, (0, 0), (_, _) => deed);
             PlannedFault planned = new(kind, TimeSpan.Zero, TimeSpan.FromMilliseconds(10), 1);
             Window window = new([planned]) { IsFollowedByWork = false };
-            await new NemesisRunner(bed, history, static _ => { }).RunAsync([.. Enumerable.Repeat(window, windows)], TimeSpan.Zero, CancellationToken.None);
+            await new NemesisRunner(bed, history, static _ => { }).RunAsync(
+                [.. Enumerable.Repeat(window, windows)],
+                TimeSpan.Zero,
+                CancellationToken.None
+            );
             NemesisValue[] seen = [.. history.Events.Select(static next => next.As<NemesisValue>())];
             Assert.Equal([FaultEdge.Making, FaultEdge.Begin, FaultEdge.End], seen.Select(static one => one.Edge));
             return (seen[1], seen[2], deed);
@@ -146,9 +171,11 @@ public sealed class NemesisRunnerTests
 
         public override TimeSpan EffectTimeout => Patience;
 
-        public override Task BeginAsync(CancellationToken cancellationToken) => NothingLeft is null ? Task.CompletedTask : throw new NoFaultTargetException(NothingLeft);
+        public override Task BeginAsync(CancellationToken cancellationToken) =>
+            NothingLeft is null ? Task.CompletedTask : throw new NoFaultTargetException(NothingLeft);
 
-        public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Task.FromResult(++Looks >= LooksUntilSeen ? null : SeenInstead);
+        public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
+            Task.FromResult(++Looks >= LooksUntilSeen ? null : SeenInstead);
 
         public override Task EndAsync(CancellationToken cancellationToken)
         {

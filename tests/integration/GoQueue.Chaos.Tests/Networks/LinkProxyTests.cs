@@ -96,7 +96,7 @@ public sealed class LinkProxyTests : IAsyncDisposable
 
     private static async Task SendAsync(Socket socket, byte[] bytes)
     {
-        for (int sent = 0; sent < bytes.Length;)
+        for (int sent = 0; sent < bytes.Length; )
         {
             sent += await socket.SendAsync(bytes.AsMemory(sent));
         }
@@ -106,7 +106,7 @@ public sealed class LinkProxyTests : IAsyncDisposable
     {
         using CancellationTokenSource limit = new(Patience);
         byte[] bytes = new byte[count];
-        for (int read = 0; read < count;)
+        for (int read = 0; read < count; )
         {
             int more = await socket.ReceiveAsync(bytes.AsMemory(read), limit.Token);
             Assert.NotEqual(0, more);

@@ -12,7 +12,12 @@ public sealed class PatternsTests
     {
         string[] nodes = Nodes(count);
         HashSet<DirectedLink> cut = [.. Patterns.MajorityRing(nodes)];
-        List<string> heard = [.. nodes.Select(to => string.Join(' ', nodes.Where(from => from == to || !cut.Contains(new DirectedLink(from, to))).Order(StringComparer.Ordinal)))];
+        List<string> heard =
+        [
+            .. nodes.Select(to =>
+                string.Join(' ', nodes.Where(from => from == to || !cut.Contains(new DirectedLink(from, to))).Order(StringComparer.Ordinal))
+            ),
+        ];
         Assert.All(heard, those => Assert.Equal((count / 2) + 1, those.Split(' ').Length));
         Assert.Equal(count, heard.Distinct().Count());
     }

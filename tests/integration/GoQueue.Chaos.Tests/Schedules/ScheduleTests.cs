@@ -48,7 +48,10 @@ public sealed class ScheduleTests
         Trial[] gathered = [.. Trials.InTurn(trials, 8, 7)];
         Trial[] turns = [.. gathered.Where(trial => trial.Mixing == Mixing.InTurn)];
 
-        Assert.Equal(trials.Where(trial => trial.Mixing == Mixing.Together).Select(trial => trial.Faults).Order(), turns.SelectMany(trial => trial.Turns).Select(turn => turn.Faults).Order());
+        Assert.Equal(
+            trials.Where(trial => trial.Mixing == Mixing.Together).Select(trial => trial.Faults).Order(),
+            turns.SelectMany(trial => trial.Turns).Select(turn => turn.Faults).Order()
+        );
         Assert.Equal(3, gathered.Length - turns.Length);
         foreach (Trial trial in turns)
         {
@@ -57,8 +60,11 @@ public sealed class ScheduleTests
             IReadOnlyList<Window> windows = Schedule.Of(trial);
             Assert.All(windows, window => Assert.True(window.IsFollowedByRecovery));
             Assert.Equal(
-                trial.Turns.Select(turn => string.Join(", ", Schedule.Of(turn)[0].Faults.Select(fault => $"{fault.Kind.Name} {fault.Length} {fault.Seed}"))),
-                windows.Select(window => string.Join(", ", window.Faults.Select(fault => $"{fault.Kind.Name} {fault.Length} {fault.Seed}"))));
+                trial.Turns.Select(turn =>
+                    string.Join(", ", Schedule.Of(turn)[0].Faults.Select(fault => $"{fault.Kind.Name} {fault.Length} {fault.Seed}"))
+                ),
+                windows.Select(window => string.Join(", ", window.Faults.Select(fault => $"{fault.Kind.Name} {fault.Length} {fault.Seed}")))
+            );
         }
     }
 
@@ -101,6 +107,14 @@ public sealed class ScheduleTests
 
     private static IEnumerable<Trial> Run(int seed) => Trials.Of([.. Catalogue.All], Catalogue.All, 20, 3, Length, seed);
 
-    private static string Text(IEnumerable<Trial> trials) => string.Join('\n', trials.SelectMany(trial =>
-        Schedule.Of(trial).SelectMany(window => window.Faults).Select(fault => $"{trial.Name} {trial.Seed}: {fault.Kind.Name} {fault.From} {fault.Length} {fault.Seed}")));
+    private static string Text(IEnumerable<Trial> trials) =>
+        string.Join(
+            '\n',
+            trials.SelectMany(trial =>
+                Schedule
+                    .Of(trial)
+                    .SelectMany(window => window.Faults)
+                    .Select(fault => $"{trial.Name} {trial.Seed}: {fault.Kind.Name} {fault.From} {fault.Length} {fault.Seed}")
+            )
+        );
 }

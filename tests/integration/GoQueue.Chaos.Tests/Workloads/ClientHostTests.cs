@@ -44,8 +44,13 @@ public sealed class ClientHostTests : IAsyncDisposable
         Assert.True(left > 0);
         Assert.Equal(left, before.Count(static next => next.Error == "CLIENT_GONE" && next.Type == EventType.Info));
         AssertIsHistory(history.Events);
-        Assert.Empty(before.Select(static next => next.Process).Intersect(history.Events.Skip(before.Length).Select(static next => next.Process)));
-        Assert.Equal(["c1.1", "c1.2"], history.Events.Select(static next => next.Value).OfType<SendValue>().Select(static send => send.Producer!).Distinct());
+        Assert.Empty(
+            before.Select(static next => next.Process).Intersect(history.Events.Skip(before.Length).Select(static next => next.Process))
+        );
+        Assert.Equal(
+            ["c1.1", "c1.2"],
+            history.Events.Select(static next => next.Value).OfType<SendValue>().Select(static send => send.Producer!).Distinct()
+        );
     }
 
     [Fact]
@@ -54,9 +59,19 @@ public sealed class ClientHostTests : IAsyncDisposable
         host.Start();
         await SendsAsync();
         host.Pause();
-        await Wait.UntilAsync("it is stopped", Patience, () => Task.FromResult(GoQueue.Chaos.Nemesis.Processes.State(host.ProcessId) == 'T'), CancellationToken.None);
+        await Wait.UntilAsync(
+            "it is stopped",
+            Patience,
+            () => Task.FromResult(GoQueue.Chaos.Nemesis.Processes.State(host.ProcessId) == 'T'),
+            CancellationToken.None
+        );
         long said = -1;
-        await Wait.UntilAsync("what it had said is read", Patience, () => Task.FromResult(said == (said = host.Events)), CancellationToken.None);
+        await Wait.UntilAsync(
+            "what it had said is read",
+            Patience,
+            () => Task.FromResult(said == (said = host.Events)),
+            CancellationToken.None
+        );
 
         host.Resume();
         await Wait.UntilAsync("it says more", Patience, () => Task.FromResult(host.Events > said), CancellationToken.None);
@@ -74,7 +89,11 @@ public sealed class ClientHostTests : IAsyncDisposable
         System.Diagnostics.Process.GetProcessById(host.ProcessId).Kill();
         await Wait.UntilAsync("its end is seen", Patience, () => Task.FromResult(host.UnexpectedExit is not null), CancellationToken.None);
 
-        Assert.Contains("exited unexpectedly", (await Assert.ThrowsAsync<HarnessException>(host.StopAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "exited unexpectedly",
+            (await Assert.ThrowsAsync<HarnessException>(host.StopAsync)).Message,
+            StringComparison.Ordinal
+        );
         AssertIsHistory(history.Events);
     }
 
@@ -98,5 +117,16 @@ public sealed class ClientHostTests : IAsyncDisposable
     }
 
     private static ClientProcessConfig Order(string name, IReadOnlyDictionary<int, long> positions) =>
-        new() { Name = name, Endpoints = ["127.0.0.1:1"], Addresses = [new Uri("http://127.0.0.1:1")], Groups = ["queue", "group"], Topic = "chaos", Partitions = 2, Bytes = 100, PerSecond = 50, Positions = positions };
+        new()
+        {
+            Name = name,
+            Endpoints = ["127.0.0.1:1"],
+            Addresses = [new Uri("http://127.0.0.1:1")],
+            Groups = ["queue", "group"],
+            Topic = "chaos",
+            Partitions = 2,
+            Bytes = 100,
+            PerSecond = 50,
+            Positions = positions,
+        };
 }

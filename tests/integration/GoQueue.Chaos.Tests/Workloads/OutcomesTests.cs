@@ -13,7 +13,9 @@ public sealed class OutcomesTests
     {
         foreach (RequestChannel road in Enum.GetValues<RequestChannel>())
         {
-            Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Contains(Outcomes.Of(road, code), (EventType[])[EventType.Fail, EventType.Info]));
+            Assert.All(Enum.GetValues<ErrorCode>(), code =>
+                Assert.Contains(Outcomes.Of(road, code), (EventType[])[EventType.Fail, EventType.Info])
+            );
         }
     }
 
@@ -41,7 +43,8 @@ public sealed class OutcomesTests
     }
 
     [Fact]
-    public void A_read_that_failed_changed_nothing() => Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.Read, code)));
+    public void A_read_that_failed_changed_nothing() =>
+        Assert.All(Enum.GetValues<ErrorCode>(), code => Assert.Equal(EventType.Fail, Outcomes.Of(RequestChannel.Read, code)));
 
     [Fact]
     public void A_name_that_nobody_knows_is_no_answer_and_a_connection_that_never_was_sent_nothing()

@@ -72,12 +72,14 @@ public sealed class ReadyItemsTests : IAsyncDisposable
         }
     }
 
-    private Task<int> TakeAsync(TimeSpan? patience = null, int most = All) => ready.TakeAsync(
-        patience ?? TimeSpan.FromSeconds(30),
-        item =>
-        {
-            taken.Add(item);
-            return 1;
-        },
-        most);
+    private Task<int> TakeAsync(TimeSpan? patience = null, int most = All) =>
+        ready.TakeAsync(
+            patience ?? TimeSpan.FromSeconds(30),
+            item =>
+            {
+                taken.Add(item);
+                return 1;
+            },
+            most
+        );
 }

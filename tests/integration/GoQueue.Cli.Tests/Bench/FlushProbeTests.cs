@@ -25,7 +25,9 @@ public sealed class FlushProbeTests
         string file = Path.Combine(folder.Path, "file");
         File.WriteAllText(file, "in the way");
 
-        CommandFailure failure = Assert.Throws<CommandFailure>(() => FlushProbe.Run(file, TimeSpan.FromMilliseconds(1), CancellationToken.None));
+        CommandFailure failure = Assert.Throws<CommandFailure>(() =>
+            FlushProbe.Run(file, TimeSpan.FromMilliseconds(1), CancellationToken.None)
+        );
 
         Assert.Equal(ExitCode.Refused, failure.Code);
         Assert.Contains(file, failure.Message, StringComparison.Ordinal);

@@ -43,7 +43,9 @@ public sealed class LatencyHistogramTests
     public void Adding_up_is_the_same_as_recording_in_one()
     {
         Random random = new(11);
-        LatencyHistogram left = new(), right = new(), all = new();
+        LatencyHistogram left = new(),
+            right = new(),
+            all = new();
         for (int i = 0; i < 10_000; i++)
         {
             long nanos = random.NextInt64(1L << 34);
@@ -87,12 +89,15 @@ public sealed class LatencyHistogramTests
     public void Recording_allocates_nothing()
     {
         LatencyHistogram histogram = new();
-        Assert.Equal(0, Allocated.By(() =>
-        {
-            for (int i = 0; i < 10_000; i++)
+        Assert.Equal(
+            0,
+            Allocated.By(() =>
             {
-                histogram.Record(i * 1000);
-            }
-        }));
+                for (int i = 0; i < 10_000; i++)
+                {
+                    histogram.Record(i * 1000);
+                }
+            })
+        );
     }
 }

@@ -24,9 +24,13 @@ public sealed class CertificateCommandTests : IDisposable
         CommandOutcome made = await CreateAsync("--host", "broker1.example", "--client", "billing");
         Assert.Equal(0, made.Code);
         Assert.Contains("--set tls.certificate=", made.Error, StringComparison.Ordinal);
-        Assert.All(Directory.GetFiles(folder.Path, "*.key"), file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
+        Assert.All(Directory.GetFiles(folder.Path, "*.key"), file =>
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file))
+        );
         using X509Certificate2 server = Read("server");
-        Assert.True(server.MatchesHostname("broker1.example") && server.MatchesHostname("localhost") && server.MatchesHostname("127.0.0.1"));
+        Assert.True(
+            server.MatchesHostname("broker1.example") && server.MatchesHostname("localhost") && server.MatchesHostname("127.0.0.1")
+        );
         Assert.Null(FlawOf("ca", "billing", CertificateUse.Client));
         Assert.NotNull(FlawOf("ca", "server", CertificateUse.Client)); // whoever has it cannot pass for a client
         Assert.NotNull(FlawOf("ca", "node", CertificateUse.Client)); // nor can a node
@@ -60,9 +64,33 @@ public sealed class CertificateCommandTests : IDisposable
     {
         await CreateAsync("--client", "me");
         string ca = Path.Combine(folder.Path, "ca.pem");
-        Assert.Equal(0, (await cli.RunAsync("context", "set", "prod", "--server", "127.0.0.1:1", "--tls-ca", ca, "--tls-cert", Path.Combine(folder.Path, "me.pem"), "--tls-key", Path.Combine(folder.Path, "me.key"))).Code);
+        Assert.Equal(
+            0,
+            (
+                await cli.RunAsync(
+                    "context",
+                    "set",
+                    "prod",
+                    "--server",
+                    "127.0.0.1:1",
+                    "--tls-ca",
+                    ca,
+                    "--tls-cert",
+                    Path.Combine(folder.Path, "me.pem"),
+                    "--tls-key",
+                    Path.Combine(folder.Path, "me.key")
+                )
+            ).Code
+        );
         Assert.Contains("https://127.0.0.1:1", (await cli.RunAsync("topic", "list")).Error, StringComparison.Ordinal);
-        CommandOutcome mixed = await cli.RunAsync("topic", "list", "--tls-cert", Path.Combine(folder.Path, "server.pem"), "--tls-key", Path.Combine(folder.Path, "me.key"));
+        CommandOutcome mixed = await cli.RunAsync(
+            "topic",
+            "list",
+            "--tls-cert",
+            Path.Combine(folder.Path, "server.pem"),
+            "--tls-key",
+            Path.Combine(folder.Path, "me.key")
+        );
         Assert.Equal(2, mixed.Code);
         Assert.Contains("does not match the certificate", mixed.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await cli.RunAsync("context", "set", "prod", "--default-output", "json")).Code);
@@ -71,9 +99,11 @@ public sealed class CertificateCommandTests : IDisposable
         Assert.Contains("missing.pem does not exist", (await cli.RunAsync("topic", "list")).Error, StringComparison.Ordinal);
     }
 
-    private Task<CommandOutcome> CreateAsync(params string[] arguments) => cli.RunAsync(["cert", "create", "--out", folder.Path, .. arguments]);
+    private Task<CommandOutcome> CreateAsync(params string[] arguments) =>
+        cli.RunAsync(["cert", "create", "--out", folder.Path, .. arguments]);
 
-    private X509Certificate2 Read(string name) => X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(folder.Path, $"{name}.pem")));
+    private X509Certificate2 Read(string name) =>
+        X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(folder.Path, $"{name}.pem")));
 
     private string? FlawOf(string authority, string name, CertificateUse use) =>
         Authorities.Read(StoredFile.Read(Path.Combine(folder.Path, $"{authority}.pem"))).FlawOf(Read(name), [], use);

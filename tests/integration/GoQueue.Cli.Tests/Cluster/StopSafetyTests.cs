@@ -32,8 +32,26 @@ public sealed class StopSafetyTests
     [InlineData("++++-", true)]
     public void The_other_voters_have_to_be_a_majority(string online, bool expected)
     {
-        List<ClusterNode> brokers = [.. online.Select((state, i) => new ClusterNode { Node = $"n{i + 1}", State = state == '+' ? BrokerState.Online : BrokerState.Fenced, QuorumRole = QuorumRole.Voter })];
-        brokers.Add(new ClusterNode { Node = "n9", State = BrokerState.Online, QuorumRole = QuorumRole.Learner });
+        List<ClusterNode> brokers =
+        [
+            .. online.Select(
+                (state, i) =>
+                    new ClusterNode
+                    {
+                        Node = $"n{i + 1}",
+                        State = state == '+' ? BrokerState.Online : BrokerState.Fenced,
+                        QuorumRole = QuorumRole.Voter,
+                    }
+            ),
+        ];
+        brokers.Add(
+            new ClusterNode
+            {
+                Node = "n9",
+                State = BrokerState.Online,
+                QuorumRole = QuorumRole.Learner,
+            }
+        );
         Assert.Equal(expected, StopSafety.QuorumHolds(brokers, "n1"));
     }
 }

@@ -8,8 +8,26 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Fact]
     public async Task Publishing_is_measured_with_all_conditions_and_leaves_no_topic_behind()
     {
-        JsonElement report = Report(await broker.RunAsync(
-            "bench", "produce", "--messages", "20000", "--producers", "2", "--size", "100", "--warm-up", "0", "--partitions", "2", "--server-pid", Environment.ProcessId.ToString(), "-o", "json"));
+        JsonElement report = Report(
+            await broker.RunAsync(
+                "bench",
+                "produce",
+                "--messages",
+                "20000",
+                "--producers",
+                "2",
+                "--size",
+                "100",
+                "--warm-up",
+                "0",
+                "--partitions",
+                "2",
+                "--server-pid",
+                Environment.ProcessId.ToString(),
+                "-o",
+                "json"
+            )
+        );
 
         Assert.Equal(20_000, report.GetProperty("result").GetProperty("messages").GetInt64());
         Assert.Equal(0, report.GetProperty("result").GetProperty("errors").GetInt64());
@@ -26,7 +44,22 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Fact]
     public async Task An_open_loop_sends_what_was_asked_for()
     {
-        JsonElement report = Report(await broker.RunAsync("bench", "produce", "--messages", "2000", "--rate", "2000", "--warm-up", "200ms", "--linger", "0", "-o", "json"));
+        JsonElement report = Report(
+            await broker.RunAsync(
+                "bench",
+                "produce",
+                "--messages",
+                "2000",
+                "--rate",
+                "2000",
+                "--warm-up",
+                "200ms",
+                "--linger",
+                "0",
+                "-o",
+                "json"
+            )
+        );
 
         Assert.Equal(2000, report.GetProperty("result").GetProperty("messages").GetInt64());
         Assert.Equal("open loop", report.GetProperty("conditions").GetProperty("load").GetString());
@@ -40,7 +73,9 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [InlineData("--consumers=2")]
     public async Task Reading_is_measured_and_every_message_is_proved_to_be_there_once_and_in_order(string option)
     {
-        JsonElement report = Report(await broker.RunAsync("bench", "consume", option, "--messages", "30000", "--producers", "2", "--size", "200", "-o", "json"));
+        JsonElement report = Report(
+            await broker.RunAsync("bench", "consume", option, "--messages", "30000", "--producers", "2", "--size", "200", "-o", "json")
+        );
 
         JsonElement verification = report.GetProperty("verification");
         Assert.True(verification.GetProperty("complete").GetBoolean());
@@ -52,7 +87,9 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Fact]
     public async Task Latency_counts_every_message_end_to_end_and_to_its_acknowledgement()
     {
-        JsonElement report = Report(await broker.RunAsync("bench", "latency", "--rate", "500", "--messages", "500", "--warm-up", "200ms", "-o", "json"));
+        JsonElement report = Report(
+            await broker.RunAsync("bench", "latency", "--rate", "500", "--messages", "500", "--warm-up", "200ms", "-o", "json")
+        );
 
         Assert.Equal(500, report.GetProperty("endToEndMs").GetProperty("count").GetInt64());
         Assert.Equal(500, report.GetProperty("acknowledgedMs").GetProperty("count").GetInt64());

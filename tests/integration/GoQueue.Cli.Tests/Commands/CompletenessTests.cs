@@ -16,7 +16,9 @@ public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<Runn
         string[] priorities = ["background", "low", "normal", "high", "critical"];
         string[] values = [.. Enumerable.Range(0, 40).Select(static i => $"v{i}")];
         string lines = string.Join(
-            '\n', values.Select((value, i) => $$"""{"key":"k","value":"{{value}}","priority":"{{priorities[i % 5]}}"}"""));
+            '\n',
+            values.Select((value, i) => $$"""{"key":"k","value":"{{value}}","priority":"{{priorities[i % 5]}}"}""")
+        );
         using TempFolder folder = new();
 
         await broker.RunWithInputAsync(Encoding.UTF8.GetBytes(lines), "produce", topic, "--input", "json");
@@ -61,15 +63,27 @@ public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<Runn
         await open.PublishAsync(letters, ProducerMessage.OfText(null, "undecided"));
 
         string[][] commands =
-            [["consume", letters], ["message", "search", letters], ["dlq", "list"], ["dlq", "peek", topic], ["dlq", "redrive", topic]];
+        [
+            ["consume", letters],
+            ["message", "search", letters],
+            ["dlq", "list"],
+            ["dlq", "peek", topic],
+            ["dlq", "redrive", topic],
+        ];
         foreach (string[] command in commands)
         {
             Assert.Contains(
-                $"the open transaction 'hides' blocks {letters}/0", (await broker.RunAsync(command)).Error, StringComparison.Ordinal);
+                $"the open transaction 'hides' blocks {letters}/0",
+                (await broker.RunAsync(command)).Error,
+                StringComparison.Ordinal
+            );
         }
 
         Assert.DoesNotContain(
-            "transaction", (await broker.RunAsync("consume", letters, "--isolation", "uncommitted")).Error, StringComparison.Ordinal);
+            "transaction",
+            (await broker.RunAsync("consume", letters, "--isolation", "uncommitted")).Error,
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain("transaction", (await broker.RunAsync("consume", topic)).Error, StringComparison.Ordinal);
     }
 

@@ -17,13 +17,19 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
         Assert.True(own.Code == 0, own.Error);
         string explained = (await broker.RunAsync("config", "describe", "maintenance.scrub-interval")).Text;
         Assert.Matches(
-            @"node-1 +node +9d +- +effective\n *node-1 +cluster +8d +- +overridden\n *node-1 +default +7d +- +overridden", explained);
+            @"node-1 +node +9d +- +effective\n *node-1 +cluster +8d +- +overridden\n *node-1 +default +7d +- +overridden",
+            explained
+        );
         Assert.Matches(
-            @"maintenance\.scrub-interval +9d +node +dynamic +all\n", (await broker.RunAsync("config", "describe", "--changed")).Text);
+            @"maintenance\.scrub-interval +9d +node +dynamic +all\n",
+            (await broker.RunAsync("config", "describe", "--changed")).Text
+        );
 
         Assert.Equal(0, (await broker.RunAsync("config", "unset", "maintenance.scrub-interval", "--node", "node-1")).Code);
         Assert.Equal(0, (await broker.RunAsync("config", "unset", "maintenance.scrub-interval", "replication.max-lag")).Code);
-        JsonElement now = JsonDocument.Parse((await broker.RunAsync("config", "describe", "maintenance.scrub-interval", "-o", "json")).Output).RootElement;
+        JsonElement now = JsonDocument
+            .Parse((await broker.RunAsync("config", "describe", "maintenance.scrub-interval", "-o", "json")).Output)
+            .RootElement;
         Assert.Equal("default", now[0].GetProperty("settings")[0].GetProperty("source").GetString());
     }
 
@@ -48,7 +54,11 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
         Assert.Equal("259200000\n", (await broker.RunAsync("config", "get", "retentionMs", "--topic", topic)).Text);
         Assert.Equal(0, (await broker.RunAsync("config", "unset", "retentionMs", "--topic", topic)).Code);
         Assert.Equal("604800000\n", (await broker.RunAsync("config", "get", "retentionMs", "--topic", topic)).Text);
-        Assert.Contains("no setting 'colour'", (await broker.RunAsync("config", "unset", "colour", "--topic", topic)).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "no setting 'colour'",
+            (await broker.RunAsync("config", "unset", "colour", "--topic", topic)).Error,
+            StringComparison.Ordinal
+        );
         Assert.Contains("cleanupPolicy", (await broker.RunAsync("config", "describe", "--topic", topic)).Text, StringComparison.Ordinal);
     }
 }

@@ -13,7 +13,12 @@ public sealed class DebugTests(RunningBroker broker) : IClassFixture<RunningBrok
     {
         using TempFolder folder = new();
         string topic = await broker.CreateTopicAsync();
-        Assert.Equal(0, (await broker.RunAsync("produce", topic, "-m", "payload-zebra", "--key", "key-zebra", "--header", "head-zebra=value-zebra")).Code);
+        Assert.Equal(
+            0,
+            (
+                await broker.RunAsync("produce", topic, "-m", "payload-zebra", "--key", "key-zebra", "--header", "head-zebra=value-zebra")
+            ).Code
+        );
         string path = Path.Combine(folder.Path, "case.zip");
 
         CommandOutcome outcome = await broker.RunAsync("debug", "bundle", "--file", path, "--log-lines", "500");
@@ -28,10 +33,23 @@ public sealed class DebugTests(RunningBroker broker) : IClassFixture<RunningBrok
         Dictionary<string, string> files = Read(path);
         Assert.Equal(
             [
-                "README.txt", "cluster/brokers.json", "cluster/cluster.json", "cluster/events.json", "cluster/groups.json", "cluster/health.json", "cluster/partitions.json", "cluster/reassignment.json", "cluster/topics.json",
-                "nodes/node-1/connections.json", "nodes/node-1/log.txt", "nodes/node-1/metrics.txt", "nodes/node-1/process.json", "nodes/node-1/settings.json",
+                "README.txt",
+                "cluster/brokers.json",
+                "cluster/cluster.json",
+                "cluster/events.json",
+                "cluster/groups.json",
+                "cluster/health.json",
+                "cluster/partitions.json",
+                "cluster/reassignment.json",
+                "cluster/topics.json",
+                "nodes/node-1/connections.json",
+                "nodes/node-1/log.txt",
+                "nodes/node-1/metrics.txt",
+                "nodes/node-1/process.json",
+                "nodes/node-1/settings.json",
             ],
-            files.Keys.Order(StringComparer.Ordinal));
+            files.Keys.Order(StringComparer.Ordinal)
+        );
         Assert.Contains(topic, files["cluster/topics.json"], StringComparison.Ordinal);
         Assert.Contains("Node node-1 is ready", files["nodes/node-1/log.txt"], StringComparison.Ordinal);
         Assert.Contains("dotnet_gc_heap_bytes", files["nodes/node-1/metrics.txt"], StringComparison.Ordinal);
@@ -55,6 +73,7 @@ public sealed class DebugTests(RunningBroker broker) : IClassFixture<RunningBrok
                 using StreamReader text = new(entry.Open());
                 return text.ReadToEnd();
             },
-            StringComparer.Ordinal);
+            StringComparer.Ordinal
+        );
     }
 }

@@ -27,7 +27,10 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         }
 
         string[] all = [.. Enumerable.Range(0, sent).Select(i => $"job {i}").Order(StringComparer.Ordinal)];
-        await Eventually.TrueAsync(() => all.SequenceEqual(Lines(first).Concat(Lines(second)).Distinct().Order(StringComparer.Ordinal)), "every job was printed by one of them");
+        await Eventually.TrueAsync(
+            () => all.SequenceEqual(Lines(first).Concat(Lines(second)).Distinct().Order(StringComparer.Ordinal)),
+            "every job was printed by one of them"
+        );
         await Eventually.TrueAsync(async () => await LagAsync() == 0, "the survivor has taken over the leases of the killed worker");
 
         // An interrupted worker acknowledges what it has printed.
@@ -37,7 +40,11 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Equal(130, (await second.EndAsync()).Code);
         Assert.Equal(0, await LagAsync());
 
-        async Task<long> LagAsync() => (await DescribeAsync(topic)).GetProperty("partitions").EnumerateArray().Sum(partition => partition.GetProperty("lag").GetInt64());
+        async Task<long> LagAsync() =>
+            (await DescribeAsync(topic))
+                .GetProperty("partitions")
+                .EnumerateArray()
+                .Sum(partition => partition.GetProperty("lag").GetInt64());
     }
 
     [Fact]
@@ -52,14 +59,22 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
             await transaction.AbortAsync();
         }
 
-        await Eventually.TrueAsync(async () => (await ExplainAsync(2)).GetProperty("log").GetProperty("state").GetString() == "aborted", "the partition has the marker");
+        await Eventually.TrueAsync(
+            async () => (await ExplainAsync(2)).GetProperty("log").GetProperty("state").GetString() == "aborted",
+            "the partition has the marker"
+        );
         await broker.RunAsync("consume", topic, "--group", topic, "--max", "1");
         Assert.Equal(0, (await broker.RunAsync("group", "reset-offsets", topic, topic, "--to", "latest")).Code);
 
         Assert.Equal("settled", (await ExplainAsync(0)).GetProperty("groups")[0].GetProperty("state").GetString());
-        Assert.StartsWith("127.0.0.1's offset reset", (await ExplainAsync(1)).GetProperty("groups")[0].GetProperty("why").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "127.0.0.1's offset reset",
+            (await ExplainAsync(1)).GetProperty("groups")[0].GetProperty("why").GetString(),
+            StringComparison.Ordinal
+        );
 
-        async Task<JsonElement> ExplainAsync(int offset) => JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", $"{offset}", "-o", "json")).Output).RootElement;
+        async Task<JsonElement> ExplainAsync(int offset) =>
+            JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", $"{offset}", "-o", "json")).Output).RootElement;
     }
 
     [Fact]
@@ -73,7 +88,10 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         JsonElement member = Assert.Single((await DescribeAsync(topic)).GetProperty("members").EnumerateArray());
 
         string version = Hosting.VersionCommand.Number;
-        Assert.Equal(("127.0.0.1", $"goqueue-dotnet/{version} goqueue-cli/{version}"), (member.GetProperty("clientHost").GetString(), member.GetProperty("client").GetString()));
+        Assert.Equal(
+            ("127.0.0.1", $"goqueue-dotnet/{version} goqueue-cli/{version}"),
+            (member.GetProperty("clientHost").GetString(), member.GetProperty("client").GetString())
+        );
     }
 
     [Theory]
@@ -109,10 +127,16 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "--count", "5");
         Assert.Equal(0, (await broker.RunAsync("consume", topic, "--group", topic, "--exclusive", "--max", "5")).Code);
-        await Eventually.TrueAsync(async () => (await DescribeAsync(topic)).GetProperty("members").GetArrayLength() == 0, "the member has left");
+        await Eventually.TrueAsync(
+            async () => (await DescribeAsync(topic)).GetProperty("members").GetArrayLength() == 0,
+            "the member has left"
+        );
 
         JsonElement group = await DescribeAsync(topic);
-        Assert.Equal(("exclusive", 5), (group.GetProperty("type").GetString(), group.GetProperty("partitions")[0].GetProperty("committed").GetInt64()));
+        Assert.Equal(
+            ("exclusive", 5),
+            (group.GetProperty("type").GetString(), group.GetProperty("partitions")[0].GetProperty("committed").GetInt64())
+        );
         Assert.Contains(topic, (await broker.RunAsync("group", "list")).Text, StringComparison.Ordinal);
         Assert.Contains("last rebalance", (await broker.RunAsync("group", "describe", topic)).Text, StringComparison.Ordinal);
 
@@ -144,31 +168,68 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         await RejectAsync(topic, "no number");
 
         Assert.Contains("no number", (await broker.RunAsync("dlq", "peek", topic)).Text, StringComparison.Ordinal);
-        JsonElement listed = JsonDocument.Parse((await broker.RunAsync("dlq", "list", "-o", "json")).Output).RootElement.EnumerateArray().Single(one => one.GetProperty("topic").GetString() == topic + ".dlq");
+        JsonElement listed = JsonDocument
+            .Parse((await broker.RunAsync("dlq", "list", "-o", "json")).Output)
+            .RootElement.EnumerateArray()
+            .Single(one => one.GetProperty("topic").GetString() == topic + ".dlq");
         Assert.True(listed.GetProperty("oldestSeconds").GetDouble() > 0);
-        JsonElement story = JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", "1", "--group", topic, "-o", "json")).Output).RootElement;
-        Assert.Equal(("readable", "dead-lettered"), (story.GetProperty("log").GetProperty("state").GetString(), story.GetProperty("groups")[0].GetProperty("state").GetString()));
-        Assert.Equal("settled", JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", "0", "-o", "json")).Output).RootElement.GetProperty("groups")[0].GetProperty("state").GetString());
+        JsonElement story = JsonDocument
+            .Parse((await broker.RunAsync("message", "explain", topic, "0", "1", "--group", topic, "-o", "json")).Output)
+            .RootElement;
+        Assert.Equal(
+            ("readable", "dead-lettered"),
+            (story.GetProperty("log").GetProperty("state").GetString(), story.GetProperty("groups")[0].GetProperty("state").GetString())
+        );
+        Assert.Equal(
+            "settled",
+            JsonDocument
+                .Parse((await broker.RunAsync("message", "explain", topic, "0", "0", "-o", "json")).Output)
+                .RootElement.GetProperty("groups")[0]
+                .GetProperty("state")
+                .GetString()
+        );
 
         Assert.StartsWith(
             "0 redriven, 1 skipped",
             (await broker.RunAsync("dlq", "redrive", topic, "--reason", "something else")).Error,
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
         Assert.StartsWith(
-            "1 redriven", (await broker.RunAsync("dlq", "redrive", topic, "--reason", "NUMBER")).Error, StringComparison.Ordinal);
+            "1 redriven",
+            (await broker.RunAsync("dlq", "redrive", topic, "--reason", "NUMBER")).Error,
+            StringComparison.Ordinal
+        );
         await RejectAsync(topic, "no number");
         Assert.Contains(
             "redrive limit reached",
             (await broker.RunAsync("dlq", "redrive", topic, "--max-redrives", "1")).Error,
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
         JsonElement letters = JsonDocument.Parse((await broker.RunAsync("dlq", "list", "-o", "json")).Output).RootElement;
-        Assert.Equal(1, letters.EnumerateArray().Single(one => one.GetProperty("topic").GetString() == topic + ".dlq").GetProperty("deadLetters").GetInt64());
+        Assert.Equal(
+            1,
+            letters
+                .EnumerateArray()
+                .Single(one => one.GetProperty("topic").GetString() == topic + ".dlq")
+                .GetProperty("deadLetters")
+                .GetInt64()
+        );
 
-        JsonElement plan = JsonDocument.Parse((await broker.RunAsync("dlq", "redrive", topic, "--max-redrives", "9", "--dry-run", "-o", "json")).Output).RootElement;
+        JsonElement plan = JsonDocument
+            .Parse((await broker.RunAsync("dlq", "redrive", topic, "--max-redrives", "9", "--dry-run", "-o", "json")).Output)
+            .RootElement;
         string id = plan.GetProperty("id").ToString();
         Assert.Equal(("planned", 1), (plan.GetProperty("state").GetString(), plan.GetProperty("letters").GetInt32()));
         Assert.Contains("0 of 1", (await broker.RunAsync("dlq", "start", id)).Text, StringComparison.Ordinal);
-        await Eventually.TrueAsync(async () => JsonDocument.Parse((await broker.RunAsync("dlq", "jobs", "-o", "json")).Output).RootElement[0].GetProperty("state").GetString() == "done", "the planned redrive is done");
+        await Eventually.TrueAsync(
+            async () =>
+                JsonDocument
+                    .Parse((await broker.RunAsync("dlq", "jobs", "-o", "json")).Output)
+                    .RootElement[0]
+                    .GetProperty("state")
+                    .GetString() == "done",
+            "the planned redrive is done"
+        );
         Assert.Contains("there is nothing to cancel", (await broker.RunAsync("dlq", "cancel", id)).Error, StringComparison.Ordinal);
     }
 
@@ -195,8 +256,12 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         await worker.FlushAsync();
         Assert.Equal(["in work", "settled", "waiting"], [await StateAsync(0), await StateAsync(1), await StateAsync(2)]);
 
-        async Task<string> StateAsync(int offset) => JsonDocument.Parse((await broker.RunAsync("message", "explain", topic, "0", $"{offset}", "--group", topic, "-o", "json")).Output)
-            .RootElement.GetProperty("groups")[0].GetProperty("state").GetString()!;
+        async Task<string> StateAsync(int offset) =>
+            JsonDocument
+                .Parse((await broker.RunAsync("message", "explain", topic, "0", $"{offset}", "--group", topic, "-o", "json")).Output)
+                .RootElement.GetProperty("groups")[0]
+                .GetProperty("state")
+                .GetString()!;
     }
 
     [Fact]
@@ -229,7 +294,8 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         await worker.FlushAsync();
     }
 
-    private async Task SendAsync(string topic, int number) => Assert.Equal(0, (await broker.RunAsync("produce", topic, "-m", $"job {number}")).Code);
+    private async Task SendAsync(string topic, int number) =>
+        Assert.Equal(0, (await broker.RunAsync("produce", topic, "-m", $"job {number}")).Code);
 
     private async Task<JsonElement> DescribeAsync(string group)
     {

@@ -30,7 +30,11 @@ public sealed class MessageIdTests(RunningBroker broker) : IClassFixture<Running
     {
         string topic = await broker.CreateTopicAsync("--deduplication-window", "24h");
         await broker.RunAsync("produce", topic, "-m", "hello", "--message-id", "order-4711");
-        Assert.Contains("\"goqueue-message-id\":\"order-4711\"", (await broker.RunAsync("consume", topic, "-o", "json")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"goqueue-message-id\":\"order-4711\"",
+            (await broker.RunAsync("consume", topic, "-o", "json")).Text,
+            StringComparison.Ordinal
+        );
         CommandOutcome refused = await broker.RunAsync("produce", topic, "-m", "hello", "--message-id", new string('x', 256));
         Assert.Equal(2, refused.Code);
         Assert.Contains("the limit is 255", refused.Error, StringComparison.Ordinal);

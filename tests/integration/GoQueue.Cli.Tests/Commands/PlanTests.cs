@@ -28,7 +28,16 @@ public sealed class PlanTests(RunningBroker broker) : IClassFixture<RunningBroke
         string topic = await broker.CreateTopicAsync("--partitions", "2");
         await broker.RunAsync("produce", topic, "-m", "one", "-m", "two", "-m", "three", "-p", "1", "--key", "k");
 
-        CommandOutcome found = await broker.RunAsync("message", "search", topic, "--text", "t", "--oldest-first", "--format", "%p/%o %v\\n");
+        CommandOutcome found = await broker.RunAsync(
+            "message",
+            "search",
+            topic,
+            "--text",
+            "t",
+            "--oldest-first",
+            "--format",
+            "%p/%o %v\\n"
+        );
         Assert.Equal((0, "1/1 two\n1/2 three\n"), (found.Code, found.Text));
         Assert.Contains("2 found; 3 offsets searched", found.Error, StringComparison.Ordinal);
         Assert.Equal("three", (await broker.RunAsync("message", "get", topic, "1", "2")).Text);

@@ -53,7 +53,10 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         Assert.Equal(3, outcome.Code);
         Assert.Contains("cannot connect to 127.0.0.1:1", outcome.Error, StringComparison.Ordinal);
         Assert.Contains(
-            "next: start a broker with `goqueue dev`, or specify another address with --server", outcome.Error, StringComparison.Ordinal);
+            "next: start a broker with `goqueue dev`, or specify another address with --server",
+            outcome.Error,
+            StringComparison.Ordinal
+        );
         Assert.Single(outcome.Error.Split('\n'), line => line.StartsWith("goqueue: ", StringComparison.Ordinal));
     }
 
@@ -76,8 +79,16 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         string typed = topic.ToUpperInvariant();
 
         Assert.Contains($"did you mean {topic}?", (await broker.RunAsync("consume", typed)).Error, StringComparison.Ordinal);
-        Assert.Contains($"did you mean {topic}?", (await broker.RunAsync("topic", "describe", "tpoic" + topic[5..])).Error, StringComparison.Ordinal);
-        Assert.Contains($"did you mean {topic}?", (await broker.RunAsync("group", "describe", topic + "s")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"did you mean {topic}?",
+            (await broker.RunAsync("topic", "describe", "tpoic" + topic[5..])).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"did you mean {topic}?",
+            (await broker.RunAsync("group", "describe", topic + "s")).Error,
+            StringComparison.Ordinal
+        );
         foreach (string[] more in new string[][] { [], ["--if-not-exists"] })
         {
             CommandOutcome created = await broker.RunAsync(["topic", "create", typed, .. more]);
@@ -98,7 +109,11 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         CommandOutcome partly = await broker.RunAsync(["consume", topic, "--offset", "1", "--max", "1", .. more]);
 
         Assert.Equal(1, beyond.Code);
-        Assert.Contains($"offset 9999 is beyond the end of {topic}: partition 0 ends at 0, partition 1 ends at 2", beyond.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"offset 9999 is beyond the end of {topic}: partition 0 ends at 0, partition 1 ends at 2",
+            beyond.Error,
+            StringComparison.Ordinal
+        );
         Assert.Equal((0, "b\n"), (partly.Code, partly.Text));
         Assert.Contains("partition 0 ends at 0, before offset 1", partly.Error, StringComparison.Ordinal);
     }
@@ -136,7 +151,13 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
 
-        CommandOutcome outcome = await broker.RunWithInputAsync("a:1\nb:2\nno key\nc:3\n"u8.ToArray(), "produce", topic, "--key-separator", ":");
+        CommandOutcome outcome = await broker.RunWithInputAsync(
+            "a:1\nb:2\nno key\nc:3\n"u8.ToArray(),
+            "produce",
+            topic,
+            "--key-separator",
+            ":"
+        );
 
         Assert.Equal(4, outcome.Code);
         Assert.Contains("line 3 has no key", outcome.Error, StringComparison.Ordinal);
@@ -154,7 +175,9 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         for (int timeout = 500; code == 1 && timeout <= 64_000; timeout *= 2)
         {
             // Exit code 1 is right where a machine without a processor to spare brings nothing in that time.
-            code = (await broker.RunAsync("consume", topic, "--follow", "--from-beginning", "--max", "2", "--timeout", $"{timeout}ms")).Code;
+            code = (
+                await broker.RunAsync("consume", topic, "--follow", "--from-beginning", "--max", "2", "--timeout", $"{timeout}ms")
+            ).Code;
         }
 
         Assert.Equal(4, code);
@@ -181,7 +204,9 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         using TempFolder folder = new();
         string file = Path.Combine(folder.Path, "both");
 
-        await Shell.RunAsync($"(echo first; goqueue --server {broker.Grpc} produce {topic} -m x -o json; goqueue --server {broker.Grpc} consume {topic}; goqueue consume {topic} --format %z) > {file} 2>&1");
+        await Shell.RunAsync(
+            $"(echo first; goqueue --server {broker.Grpc} produce {topic} -m x -o json; goqueue --server {broker.Grpc} consume {topic}; goqueue consume {topic} --format %z) > {file} 2>&1"
+        );
 
         string[] lines = await File.ReadAllLinesAsync(file);
         Assert.Equal("first", lines[0]);

@@ -29,7 +29,8 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
     [Fact]
     public async Task A_whole_file_is_one_message_and_values_with_line_ends_go_through_nul_separated_pipes()
     {
-        string topic = await broker.CreateTopicAsync("--partitions", "1"), copy = await broker.CreateTopicAsync("--partitions", "1");
+        string topic = await broker.CreateTopicAsync("--partitions", "1"),
+            copy = await broker.CreateTopicAsync("--partitions", "1");
         using TempFolder folder = new();
         string file = Path.Combine(folder.Path, "two lines");
         await File.WriteAllTextAsync(file, "one\ntwo\n");
@@ -47,7 +48,27 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
         string topic = await broker.CreateTopicAsync();
 
         CommandOutcome produced = await broker.RunAsync(
-            "produce", topic, "-m", "hello", "-m", "world", "--key", "k1", "--header", "trace=abc", "--header", "empty=", "--priority", "high", "-p", "2", "--compression", "gzip", "-o", "json");
+            "produce",
+            topic,
+            "-m",
+            "hello",
+            "-m",
+            "world",
+            "--key",
+            "k1",
+            "--header",
+            "trace=abc",
+            "--header",
+            "empty=",
+            "--priority",
+            "high",
+            "-p",
+            "2",
+            "--compression",
+            "gzip",
+            "-o",
+            "json"
+        );
         CommandOutcome consumed = await broker.RunAsync("consume", topic, "-p", "2", "-o", "json");
 
         JsonElement summary = JsonDocument.Parse(produced.Output).RootElement;
@@ -91,7 +112,8 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
     [Fact]
     public async Task What_is_printed_as_json_can_be_sent_with_everything_that_it_has()
     {
-        string topic = await broker.CreateTopicAsync("--partitions", "1"), copy = await broker.CreateTopicAsync("--partitions", "1");
+        string topic = await broker.CreateTopicAsync("--partitions", "1"),
+            copy = await broker.CreateTopicAsync("--partitions", "1");
         const string Messages = """
             {"key":"ann","value":"Z\u00fcrich\r\n","headers":{"trace":["a","b"],"none":null,"sigBase64":"text","bytes":{"$base64":"/w=="}},"timestamp":1769860800250,"priority":"high"}
             {"keyBase64":"/w==","valueBase64":"AAECAw==","timestamp":"2026-01-31T12:00:00Z","priority":"High"}
@@ -113,7 +135,8 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
                 """{"topic":"T","partition":0,"offset":2,"timestamp":3,"key":null,"value":"{\"total\":12.50}","headers":{},"priority":"high"}""",
                 """{"topic":"T","partition":0,"offset":3,"timestamp":4,"key":"gone","value":null,"headers":{},"priority":"high"}""",
             ],
-            first.Text.Replace($"\"{topic}\"", "\"T\"", StringComparison.Ordinal).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+            first.Text.Replace($"\"{topic}\"", "\"T\"", StringComparison.Ordinal).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
     }
 
     [Fact]
@@ -157,12 +180,20 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
         CommandOutcome consumed = await broker.RunAsync("consume", topic, "--format", "%p %o %v\\n");
 
         Assert.Equal((0, 0), (produced.Code, consumed.Code));
-        (int Partition, long Offset, long Number)[] messages = [.. consumed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => line.Split(' ')).Select(cells => (int.Parse(cells[0]), long.Parse(cells[1]), long.Parse(cells[3])))];
+        (int Partition, long Offset, long Number)[] messages =
+        [
+            .. consumed
+                .Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => line.Split(' '))
+                .Select(cells => (int.Parse(cells[0]), long.Parse(cells[1]), long.Parse(cells[3]))),
+        ];
         Assert.Equal(Enumerable.Range(1, Count).Select(number => (long)number), messages.Select(message => message.Number).Order());
         foreach (IGrouping<int, (int Partition, long Offset, long Number)> partition in messages.GroupBy(message => message.Partition))
         {
-            Assert.Equal(Enumerable.Range(0, partition.Count()).Select(offset => (long)offset), partition.Select(message => message.Offset));
+            Assert.Equal(
+                Enumerable.Range(0, partition.Count()).Select(offset => (long)offset),
+                partition.Select(message => message.Offset)
+            );
             Assert.Equal(partition.Select(message => message.Number).Order(), partition.Select(message => message.Number));
         }
     }
@@ -205,7 +236,9 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "--count", "50000");
 
-        CommandOutcome outcome = await Shell.RunAsync($"goqueue --server {broker.Grpc} consume {topic} --from-beginning --follow | head -n 2; echo ${{PIPESTATUS[0]}}");
+        CommandOutcome outcome = await Shell.RunAsync(
+            $"goqueue --server {broker.Grpc} consume {topic} --from-beginning --follow | head -n 2; echo ${{PIPESTATUS[0]}}"
+        );
 
         Assert.Equal("message 1\nmessage 2\n0\n", outcome.Text);
         Assert.Empty(outcome.Error);
@@ -219,7 +252,9 @@ public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<Running
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "-m", "only");
 
-        CommandOutcome outcome = await Shell.RunAsync($"goqueue --server {broker.Grpc} consume {topic} {how} | head -n 1; echo ${{PIPESTATUS[0]}}");
+        CommandOutcome outcome = await Shell.RunAsync(
+            $"goqueue --server {broker.Grpc} consume {topic} {how} | head -n 1; echo ${{PIPESTATUS[0]}}"
+        );
 
         Assert.Equal("only\n0\n", outcome.Text);
         Assert.Empty(outcome.Error);

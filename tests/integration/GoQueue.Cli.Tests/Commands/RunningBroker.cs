@@ -23,7 +23,10 @@ public sealed class RunningBroker : IAsyncLifetime
     public async Task InitializeAsync()
     {
         dev = GoQueueProcess.Start("dev", "--ephemeral", "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", "-o", "json");
-        await Eventually.TrueAsync(() => dev.OutputSoFar.Contains('\n', StringComparison.Ordinal) || dev.ErrorSoFar.Contains("next:", StringComparison.Ordinal), "the broker is ready");
+        await Eventually.TrueAsync(
+            () => dev.OutputSoFar.Contains('\n', StringComparison.Ordinal) || dev.ErrorSoFar.Contains("next:", StringComparison.Ordinal),
+            "the broker is ready"
+        );
         Assert.True(dev.OutputSoFar.Length > 0, dev.ErrorSoFar);
         JsonElement ready = JsonDocument.Parse(dev.OutputSoFar).RootElement;
         Grpc = ready.GetProperty("grpc").GetString()!;
@@ -41,7 +44,8 @@ public sealed class RunningBroker : IAsyncLifetime
         // A slow machine may also be told that the server is still starting.
         Assert.True(
             outcome.Code == 0 && outcome.Error.EndsWith("stopped; the data was deleted\n", StringComparison.Ordinal),
-            $"exit code {outcome.Code}: {outcome.Error}");
+            $"exit code {outcome.Code}: {outcome.Error}"
+        );
     }
 
     internal Task<CommandOutcome> RunAsync(params string[] arguments) => RunWithInputAsync([], arguments);

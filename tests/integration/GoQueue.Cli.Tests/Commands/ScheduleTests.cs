@@ -14,8 +14,20 @@ public sealed class ScheduleTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal("ping\nping\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--follow", "--max", "2")).Text);
 
         JsonElement list = JsonDocument.Parse((await broker.RunAsync("schedule", "list", topic, "-o", "json")).Output).RootElement;
-        Assert.Equal(("pulse", "1s"), (list.GetProperty("schedules")[0].GetProperty("name").GetString(), list.GetProperty("schedules")[0].GetProperty("every").GetString()));
-        Assert.Equal(3, JsonDocument.Parse((await broker.RunAsync("schedule", "next", topic, "pulse", "--count", "3", "-o", "json")).Output).RootElement.GetProperty("runs").GetArrayLength());
+        Assert.Equal(
+            ("pulse", "1s"),
+            (
+                list.GetProperty("schedules")[0].GetProperty("name").GetString(),
+                list.GetProperty("schedules")[0].GetProperty("every").GetString()
+            )
+        );
+        Assert.Equal(
+            3,
+            JsonDocument
+                .Parse((await broker.RunAsync("schedule", "next", topic, "pulse", "--count", "3", "-o", "json")).Output)
+                .RootElement.GetProperty("runs")
+                .GetArrayLength()
+        );
         Assert.Equal(0, (await broker.RunAsync("schedule", "cancel", topic, "pulse")).Code);
         Assert.Equal(1, (await broker.RunAsync("schedule", "cancel", topic, "pulse")).Code);
     }
@@ -23,7 +35,22 @@ public sealed class ScheduleTests(RunningBroker broker) : IClassFixture<RunningB
     [Fact]
     public async Task A_rule_is_tried_without_a_schedule()
     {
-        string output = (await broker.RunAsync("schedule", "next", "--cron", "0 0 1 1 *", "--time-zone", "europe/berlin", "--start-at", "2030-06-01", "--count", "1", "-o", "json")).Text;
+        string output = (
+            await broker.RunAsync(
+                "schedule",
+                "next",
+                "--cron",
+                "0 0 1 1 *",
+                "--time-zone",
+                "europe/berlin",
+                "--start-at",
+                "2030-06-01",
+                "--count",
+                "1",
+                "-o",
+                "json"
+            )
+        ).Text;
         Assert.Equal("2030-12-31T23:00:00.000Z", JsonDocument.Parse(output).RootElement.GetProperty("runs")[0].GetString());
         Assert.Equal(2, (await broker.RunAsync("schedule", "next")).Code);
         Assert.Equal(2, (await broker.RunAsync("schedule", "next", "--every", "1h", "--cron", "* * * * *")).Code);

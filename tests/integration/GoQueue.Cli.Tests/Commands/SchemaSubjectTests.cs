@@ -111,7 +111,9 @@ public sealed class SchemaSubjectTests(RunningBroker broker) : IClassFixture<Run
         JsonNode polled = await PostAsync("/v1/groups/workers/poll", new { topic, waitMs = 30_000 });
         await PostAsync("/v1/groups/workers/reject", new { receipts = new[] { polled["messages"]![0]!["receipt"]!.ToString() } });
         await Testing.Eventually.TrueAsync(
-            async () => (await broker.RunAsync("consume", topic + ".dlq")).Text == "{}\n", "the message is dead-lettered");
+            async () => (await broker.RunAsync("consume", topic + ".dlq")).Text == "{}\n",
+            "the message is dead-lettered"
+        );
 
         await RunAsync("topic", "alter", topic, "--schema-subject", "subject:unrelated");
         Assert.Contains(Rejection, (await broker.RunAsync("dlq", "redrive", topic)).Error, StringComparison.Ordinal);
@@ -153,9 +155,18 @@ public sealed class SchemaSubjectTests(RunningBroker broker) : IClassFixture<Run
     private async Task<string> CreateThroughKafkaAsync(string configs)
     {
         string topic = broker.NewTopicName();
-        Dictionary<string, string> pairs = configs.Split(' ').Select(static pair => pair.Split('='))
+        Dictionary<string, string> pairs = configs
+            .Split(' ')
+            .Select(static pair => pair.Split('='))
             .ToDictionary(static pair => pair[0], static pair => pair[1], StringComparer.Ordinal);
-        await kafka.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = 1, Configs = pairs }]);
+        await kafka.CreateTopicsAsync([
+            new TopicSpecification
+            {
+                Name = topic,
+                NumPartitions = 1,
+                Configs = pairs,
+            },
+        ]);
         return topic;
     }
 

@@ -17,14 +17,24 @@ public sealed class SchemaTests(RunningBroker broker) : IClassFixture<RunningBro
         string topic = await broker.CreateTopicAsync("--partitions", "1", "--schema-validation", "enforce");
         string subject = topic + "-value";
         // as Windows saves it
-        string good = Save("order.json", """{"type":"object","required":["id"],"properties":{"id":{"type":"integer"}}}""", Encoding.Unicode);
+        string good = Save(
+            "order.json",
+            """{"type":"object","required":["id"],"properties":{"id":{"type":"integer"}}}""",
+            Encoding.Unicode
+        );
         string other = Save("other.json", """{"type":"object","required":["id"],"properties":{"id":{"type":"string"}}}""", Encoding.UTF8);
 
-        JsonElement made = JsonDocument.Parse((await broker.RunAsync("schema", "register", subject, good, "-o", "json")).Output).RootElement;
+        JsonElement made = JsonDocument
+            .Parse((await broker.RunAsync("schema", "register", subject, good, "-o", "json")).Output)
+            .RootElement;
         string id = made.GetProperty("id").GetInt32().ToString();
 
         Assert.Equal(0, (await broker.RunAsync("schema", "check", subject, good)).Code);
-        Assert.Contains("the writer may write integer, but the reader expects string", (await broker.RunAsync("schema", "check", subject, other)).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "the writer may write integer, but the reader expects string",
+            (await broker.RunAsync("schema", "check", subject, other)).Text,
+            StringComparison.Ordinal
+        );
         Assert.Equal(1, (await broker.RunAsync("schema", "register", subject, other)).Code);
         Assert.Contains("\"integer\"", (await broker.RunAsync("schema", "get", id)).Text, StringComparison.Ordinal);
         Assert.Contains(subject, (await broker.RunAsync("schema", "list", topic)).Text, StringComparison.Ordinal);
@@ -43,7 +53,10 @@ public sealed class SchemaTests(RunningBroker broker) : IClassFixture<RunningBro
     public async Task A_mistake_is_named_before_anything_is_sent()
     {
         Assert.Equal(2, (await broker.RunAsync("schema", "register", "a", Save("schema.txt", "{}", Encoding.UTF8))).Code);
-        Assert.Equal(2, (await broker.RunAsync("schema", "register", "a", Save("schema.json", "{}", Encoding.UTF8), "--reference", "money")).Code);
+        Assert.Equal(
+            2,
+            (await broker.RunAsync("schema", "register", "a", Save("schema.json", "{}", Encoding.UTF8), "--reference", "money")).Code
+        );
         Assert.Equal(2, (await broker.RunAsync("schema", "compatibility", "SOME")).Code);
         Assert.Equal(1, (await broker.RunAsync("schema", "register", "a", "nowhere.json")).Code);
     }

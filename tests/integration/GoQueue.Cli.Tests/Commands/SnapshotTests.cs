@@ -15,14 +15,25 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
 
         // By a command of its own, to be the first in the log as it is for the group: what a group has done out of order comes again after
         // a restore.
-        await broker.RunWithInputAsync("""{"key":"a","value":"one","headers":{"trace":["x",null]},"priority":"high"}"""u8.ToArray(), "produce", topic, "--input", "json");
+        await broker.RunWithInputAsync(
+            """{"key":"a","value":"one","headers":{"trace":["x",null]},"priority":"high"}"""u8.ToArray(),
+            "produce",
+            topic,
+            "--input",
+            "json"
+        );
         await broker.RunWithInputAsync(
             """
             {"keyBase64":"/w==","valueBase64":"AP8="}
             {"key":"a","value":null}
             {"value":""}
             {"key":"a","value":"two","messageId":"order-7"}
-            """u8.ToArray(), "produce", topic, "--input", "json");
+            """u8.ToArray(),
+            "produce",
+            topic,
+            "--input",
+            "json"
+        );
         await broker.RunAsync("produce", topic, "-m", "later", "--delay", "2h", "--schedule-key", "reminder");
         string group = topic + "-workers";
         Assert.Equal(0, (await broker.RunAsync("consume", topic, "--group", group, "--max", "2")).Code);
@@ -49,7 +60,8 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "-m", "hello", "--count", "500");
         using TempFolder folder = new();
-        string backup = Path.Combine(folder.Path, "backup"), file = Path.Combine(backup, topic, "0.jsonl.gz");
+        string backup = Path.Combine(folder.Path, "backup"),
+            file = Path.Combine(backup, topic, "0.jsonl.gz");
         Assert.Equal(0, (await broker.RunAsync("snapshot", "create", backup, "--topic", topic)).Code);
         byte[] whole = await File.ReadAllBytesAsync(file);
         await File.WriteAllBytesAsync(file, whole[..(whole.Length / 2)]);
@@ -69,17 +81,21 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task A_whole_cluster_comes_back_with_schemas_schedules_tenants_and_rules()
     {
         using TempFolder folder = new();
-        string backup = Path.Combine(folder.Path, "backup"), schema = Path.Combine(folder.Path, "order.avsc"), topic = await broker.CreateTopicAsync("--partitions", "2");
+        string backup = Path.Combine(folder.Path, "backup"),
+            schema = Path.Combine(folder.Path, "order.avsc"),
+            topic = await broker.CreateTopicAsync("--partitions", "2");
         await File.WriteAllTextAsync(schema, "\"long\"");
-        foreach (string[] arguments in new string[][]
-        {
-            ["schema", "register", "orders-value", schema],
-            ["tenant", "create", "acme"],
-            ["acl", "add", "--user", "ann", "--allow", "publish", "--topic", "orders"],
-            ["schedule", "create", topic, "nightly", "--cron", "0 3 * * *", "-m", "clean up"],
-            ["produce", topic, "-m", "later", "--count", "3", "--delay", "2h"],
-            ["snapshot", "create", backup],
-        })
+        foreach (
+            string[] arguments in new string[][]
+            {
+                ["schema", "register", "orders-value", schema],
+                ["tenant", "create", "acme"],
+                ["acl", "add", "--user", "ann", "--allow", "publish", "--topic", "orders"],
+                ["schedule", "create", topic, "nightly", "--cron", "0 3 * * *", "-m", "clean up"],
+                ["produce", topic, "-m", "later", "--count", "3", "--delay", "2h"],
+                ["snapshot", "create", backup],
+            }
+        )
         {
             CommandOutcome done = await broker.RunAsync(arguments);
             Assert.True(done.Code == 0, done.Error);
@@ -97,7 +113,13 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
 
         Assert.Contains("acme", (await other.RunAsync("tenant", "list")).Text, StringComparison.Ordinal);
         // and the next run of the schedule
-        Assert.Equal(3 + 1, JsonDocument.Parse((await other.RunAsync("delayed", "stats", topic, "-o", "json")).Output).RootElement.GetProperty("pending").GetInt64());
+        Assert.Equal(
+            3 + 1,
+            JsonDocument
+                .Parse((await other.RunAsync("delayed", "stats", topic, "-o", "json")).Output)
+                .RootElement.GetProperty("pending")
+                .GetInt64()
+        );
         await other.DisposeAsync();
     }
 
@@ -105,7 +127,8 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task Restored_schedules_keep_their_meaning_in_old_and_new_backups()
     {
         using TempFolder folder = new();
-        string backup = Path.Combine(folder.Path, "backup"), topic = await broker.CreateTopicAsync("--partitions", "1");
+        string backup = Path.Combine(folder.Path, "backup"),
+            topic = await broker.CreateTopicAsync("--partitions", "1");
         string[] options = ["--cron", "0 6 1 * 2", "--start-at", "2040-01-02", "-m", "x", "--header", "goqueue-ttl-ms=777"];
         await RunAsync(["schedule", "create", topic, "new", .. options]);
         await RunAsync(["schedule", "create", topic, "old", "--legacy-cron", .. options]);
@@ -118,9 +141,11 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Contains("\"legacyCron\":true,", lines, StringComparison.Ordinal);
         await using (StreamWriter edited = new(new GZipStream(File.Create(path), CompressionMode.Compress)))
         {
-            await edited.WriteAsync(lines
-                .Replace("\"legacyCron\":true,", string.Empty, StringComparison.Ordinal)
-                .Replace("\"777\"", "\"soon\"", StringComparison.Ordinal));
+            await edited.WriteAsync(
+                lines
+                    .Replace("\"legacyCron\":true,", string.Empty, StringComparison.Ordinal)
+                    .Replace("\"777\"", "\"soon\"", StringComparison.Ordinal)
+            );
         }
 
         await RunAsync("topic", "delete", topic);
@@ -143,18 +168,28 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         CommandOutcome consumed = await broker.RunAsync("consume", topic, "--from-beginning", "-o", "json");
         return
         [
-            .. consumed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line =>
-            {
-                JsonObject message = JsonNode.Parse(line)!.AsObject();
-                _ = message.Remove("topic") && message.Remove("offset");
-                return message.ToJsonString();
-            }).Order(StringComparer.Ordinal),
+            .. consumed
+                .Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line =>
+                {
+                    JsonObject message = JsonNode.Parse(line)!.AsObject();
+                    _ = message.Remove("topic") && message.Remove("offset");
+                    return message.ToJsonString();
+                })
+                .Order(StringComparer.Ordinal),
         ];
     }
 
     private async Task<string> SettingsAsync(string topic) =>
-        JsonDocument.Parse((await broker.RunAsync("topic", "describe", topic, "-o", "json")).Output).RootElement.GetProperty("settings").GetRawText();
+        JsonDocument
+            .Parse((await broker.RunAsync("topic", "describe", topic, "-o", "json")).Output)
+            .RootElement.GetProperty("settings")
+            .GetRawText();
 
     private async Task<long> LagAsync(string group) =>
-        JsonDocument.Parse((await broker.RunAsync("group", "describe", group, "-o", "json")).Output).RootElement.GetProperty("partitions").EnumerateArray().Sum(position => position.GetProperty("lag").GetInt64());
+        JsonDocument
+            .Parse((await broker.RunAsync("group", "describe", group, "-o", "json")).Output)
+            .RootElement.GetProperty("partitions")
+            .EnumerateArray()
+            .Sum(position => position.GetProperty("lag").GetInt64());
 }

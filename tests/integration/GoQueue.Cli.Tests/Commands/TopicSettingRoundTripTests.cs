@@ -43,7 +43,8 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
             "record-name",
             "--schema-subject=Record-Name",
             "confluent.value.subject.name.strategy",
-            "io.confluent.kafka.serializers.subject.RecordNameStrategy"),
+            "io.confluent.kafka.serializers.subject.RecordNameStrategy"
+        ),
         new("schemaValidation", "enforce", "--schema-validation=Enforce", "confluent.value.schema.validation", "true"),
         new("partitioner", "murmur2", "--partitioner=Murmur2"),
         new("tracing", "flagged+1%", "--tracing=Flagged+1%"),
@@ -110,19 +111,35 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
     private static ConfigResource Resource(string topic) => new() { Type = ResourceType.Topic, Name = topic };
 
     /// <summary>The native interfaces get words in upper or mixed case.</summary>
-    private Task SetAsync(string via, string topic, Sample sample) => via switch
-    {
-        "rest" => PatchAsync(topic, new JsonObject
+    private Task SetAsync(string via, string topic, Sample sample) =>
+        via switch
         {
-            [sample.Key] = sample.Value.AsValue().TryGetValue(out string? text) ? text.ToUpperInvariant() : sample.Value.DeepClone(),
-        }),
-        "option" => RunAsync("topic", "alter", topic, sample.Option),
-        "config" => RunAsync("config", "set", "--topic", topic, $"{sample.Key}={sample.Value.ToString().ToUpperInvariant()}"),
-        _ => kafka.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, List<ConfigEntry>>
-        {
-            [Resource(topic)] = [new() { Name = sample.KafkaName, Value = sample.KafkaText, IncrementalOperation = AlterConfigOpType.Set }],
-        }),
-    };
+            "rest" => PatchAsync(
+                topic,
+                new JsonObject
+                {
+                    [sample.Key] = sample.Value.AsValue().TryGetValue(out string? text)
+                        ? text.ToUpperInvariant()
+                        : sample.Value.DeepClone(),
+                }
+            ),
+            "option" => RunAsync("topic", "alter", topic, sample.Option),
+            "config" => RunAsync("config", "set", "--topic", topic, $"{sample.Key}={sample.Value.ToString().ToUpperInvariant()}"),
+            _ => kafka.IncrementalAlterConfigsAsync(
+                new Dictionary<ConfigResource, List<ConfigEntry>>
+                {
+                    [Resource(topic)] =
+                    [
+                        new()
+                        {
+                            Name = sample.KafkaName,
+                            Value = sample.KafkaText,
+                            IncrementalOperation = AlterConfigOpType.Set,
+                        },
+                    ],
+                }
+            ),
+        };
 
     private async Task<string> RunAsync(params string[] command)
     {

@@ -11,17 +11,44 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     {
         string name = broker.NewTopicName();
         CommandOutcome created = await broker.RunAsync(
-            "topic", "create", name, "--partitions", "5", "--retention", "2d", "--retention-bytes", "1GiB", "--segment-bytes", "2MiB", "--cleanup-policy", "compact", "--max-message-bytes", "64KiB", "--flush-mode", "interval", "--flush-interval", "200ms", "--config", "segment.ms=60000", "-o", "json");
+            "topic",
+            "create",
+            name,
+            "--partitions",
+            "5",
+            "--retention",
+            "2d",
+            "--retention-bytes",
+            "1GiB",
+            "--segment-bytes",
+            "2MiB",
+            "--cleanup-policy",
+            "compact",
+            "--max-message-bytes",
+            "64KiB",
+            "--flush-mode",
+            "interval",
+            "--flush-interval",
+            "200ms",
+            "--config",
+            "segment.ms=60000",
+            "-o",
+            "json"
+        );
         Assert.Equal(0, created.Code);
 
         JsonElement settings = JsonDocument.Parse(created.Output).RootElement.GetProperty("settings");
         Assert.Equal(
             """{"retentionMs":172800000,"retentionBytes":1073741824,"segmentBytes":2097152,"segmentMs":60000,"cleanupPolicy":"compact","maxMessageBytes":65536,"flushMode":"interval","flushIntervalMs":200,"replicationFactor":1,"minInSyncReplicas":1,"uncleanLeaderElection":false,"maxAttempts":3,"visibilityMs":30000,"retryBackoffMs":1000,"retryBackoffType":"exponential","deadLetter":true,"deadLetterExpired":false,"timestampType":"create","timestampDifferenceMs":-1,"deduplicationWindowMs":600000,"priorityWeights":"50/25/15/7/3","priorityUnit":"bytes","schemaValidation":"off","schemaSubject":"any","partitioner":"ranges","tracing":"failures"}""",
-            JsonSerializer.Serialize(settings));
+            JsonSerializer.Serialize(settings)
+        );
 
         CommandOutcome altered = await broker.RunAsync("topic", "alter", name, "--retention", "-1", "-o", "json");
         Assert.Equal(-1, JsonDocument.Parse(altered.Output).RootElement.GetProperty("settings").GetProperty("retentionMs").GetInt64());
-        Assert.Equal(65536, JsonDocument.Parse(altered.Output).RootElement.GetProperty("settings").GetProperty("maxMessageBytes").GetInt64());
+        Assert.Equal(
+            65536,
+            JsonDocument.Parse(altered.Output).RootElement.GetProperty("settings").GetProperty("maxMessageBytes").GetInt64()
+        );
         CommandOutcome stale = await broker.RunAsync("topic", "alter", name, "--retention", "1d", "--expected-version", "0");
         Assert.Equal(1, stale.Code);
         Assert.Contains("PRECONDITION_FAILED", stale.Error, StringComparison.Ordinal);
@@ -42,11 +69,22 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         Assert.Equal(
             ["retention set to 6 minutes", "visibility set to 1 hour 30 minutes"],
-            await DurationsAsync("topic", "create", topic, "--retention", "6m", "--visibility", "90m", "--max-attempts", "4"));
+            await DurationsAsync("topic", "create", topic, "--retention", "6m", "--visibility", "90m", "--max-attempts", "4")
+        );
         Assert.Equal(
             ["retention set to unlimited", "retry-backoff set to 1 second 500 milliseconds", "deduplication-window set to 0 seconds"],
             await DurationsAsync(
-                "topic", "alter", topic, "--retention", "-1", "--config", "retryBackoffMs=1500", "--deduplication-window", "0"));
+                "topic",
+                "alter",
+                topic,
+                "--retention",
+                "-1",
+                "--config",
+                "retryBackoffMs=1500",
+                "--deduplication-window",
+                "0"
+            )
+        );
         Assert.Equal(["retention set to 2 days"], await DurationsAsync("config", "set", "--topic", topic, "retentionHours=48"));
         Assert.Empty(await DurationsAsync("topic", "create", topic, "--retention", "1d", "--if-not-exists"));
 
@@ -64,10 +102,28 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         JsonElement busiest = default;
         await Testing.Eventually.TrueAsync(
-            async () => (busiest = JsonDocument.Parse((await broker.RunAsync("topic", "stats", "--prefix", "ranked-", "--sort", "busy", "--max", "2", "-o", "json")).Output).RootElement).GetProperty("unmeasured").GetInt32() == 0,
-            "every leader has answered");
+            async () =>
+                (
+                    busiest = JsonDocument
+                        .Parse(
+                            (
+                                await broker.RunAsync("topic", "stats", "--prefix", "ranked-", "--sort", "busy", "--max", "2", "-o", "json")
+                            ).Output
+                        )
+                        .RootElement
+                )
+                    .GetProperty("unmeasured")
+                    .GetInt32() == 0,
+            "every leader has answered"
+        );
 
-        Assert.Equal([("ranked-b", 3), ("ranked-c", 2)], busiest.GetProperty("topics").EnumerateArray().Select(static topic => (topic.GetProperty("name").GetString(), topic.GetProperty("lastHourMessages").GetInt32())));
+        Assert.Equal(
+            [("ranked-b", 3), ("ranked-c", 2)],
+            busiest
+                .GetProperty("topics")
+                .EnumerateArray()
+                .Select(static topic => (topic.GetProperty("name").GetString(), topic.GetProperty("lastHourMessages").GetInt32()))
+        );
         Assert.Equal(3, busiest.GetProperty("total").GetInt32());
         Assert.Contains("LAST-USED", (await broker.RunAsync("topic", "stats", "--sort", "idle")).Text, StringComparison.Ordinal);
     }
@@ -77,11 +133,23 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     {
         string topic = await broker.CreateTopicAsync("--max-attempts", "7");
 
-        string[][] lines = [.. (await broker.RunAsync("topic", "describe", topic)).Text.Split('\n').Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+        string[][] lines =
+        [
+            .. (await broker.RunAsync("topic", "describe", topic))
+                .Text.Split('\n')
+                .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
+        ];
 
         Assert.Contains(lines, static line => line is ["max-attempts", "7", "3"]);
         Assert.Contains(lines, static line => line is ["dead-letter", "true"]);
-        Assert.Equal(3, JsonDocument.Parse((await broker.RunAsync("topic", "describe", topic, "-o", "json")).Output).RootElement.GetProperty("defaults").GetProperty("maxAttempts").GetInt32());
+        Assert.Equal(
+            3,
+            JsonDocument
+                .Parse((await broker.RunAsync("topic", "describe", topic, "-o", "json")).Output)
+                .RootElement.GetProperty("defaults")
+                .GetProperty("maxAttempts")
+                .GetInt32()
+        );
     }
 
     [Fact]
@@ -130,8 +198,18 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Equal(["1", "0", "2", "2"], shown.Split('\n')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[..4]);
         Assert.Equal("a\nb\nc\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--max", "3")).Text);
         // it has shown something else
-        Assert.Equal(1, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "1", "--plan", shown.Split(' ')[^1].Trim())).Code);
-        Assert.Equal(0, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "2", "--plan", shown.Split(' ')[^1].Trim())).Code);
+        Assert.Equal(
+            1,
+            (
+                await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "1", "--plan", shown.Split(' ')[^1].Trim())
+            ).Code
+        );
+        Assert.Equal(
+            0,
+            (
+                await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "2", "--plan", shown.Split(' ')[^1].Trim())
+            ).Code
+        );
         Assert.Equal("c\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--max", "1")).Text);
         Assert.Equal(1, (await broker.RunAsync("topic", "delete-messages", topic, "-p", "1", "--before", "4")).Code);
         Assert.Equal(0, (await broker.RunAsync("topic", "delete-messages", topic, "--before-time", "-1h")).Code); // nothing is that old
@@ -152,9 +230,17 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         Assert.Equal(
             $$"""{"topic":"{{topic}}","partitions":[{"partition":0,"start":0,"end":0,"lastStable":0,"atTime":null},{"partition":1,"start":0,"end":2,"lastStable":2,"atTime":0}]}""",
-            JsonSerializer.Serialize(JsonDocument.Parse((await broker.RunAsync("offsets", topic, "--time", "-1h", "-o", "json")).Output)));
-        Assert.Equal("PARTITION   START   END   END-START\n        0       0     0           0\n        1       0     2           2\n", (await broker.RunAsync("offsets", topic)).Text);
-        Assert.Contains("  - partition: 1\n    start: 0\n    end: 2\n", (await broker.RunAsync("offsets", topic, "-o", "yaml")).Text, StringComparison.Ordinal);
+            JsonSerializer.Serialize(JsonDocument.Parse((await broker.RunAsync("offsets", topic, "--time", "-1h", "-o", "json")).Output))
+        );
+        Assert.Equal(
+            "PARTITION   START   END   END-START\n        0       0     0           0\n        1       0     2           2\n",
+            (await broker.RunAsync("offsets", topic)).Text
+        );
+        Assert.Contains(
+            "  - partition: 1\n    start: 0\n    end: 2\n",
+            (await broker.RunAsync("offsets", topic, "-o", "yaml")).Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -163,8 +249,12 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
         string topic = await broker.CreateTopicAsync();
 
         await Eventually.TrueAsync( // a shell waits a moment only, which is over now and then where everything is slow
-            async () => (await GoQueueProcess.RunAsync("__complete", "--", "--server", broker.Grpc, "topic", "describe", topic[..^1])).Text.Contains(topic + "\ttopic\n", StringComparison.Ordinal),
-            "the name is offered");
+            async () =>
+                (
+                    await GoQueueProcess.RunAsync("__complete", "--", "--server", broker.Grpc, "topic", "describe", topic[..^1])
+                ).Text.Contains(topic + "\ttopic\n", StringComparison.Ordinal),
+            "the name is offered"
+        );
         CommandOutcome unreachable = await GoQueueProcess.RunAsync("__complete", "--", "--server", "127.0.0.1:1", "topic", "describe", "t");
 
         Assert.Equal((0, 0, string.Empty), (unreachable.Code, unreachable.Output.Length, unreachable.Error));
@@ -175,11 +265,15 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     {
         string topic = await broker.CreateTopicAsync();
 
-        CommandOutcome published = await Shell.RunAsync($$"""curl -sf http://{{broker.Http}}/v1/topics/{{topic}}/publish -H 'content-type: application/json' -d '{"key":"customer-1","value":"hello"}'""");
+        CommandOutcome published = await Shell.RunAsync(
+            $$"""curl -sf http://{{broker.Http}}/v1/topics/{{topic}}/publish -H 'content-type: application/json' -d '{"key":"customer-1","value":"hello"}'"""
+        );
         int partition = JsonDocument.Parse(published.Output).RootElement.GetProperty("partition").GetInt32();
 
         Assert.Equal("customer-1 hello\n", (await broker.RunAsync("consume", topic, "--format", "%k %v\\n")).Text);
-        CommandOutcome read = await Shell.RunAsync($"curl -sf 'http://{broker.Http}/v1/topics/{topic}/partitions/{partition}/messages?offset=0'");
+        CommandOutcome read = await Shell.RunAsync(
+            $"curl -sf 'http://{broker.Http}/v1/topics/{topic}/partitions/{partition}/messages?offset=0'"
+        );
         Assert.Equal("hello", JsonDocument.Parse(read.Output).RootElement.GetProperty("messages")[0].GetProperty("value").GetString());
     }
 }

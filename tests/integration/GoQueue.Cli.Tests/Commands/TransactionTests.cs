@@ -21,7 +21,10 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
 
         Assert.Contains(topic, (await broker.RunAsync("txn", "list")).Text, StringComparison.Ordinal);
         JsonElement described = JsonDocument.Parse((await broker.RunAsync("txn", "describe", topic, "-o", "json")).Output).RootElement;
-        Assert.Equal(("ongoing", 2), (described.GetProperty("state").GetString(), described.GetProperty("partitions")[0].GetProperty("messagesBehind").GetInt64()));
+        Assert.Equal(
+            ("ongoing", 2),
+            (described.GetProperty("state").GetString(), described.GetProperty("partitions")[0].GetProperty("messagesBehind").GetInt64())
+        );
         Assert.Contains("LAST-STABLE", (await broker.RunAsync("txn", "describe", topic)).Text, StringComparison.Ordinal);
 
         Assert.Equal(0, (await broker.RunAsync("txn", "abort", topic)).Code);
@@ -47,7 +50,10 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
         }
 
         string[] read = (await broker.RunAsync("consume", topic)).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(Enumerable.Range(0, 10).SelectMany(i => Enumerable.Repeat($"{i * 2}", 10)).Order(StringComparer.Ordinal), read.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Enumerable.Range(0, 10).SelectMany(i => Enumerable.Repeat($"{i * 2}", 10)).Order(StringComparer.Ordinal),
+            read.Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -57,7 +63,14 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
         await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);
         GoQueueTransaction transaction = await client.Transactions.BeginAsync(topic);
         await transaction.PublishAsync(topic, ProducerMessage.OfText(null, "never"));
-        Assert.Equal(ErrorCode.UnknownTopic, (await Assert.ThrowsAsync<GoQueueException>(() => transaction.PublishAsync("no-such-topic", ProducerMessage.OfText(null, "x")))).Code);
+        Assert.Equal(
+            ErrorCode.UnknownTopic,
+            (
+                await Assert.ThrowsAsync<GoQueueException>(() =>
+                    transaction.PublishAsync("no-such-topic", ProducerMessage.OfText(null, "x"))
+                )
+            ).Code
+        );
 
         Assert.Equal(ErrorCode.UnknownTopic, (await Assert.ThrowsAsync<GoQueueException>(() => transaction.CommitAsync())).Code);
 
@@ -93,19 +106,36 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
 
         async Task RunAsync(GoQueueClient client, string name, CancellationToken stop)
         {
-            await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = source, Topics = [source], Type = type });
+            await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = source,
+                    Topics = [source],
+                    Type = type,
+                }
+            );
             await consumer.RunTransactionsAsync(
                 $"{source}-{name}",
                 async (messages, transaction, cancelled) =>
                 {
-                    await transaction.PublishAsync(target, [.. messages.Select(static message => ProducerMessage.OfText(null, $"{message.Partition}/{message.Offset}"))], cancelled);
-                    if (messages.Any(message => handled.AddOrUpdate($"{message.Partition}/{message.Offset}", 1, static (_, times) => times + 1) == 1 && message.Offset % 17 == 0))
+                    await transaction.PublishAsync(
+                        target,
+                        [.. messages.Select(static message => ProducerMessage.OfText(null, $"{message.Partition}/{message.Offset}"))],
+                        cancelled
+                    );
+                    if (
+                        messages.Any(message =>
+                            handled.AddOrUpdate($"{message.Partition}/{message.Offset}", 1, static (_, times) => times + 1) == 1
+                            && message.Offset % 17 == 0
+                        )
+                    )
                     {
                         throw new InvalidOperationException("the first time it fails");
                     }
                 },
                 maxMessages: 20,
-                stop);
+                stop
+            );
         }
     }
 
@@ -115,7 +145,9 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
         string source = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", source, "--count", "100");
         await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);
-        await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = source, Topics = [source] });
+        await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+            new GroupConsumerOptions { Group = source, Topics = [source] }
+        );
         using CancellationTokenSource done = new();
         List<int> sizes = [];
 
@@ -130,10 +162,12 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
                 }
             },
             maxMessages: 20,
-            done.Token);
+            done.Token
+        );
 
         Assert.True(sizes.Max() > 10, $"so many in each transaction: {string.Join(' ', sizes)}");
     }
 
-    private async Task<string[]> ReadAsync(string topic) => (await broker.RunAsync("consume", topic)).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    private async Task<string[]> ReadAsync(string topic) =>
+        (await broker.RunAsync("consume", topic)).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -19,9 +19,8 @@ public sealed class CompleterTests : IDisposable
     [InlineData("use", "--server", "context", "context", "us")]
     [InlineData("", "nonsense", "")]
     [InlineData("", "context", "list", "")]
-    public async Task Words_complete(string expected, params string[] words) => Assert.Equal(
-        Sorted(expected.Split(',', StringSplitOptions.RemoveEmptyEntries)),
-        Sorted(await CompleteAsync(words)));
+    public async Task Words_complete(string expected, params string[] words) =>
+        Assert.Equal(Sorted(expected.Split(',', StringSplitOptions.RemoveEmptyEntries)), Sorted(await CompleteAsync(words)));
 
     [Fact]
     public async Task Global_options_are_offered_everywhere() => Assert.Contains("--server", await CompleteAsync("context", "list", "--"));

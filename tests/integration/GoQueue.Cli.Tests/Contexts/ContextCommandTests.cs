@@ -15,7 +15,10 @@ public sealed class ContextCommandTests : IDisposable
         Assert.Equal("local\n", (await cli.RunAsync("context", "current")).Text);
 
         Assert.Equal(0, (await cli.RunAsync("context", "use", "prod")).Code);
-        Assert.Equal("""{"current":"prod"}""", JsonSerializer.Serialize(JsonDocument.Parse((await cli.RunAsync("context", "current")).Output)));
+        Assert.Equal(
+            """{"current":"prod"}""",
+            JsonSerializer.Serialize(JsonDocument.Parse((await cli.RunAsync("context", "current")).Output))
+        );
 
         CommandOutcome list = await cli.RunAsync("context", "list", "-o", "table");
         Assert.Contains("*         prod", list.Text, StringComparison.Ordinal);

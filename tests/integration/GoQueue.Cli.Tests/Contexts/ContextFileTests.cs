@@ -14,12 +14,14 @@ public sealed class ContextFileTests : IDisposable
     [Fact]
     public void What_was_written_is_read_back()
     {
-        ContextBook book = ContextBook.Empty
-            .With(new CliContext("prod", "broker.example:9000", "json"))
+        ContextBook book = ContextBook
+            .Empty.With(new CliContext("prod", "broker.example:9000", "json"))
             .With(new CliContext("cluster", "n1:9000,n2:9000", null))
             .With(new CliContext("123", "[::1]:9000", null))
             .With(new CliContext("true", null, "yaml")) with
-        { Current = "123" };
+        {
+            Current = "123",
+        };
         ContextFile file = new(FilePath);
 
         file.Write(book);

@@ -11,7 +11,8 @@ namespace GoQueue.Cli.Tests.Dev;
 public sealed class DevClusterTests : IDisposable
 {
     // $2 is the node id, as it is the first argument that dev gives.
-    private const string Ready = """echo "{\"event\":\"ready\",\"http\":\"127.0.0.1:18080\",\"grpc\":\"127.0.0.1:19000\",\"metrics\":\"127.0.0.1:19090\",\"peer\":\"127.0.0.1:17000\"}";""";
+    private const string Ready =
+        """echo "{\"event\":\"ready\",\"http\":\"127.0.0.1:18080\",\"grpc\":\"127.0.0.1:19000\",\"metrics\":\"127.0.0.1:19090\",\"peer\":\"127.0.0.1:17000\"}";""";
 
     private const string Forever = "while :; do sleep 0.05; done";
 
@@ -30,7 +31,8 @@ public sealed class DevClusterTests : IDisposable
         {
             Assert.Matches(
                 $"n{i} arguments --node-id n{i} --peers n1=127\\.0\\.0\\.1:\\d+,n2=127\\.0\\.0\\.1:\\d+,n3=127\\.0\\.0\\.1:\\d+ --data {folder.Path}/data/n{i} .* --peer-port [1-9]\\d*",
-                outcome.Error);
+                outcome.Error
+            );
         }
 
         Assert.Contains("goqueue cluster info --server 127.0.0.1:19000", outcome.Text, StringComparison.Ordinal);
@@ -41,7 +43,12 @@ public sealed class DevClusterTests : IDisposable
     public async Task With_authentication_every_node_gets_the_same_cluster_secret()
     {
         using GoQueueProcess dev = Start(
-            $"echo \"arguments $*\" >&2; trap 'exit 0' TERM; {Ready} {Forever}", "--logs", "--", "--set", "auth.enabled=true");
+            $"echo \"arguments $*\" >&2; trap 'exit 0' TERM; {Ready} {Forever}",
+            "--logs",
+            "--",
+            "--set",
+            "auth.enabled=true"
+        );
         await RunningAsync(dev);
         dev.Interrupt();
         CommandOutcome outcome = await dev.EndAsync();
@@ -69,7 +76,9 @@ public sealed class DevClusterTests : IDisposable
     public async Task One_signal_stops_them_one_after_the_other_the_last_first()
     {
         string order = Path.Combine(folder.Path, "order");
-        using GoQueueProcess dev = Start($"trap 'echo stop $2 >> {order}; sleep 0.1; echo end $2 >> {order}; exit 0' TERM; {Ready} {Forever}");
+        using GoQueueProcess dev = Start(
+            $"trap 'echo stop $2 >> {order}; sleep 0.1; echo end $2 >> {order}; exit 0' TERM; {Ready} {Forever}"
+        );
         await RunningAsync(dev);
         dev.Interrupt();
 
@@ -84,7 +93,8 @@ public sealed class DevClusterTests : IDisposable
         using GoQueueProcess dev = Start(
             $"echo \"started $*\" >> {folder.Path}/$2; trap 'exit 0' TERM; {Ready} while :; do if [ $2 = n2 ] && rm {go} 2>/dev/null; then echo 'the disk is gone' >&2; exit 9; fi; sleep 0.05; done",
             "--restart-after",
-            "1ms");
+            "1ms"
+        );
         await RunningAsync(dev);
         await File.WriteAllTextAsync(go, string.Empty);
         await Eventually.TrueAsync(() => dev.ErrorSoFar.Contains("node n2 restarted", StringComparison.Ordinal), "the node came back");
@@ -95,13 +105,21 @@ public sealed class DevClusterTests : IDisposable
         Assert.Contains("the disk is gone", outcome.Error, StringComparison.Ordinal);
         Assert.Matches(@"node n2 exited \(process \d+\); the other nodes keep running, and it restarts in 1ms", outcome.Error);
         Assert.Equal([1, 2, 1], new[] { "n1", "n2", "n3" }.Select(node => File.ReadAllLines(Path.Combine(folder.Path, node)).Length));
-        Assert.Contains("--http-port 18080 --grpc-port 19000 --metrics-port 19090", File.ReadAllLines(Path.Combine(folder.Path, "n2"))[1], StringComparison.Ordinal);
+        Assert.Contains(
+            "--http-port 18080 --grpc-port 19000 --metrics-port 19090",
+            File.ReadAllLines(Path.Combine(folder.Path, "n2"))[1],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_killed_node_does_not_decide_how_the_cluster_ends()
     {
-        using GoQueueProcess dev = Start($"trap 'exit 0' TERM; {Ready} [ $2 = n3 ] && echo $$ > {folder.Path}/pid; {Forever}", "--restart-after", "1h");
+        using GoQueueProcess dev = Start(
+            $"trap 'exit 0' TERM; {Ready} [ $2 = n3 ] && echo $$ > {folder.Path}/pid; {Forever}",
+            "--restart-after",
+            "1h"
+        );
         await RunningAsync(dev);
         string pid = Path.Combine(folder.Path, "pid");
         await Eventually.TrueAsync(() => File.Exists(pid) && File.ReadAllText(pid).EndsWith('\n'), "the node said who it is");
@@ -110,7 +128,10 @@ public sealed class DevClusterTests : IDisposable
             node.Kill();
         }
 
-        await Eventually.TrueAsync(() => dev.ErrorSoFar.Contains("goqueue cluster health --server", StringComparison.Ordinal), "it was said");
+        await Eventually.TrueAsync(
+            () => dev.ErrorSoFar.Contains("goqueue cluster health --server", StringComparison.Ordinal),
+            "it was said"
+        );
         dev.Interrupt();
 
         CommandOutcome outcome = await dev.EndAsync();
@@ -121,7 +142,9 @@ public sealed class DevClusterTests : IDisposable
     [Fact]
     public async Task One_that_does_not_start_stops_the_others()
     {
-        using GoQueueProcess dev = Start($"if [ $2 = n3 ]; then echo 'no such cluster' >&2; exit 2; fi; trap 'exit 0' TERM; {Ready} {Forever}");
+        using GoQueueProcess dev = Start(
+            $"if [ $2 = n3 ]; then echo 'no such cluster' >&2; exit 2; fi; trap 'exit 0' TERM; {Ready} {Forever}"
+        );
         CommandOutcome outcome = await dev.EndAsync();
         Assert.Equal(2, outcome.Code);
         Assert.Contains("no such cluster", outcome.Error, StringComparison.Ordinal);
@@ -144,15 +167,32 @@ public sealed class DevClusterTests : IDisposable
 
     private static int Count(GoQueueProcess dev) => dev.ErrorSoFar.Split("stubborn").Length - 1;
 
-    private static Task RunningAsync(GoQueueProcess dev) => Eventually.TrueAsync(
-        () => dev.OutputSoFar.Contains("A cluster of 3 nodes is running", StringComparison.Ordinal), "dev said that it runs");
+    private static Task RunningAsync(GoQueueProcess dev) =>
+        Eventually.TrueAsync(
+            () => dev.OutputSoFar.Contains("A cluster of 3 nodes is running", StringComparison.Ordinal),
+            "dev said that it runs"
+        );
 
     private GoQueueProcess Start(string script, params string[] arguments)
     {
         string path = Path.Combine(folder.Path, "server");
         File.WriteAllText(path, "#!/usr/bin/env bash\n" + script + "\n");
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        return GoQueueProcess.WithServer(path).Start(
-            ["dev", "--nodes", "3", "--data", Path.Combine(folder.Path, "data"), "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", .. arguments]);
+        return GoQueueProcess
+            .WithServer(path)
+            .Start([
+                "dev",
+                "--nodes",
+                "3",
+                "--data",
+                Path.Combine(folder.Path, "data"),
+                "--http-port",
+                "0",
+                "--grpc-port",
+                "0",
+                "--metrics-port",
+                "0",
+                .. arguments,
+            ]);
     }
 }

@@ -11,7 +11,8 @@ namespace GoQueue.Cli.Tests.Dev;
 [SupportedOSPlatform("linux")]
 public sealed class DevCommandTests : IDisposable
 {
-    private const string Ready = """echo '{"event":"ready","http":"127.0.0.1:18080","grpc":"127.0.0.1:19000","metrics":"127.0.0.1:19090","peer":"127.0.0.1:17000"}'""";
+    private const string Ready =
+        """echo '{"event":"ready","http":"127.0.0.1:18080","grpc":"127.0.0.1:19000","metrics":"127.0.0.1:19090","peer":"127.0.0.1:17000"}'""";
 
     private const string Forever = "while :; do sleep 0.05; done";
 
@@ -20,25 +21,55 @@ public sealed class DevCommandTests : IDisposable
     [Fact]
     public async Task The_server_gets_its_arguments_and_the_greeting_names_its_addresses()
     {
-        CommandOutcome outcome = await RunAsync($"echo \"arguments $*\" >&2; {Ready}; exit 0", "--logs", "--grpc-port", "0", "--", "--log-level", "debug");
+        CommandOutcome outcome = await RunAsync(
+            $"echo \"arguments $*\" >&2; {Ready}; exit 0",
+            "--logs",
+            "--grpc-port",
+            "0",
+            "--",
+            "--log-level",
+            "debug"
+        );
 
         Assert.Equal(0, outcome.Code);
         Assert.Contains("http://127.0.0.1:18080", outcome.Text, StringComparison.Ordinal);
         Assert.Contains("goqueue topic create orders --server 127.0.0.1:19000", outcome.Text, StringComparison.Ordinal);
-        Assert.Matches($"arguments --data {folder.Path}/data --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 --kafka-port 0 --log-level debug", outcome.Error);
+        Assert.Matches(
+            $"arguments --data {folder.Path}/data --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 --kafka-port 0 --log-level debug",
+            outcome.Error
+        );
     }
 
     [Fact]
     public async Task Secure_makes_certificates_and_leaves_a_context_that_works()
     {
-        GoQueueProcess.Launcher own = new([new("GOQUEUE_SERVER_EXE", Script($"echo \"arguments $*\" >&2; {Ready}; exit 0")), new("GOQUEUE_CLI_CONFIG", Path.Combine(folder.Path, "contexts.yaml"))]);
-        CommandOutcome outcome = await own.RunAsync("dev", "--data", Path.Combine(folder.Path, "data"), "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", "--logs", "--secure");
+        GoQueueProcess.Launcher own = new([
+            new("GOQUEUE_SERVER_EXE", Script($"echo \"arguments $*\" >&2; {Ready}; exit 0")),
+            new("GOQUEUE_CLI_CONFIG", Path.Combine(folder.Path, "contexts.yaml")),
+        ]);
+        CommandOutcome outcome = await own.RunAsync(
+            "dev",
+            "--data",
+            Path.Combine(folder.Path, "data"),
+            "--http-port",
+            "0",
+            "--grpc-port",
+            "0",
+            "--metrics-port",
+            "0",
+            "--logs",
+            "--secure"
+        );
 
         Assert.Equal(0, outcome.Code);
         string files = Path.Combine(folder.Path, "data-certificates");
         Assert.True(File.Exists($"{files}/ca.pem"));
         Assert.Contains("goqueue topic create orders", outcome.Text, StringComparison.Ordinal);
-        Assert.Contains($"--cacert {files}/ca.pem -H \"Authorization: Bearer $(cat {files}/admin.key)\" https://127.0.0.1:18080", outcome.Text, StringComparison.Ordinal);
+        Assert.Contains(
+            $"--cacert {files}/ca.pem -H \"Authorization: Bearer $(cat {files}/admin.key)\" https://127.0.0.1:18080",
+            outcome.Text,
+            StringComparison.Ordinal
+        );
         Assert.Contains("--set tls.certificate=", outcome.Error, StringComparison.Ordinal);
         Assert.Contains("--set peer-tls.ca=", outcome.Error, StringComparison.Ordinal);
         Assert.Contains($"--set auth.enabled=true --set auth.admin-key-file={files}/admin.key", outcome.Error, StringComparison.Ordinal);
@@ -77,7 +108,10 @@ public sealed class DevCommandTests : IDisposable
     [Fact]
     public async Task The_first_signal_is_passed_on_once_and_the_exit_code_is_the_servers()
     {
-        using GoQueueProcess dev = Start($"trap 'echo term >&2; exit 7' TERM; trap 'echo int >&2; exit 8' INT; {Ready}; {Forever}", "--logs");
+        using GoQueueProcess dev = Start(
+            $"trap 'echo term >&2; exit 7' TERM; trap 'echo int >&2; exit 8' INT; {Ready}; {Forever}",
+            "--logs"
+        );
         await ReadyAsync(dev);
 
         dev.Interrupt();
@@ -106,7 +140,8 @@ public sealed class DevCommandTests : IDisposable
     [Fact]
     public async Task The_data_of_an_ephemeral_server_is_gone_at_the_end()
     {
-        CommandOutcome outcome = await GoQueueProcess.WithServer(Script($"echo \"$2\" > {folder.Path}/where; touch \"$2/file\"; {Ready}; exit 0"))
+        CommandOutcome outcome = await GoQueueProcess
+            .WithServer(Script($"echo \"$2\" > {folder.Path}/where; touch \"$2/file\"; {Ready}; exit 0"))
             .RunAsync("dev", "--ephemeral", "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0");
 
         Assert.Equal(0, outcome.Code);
@@ -164,14 +199,20 @@ public sealed class DevCommandTests : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    private static Task ReadyAsync(GoQueueProcess dev) => Eventually.TrueAsync(() => dev.OutputSoFar.Contains("GoQueue is running", StringComparison.Ordinal), "dev said that it runs");
+    private static Task ReadyAsync(GoQueueProcess dev) =>
+        Eventually.TrueAsync(() => dev.OutputSoFar.Contains("GoQueue is running", StringComparison.Ordinal), "dev said that it runs");
 
     private Task<CommandOutcome> RunAsync(string script, params string[] arguments) => Start(script, arguments).EndAsync();
 
     private GoQueueProcess Start(string script, params string[] arguments)
     {
         // Options of dev come before what is passed on after --.
-        string[] free = [.. new[] { "--http-port", "--grpc-port", "--metrics-port" }.Where(option => !arguments.Contains(option)).SelectMany(option => new[] { option, "0" })];
+        string[] free =
+        [
+            .. new[] { "--http-port", "--grpc-port", "--metrics-port" }
+                .Where(option => !arguments.Contains(option))
+                .SelectMany(option => new[] { option, "0" }),
+        ];
         return GoQueueProcess.WithServer(Script(script)).Start(["dev", "--data", Path.Combine(folder.Path, "data"), .. free, .. arguments]);
     }
 

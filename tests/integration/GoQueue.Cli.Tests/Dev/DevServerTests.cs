@@ -26,7 +26,9 @@ public sealed class DevServerTests
     [Fact]
     public async Task One_that_is_there_ends_in_its_own_time()
     {
-        using DevServer server = await StartAsync($"trap 'echo draining; exit 7' TERM; echo '{ServerLauncher.LaunchedLine}'; echo there; {Forever}");
+        using DevServer server = await StartAsync(
+            $"trap 'echo draining; exit 7' TERM; echo '{ServerLauncher.LaunchedLine}'; echo there; {Forever}"
+        );
         await Eventually.TrueAsync(() => server.LastLines.Contains("there"), "it runs");
         server.Terminate();
 
@@ -36,7 +38,13 @@ public sealed class DevServerTests
 
     private static Task<DevServer> StartAsync(string script)
     {
-        ProcessStartInfo start = new("bash", ["-c", script]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
+        ProcessStartInfo start = new("bash", ["-c", script])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
         return DevServer.StartAsync(start, log: null);
     }
 }

@@ -9,7 +9,10 @@ public sealed class FailureTranslationTests
     [Fact]
     public void E7_a_truncation_says_with_which_command_to_read_on()
     {
-        GoQueueException lost = new(ErrorCode.LogTruncated, "an unclean election took back what was read") { Truncation = new LogTruncation("orders", 2, ReadTo: 90, DivergesAt: 77, LastEpoch: 3) };
+        GoQueueException lost = new(ErrorCode.LogTruncated, "an unclean election took back what was read")
+        {
+            Truncation = new LogTruncation("orders", 2, ReadTo: 90, DivergesAt: 77, LastEpoch: 3),
+        };
         CommandFailure failure = FailureTranslation.Translate(lost, interrupted: false);
         Assert.Equal(ExitCode.Refused, failure.Code);
         Assert.Contains("LOG_TRUNCATED", failure.Message, StringComparison.Ordinal);

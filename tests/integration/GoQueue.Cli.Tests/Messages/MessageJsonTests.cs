@@ -12,7 +12,8 @@ public sealed class MessageJsonTests
 
         Assert.Equal(
             """{"topic":"orders","partition":2,"offset":41,"timestamp":1769860800250,"key":"key","value":"value","headers":{"trace":"abc","empty":""},"priority":"high"}""",
-            json.ToJsonString());
+            json.ToJsonString()
+        );
     }
 
     [Fact]

@@ -23,19 +23,21 @@ internal sealed record Sample
         SharedBuffer batch = builder.Build();
         foreach (GoQueue.Core.Records.Record record in RecordBatchReader.Open(batch.Span, RecordReadLimits.Default, out _))
         {
-            use(new PrintedMessage
-            {
-                Topic = "orders",
-                Partition = 2,
-                Offset = 41,
-                Timestamp = record.Timestamp.Value,
-                Key = record.Key,
-                KeyIsNull = record.KeyIsNull,
-                Value = record.Value,
-                ValueIsNull = record.ValueIsNull,
-                Headers = Headers,
-                Priority = PriorityLane.High,
-            });
+            use(
+                new PrintedMessage
+                {
+                    Topic = "orders",
+                    Partition = 2,
+                    Offset = 41,
+                    Timestamp = record.Timestamp.Value,
+                    Key = record.Key,
+                    KeyIsNull = record.KeyIsNull,
+                    Value = record.Value,
+                    ValueIsNull = record.ValueIsNull,
+                    Headers = Headers,
+                    Priority = PriorityLane.High,
+                }
+            );
         }
 
         batch.Release();

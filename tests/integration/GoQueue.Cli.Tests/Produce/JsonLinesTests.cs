@@ -11,7 +11,8 @@ public sealed class JsonLinesTests
     [InlineData("{\"key\":\"ann\",\"value\":\"1\"}\n{\"key\":\"bea\",\"value\":\"2\"}\n")]
     [InlineData("\uFEFF{\"key\":\"ann\",\"value\":\"1\"}\r\n\r\n{\"value\":\"2\",\"key\":\"bea\",}\r\n  \r\n")]
     [InlineData("{\"Key\":\"ann\",\"VALUE\":1}\r{\"key\":\"bea\",\"value\":2}")]
-    public async Task However_it_is_saved_the_messages_are_the_same(string text) => Assert.Equal(["ann: 1", "bea: 2"], await ReadAsync(text));
+    public async Task However_it_is_saved_the_messages_are_the_same(string text) =>
+        Assert.Equal(["ann: 1", "bea: 2"], await ReadAsync(text));
 
     [Theory]
     [InlineData("line 2 is not valid JSON", "{\"value\":\"1\"}\n{\"value\":\n")]
@@ -20,7 +21,10 @@ public sealed class JsonLinesTests
     [InlineData("line 1 is not a valid message: value or valueBase64 is required", "{\"key\":\"ann\"}\n")]
     [InlineData("line 1 is not a valid message: duplicate field 'valueBase64'", "{\"value\":\"1\",\"valueBase64\":\"MQ==\"}\n")]
     [InlineData("line 1 is not a valid message: timestamp 1769860800 looks like Unix seconds", """{"value":"1","timestamp":1769860800}""")]
-    [InlineData("line 1 is not a valid message: timestamp '31/1/2026' is not a time such as", "{\"value\":\"1\",\"timestamp\":\"31/1/2026\"}\n")]
+    [InlineData(
+        "line 1 is not a valid message: timestamp '31/1/2026' is not a time such as",
+        "{\"value\":\"1\",\"timestamp\":\"31/1/2026\"}\n"
+    )]
     [InlineData("line 1 is not a valid message: priority 'urgent' is not one of critical", "{\"value\":\"1\",\"priority\":\"urgent\"}\n")]
     [InlineData("line 1 is not a valid message: header 'a' is 1, expected a string", "{\"value\":\"1\",\"headers\":{\"a\":1}}\n")]
     [InlineData("line 1 is not a valid message: ", "{\"value\":\"1\",\"headers\":\"a\"}\n")]
@@ -35,9 +39,16 @@ public sealed class JsonLinesTests
     private static async Task<List<string>> ReadAsync(string text)
     {
         List<string> messages = [];
-        await foreach (OutgoingMessage message in new JsonLines(new InputFiles([], new MemoryStream(Encoding.UTF8.GetBytes(text))), TimeProvider.System).ReadAsync(CancellationToken.None))
+        await foreach (
+            OutgoingMessage message in new JsonLines(
+                new InputFiles([], new MemoryStream(Encoding.UTF8.GetBytes(text))),
+                TimeProvider.System
+            ).ReadAsync(CancellationToken.None)
+        )
         {
-            messages.Add($"{(message.Key is { } key ? Encoding.UTF8.GetString(key.Span) : "-")}: {Encoding.UTF8.GetString(message.Value!.Value.Span)}");
+            messages.Add(
+                $"{(message.Key is { } key ? Encoding.UTF8.GetString(key.Span) : "-")}: {Encoding.UTF8.GetString(message.Value!.Value.Span)}"
+            );
         }
 
         return messages;

@@ -23,7 +23,8 @@ public sealed class KeySplitterTests
     }
 
     [Fact]
-    public void A_tombstone_has_no_value() => Assert.Null(new KeySplitter("k", null, tombstone: true).Split("x"u8.ToArray(), "line 1").Value);
+    public void A_tombstone_has_no_value() =>
+        Assert.Null(new KeySplitter("k", null, tombstone: true).Split("x"u8.ToArray(), "line 1").Value);
 
     [Fact]
     public void A_line_without_the_separator_is_refused_by_its_number()

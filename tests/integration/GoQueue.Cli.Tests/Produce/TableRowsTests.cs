@@ -10,7 +10,11 @@ public sealed class TableRowsTests
 {
     private const string Clean = "sku,price,since\nA-1,12.50,2026-01-31\nB-2,7,2026-02-13\n";
 
-    private static readonly string[] Expected = ["""A-1: {"sku":"A-1","price":"12.50","since":"2026-01-31"}""", """B-2: {"sku":"B-2","price":"7","since":"2026-02-13"}"""];
+    private static readonly string[] Expected =
+    [
+        """A-1: {"sku":"A-1","price":"12.50","since":"2026-01-31"}""",
+        """B-2: {"sku":"B-2","price":"7","since":"2026-02-13"}""",
+    ];
 
     [Theory]
     [InlineData("as it is", Clean)]
@@ -24,7 +28,8 @@ public sealed class TableRowsTests
     [InlineData("an empty column", "sku,price,since,\nA-1,12.50,2026-01-31,\nB-2,7,2026-02-13,\n")]
     [InlineData("separators after the last cell", "sku,price,since\nA-1,12.50,2026-01-31,\nB-2,7,2026-02-13,\n")]
     [InlineData("empty rows", "\nsku,price,since\n\nA-1,12.50,2026-01-31\n  \n,,\nB-2,7,2026-02-13\n,,\n\n")]
-    public async Task However_a_table_is_saved_its_rows_are_the_same(string how, string text) => Assert.Equal((how, string.Join('\n', Expected)), (how, string.Join('\n', await ReadAsync(text, "SKU"))));
+    public async Task However_a_table_is_saved_its_rows_are_the_same(string how, string text) =>
+        Assert.Equal((how, string.Join('\n', Expected)), (how, string.Join('\n', await ReadAsync(text, "SKU"))));
 
     [Theory]
     [InlineData("line 1 has no column 'sku' (--key-column); the columns are Prices of 2026", "Prices of 2026\n\n" + Clean)]
@@ -75,7 +80,8 @@ public sealed class TableRowsTests
     {
         Assert.Equal(
             ["""-: {"name":"007","note":"5\" pipe, \"new\"\nsecond line","size":"12,5"}"""],
-            await ReadAsync("name;note;size\n007;\"5\"\" pipe, \"\"new\"\"\r\nsecond line\";12,5\n", null));
+            await ReadAsync("name;note;size\n007;\"5\"\" pipe, \"\"new\"\"\r\nsecond line\";12,5\n", null)
+        );
     }
 
     private static async Task<List<string>> ReadAsync(string text, string? keyColumn, bool isTsv = false, char? separator = null)
@@ -85,7 +91,9 @@ public sealed class TableRowsTests
         TableRows rows = new(files, keyColumn, idColumn: null) { IsTsv = isTsv, Separator = separator };
         await foreach (OutgoingMessage message in rows.ReadAsync(CancellationToken.None))
         {
-            messages.Add($"{(message.Key is { } key ? Encoding.UTF8.GetString(key.Span) : "-")}: {Encoding.UTF8.GetString(message.Value!.Value.Span)}");
+            messages.Add(
+                $"{(message.Key is { } key ? Encoding.UTF8.GetString(key.Span) : "-")}: {Encoding.UTF8.GetString(message.Value!.Value.Span)}"
+            );
         }
 
         return messages;

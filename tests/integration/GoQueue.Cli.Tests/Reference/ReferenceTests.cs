@@ -15,7 +15,8 @@ public sealed class ReferenceTests : IDisposable
 
         Assert.True(
             string.Equals(document, CommandReference.Update(document, cli.Tree()), StringComparison.Ordinal),
-            "docs/cli.md is out of date: run `goqueue __reference --update docs/cli.md`");
+            "docs/cli.md is out of date: run `goqueue __reference --update docs/cli.md`"
+        );
     }
 
     [Fact]
@@ -28,7 +29,10 @@ public sealed class ReferenceTests : IDisposable
             foreach (System.CommandLine.Option option in command.Options)
             {
                 Assert.True(option.Description is { Length: > 0 } text && text.EndsWith('.'), $"{command.Name} {option.Name}");
-                Assert.True(option.ValueType == typeof(bool) || option.HelpName is not null || option is System.CommandLine.Help.HelpOption, $"{command.Name} {option.Name}");
+                Assert.True(
+                    option.ValueType == typeof(bool) || option.HelpName is not null || option is System.CommandLine.Help.HelpOption,
+                    $"{command.Name} {option.Name}"
+                );
             }
         }
     }
@@ -43,9 +47,13 @@ public sealed class ReferenceTests : IDisposable
             {
                 foreach (string part in line.Split('|', ';').Where(part => part.Contains("goqueue ", StringComparison.Ordinal)))
                 {
-                    string arguments = part[(part.IndexOf("goqueue ", StringComparison.Ordinal) + "goqueue ".Length)..].Split('>', ')', '<')[0];
+                    string arguments = part[(part.IndexOf("goqueue ", StringComparison.Ordinal) + "goqueue ".Length)..]
+                        .Split('>', ')', '<')[0];
                     string[] words = [.. System.CommandLine.Parsing.CommandLineParser.SplitCommandLine(arguments.Replace('\'', '"'))];
-                    Assert.True(CommandLine.Parse(tree, words).Errors.Count == 0, $"{line}: {string.Join("; ", CommandLine.Parse(tree, words).Errors)}");
+                    Assert.True(
+                        CommandLine.Parse(tree, words).Errors.Count == 0,
+                        $"{line}: {string.Join("; ", CommandLine.Parse(tree, words).Errors)}"
+                    );
                 }
             }
         }

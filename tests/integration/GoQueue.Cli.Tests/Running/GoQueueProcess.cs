@@ -40,7 +40,8 @@ internal sealed class GoQueueProcess : IDisposable
 
     public static Task<CommandOutcome> RunAsync(params string[] arguments) => new Launcher([]).RunAsync(arguments);
 
-    public static Task<CommandOutcome> RunWithInputAsync(byte[] input, params string[] arguments) => new Launcher([]).RunWithInputAsync(input, arguments);
+    public static Task<CommandOutcome> RunWithInputAsync(byte[] input, params string[] arguments) =>
+        new Launcher([]).RunWithInputAsync(input, arguments);
 
     public void Interrupt() => Signal("INT");
 
@@ -80,7 +81,7 @@ internal sealed class GoQueueProcess : IDisposable
     private static async Task CopyAsync(Stream from, Captured to)
     {
         byte[] chunk = new byte[64 << 10];
-        for (int read = 1; read > 0;)
+        for (int read = 1; read > 0; )
         {
             read = await from.ReadAsync(chunk);
             to.Add(chunk.AsSpan(0, read));
@@ -117,11 +118,20 @@ internal sealed class GoQueueProcess : IDisposable
     {
         public GoQueueProcess Start(params string[] arguments)
         {
-            ProcessStartInfo start = new(ExecutablePath, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
+            ProcessStartInfo start = new(ExecutablePath, arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                UseShellExecute = false,
+            };
             start.Environment["GOQUEUE_CLI_CONFIG"] = Path.Combine(AppContext.BaseDirectory, "no-such-config.yaml");
             start.Environment.Remove("GOQUEUE_SERVER");
             start.Environment.Remove("GOQUEUE_SERVER_EXE");
-            start.Environment.TryAdd("DOTNET_ROOT", Path.GetFullPath(Path.Combine(System.Runtime.InteropServices.RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..")));
+            start.Environment.TryAdd(
+                "DOTNET_ROOT",
+                Path.GetFullPath(Path.Combine(System.Runtime.InteropServices.RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."))
+            );
             foreach ((string name, string value) in variables)
             {
                 start.Environment[name] = value;

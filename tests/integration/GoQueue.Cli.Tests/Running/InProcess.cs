@@ -31,13 +31,22 @@ internal sealed class InProcess : IDisposable
 
     public void Dispose() => folder.Dispose();
 
-    private CliEnvironment Environment(Stream input, Stream output, TextWriter error) => new()
-    {
-        Streams = new CommandStreams { Input = input, Output = output, Error = error, InputIsTerminal = false, OutputIsTerminal = false, ErrorIsTerminal = false },
-        Variable = name => name is "GOQUEUE_CLI_CONFIG" ? ContextPath : Variables.GetValueOrDefault(name),
-        Time = TimeProvider.System,
-        BaseDirectory = folder.Path,
-    };
+    private CliEnvironment Environment(Stream input, Stream output, TextWriter error) =>
+        new()
+        {
+            Streams = new CommandStreams
+            {
+                Input = input,
+                Output = output,
+                Error = error,
+                InputIsTerminal = false,
+                OutputIsTerminal = false,
+                ErrorIsTerminal = false,
+            },
+            Variable = name => name is "GOQUEUE_CLI_CONFIG" ? ContextPath : Variables.GetValueOrDefault(name),
+            Time = TimeProvider.System,
+            BaseDirectory = folder.Path,
+        };
 }
 
 /// <summary>How a command ended.</summary>

@@ -10,7 +10,8 @@ public sealed class ProgramNameTests : IDisposable
     [Fact]
     public void What_is_suggested_can_be_typed()
     {
-        string bin = Path.Combine(folder.Path, "bin"), program = Path.Combine(bin, "goqueue");
+        string bin = Path.Combine(folder.Path, "bin"),
+            program = Path.Combine(bin, "goqueue");
         Directory.CreateDirectory(bin);
         File.WriteAllText(program, string.Empty);
 

@@ -44,7 +44,10 @@ public sealed class UsageTests : IDisposable
     [Fact]
     public async Task The_version_is_the_same_in_every_format()
     {
-        string version = JsonDocument.Parse((await cli.RunAsync("version", "-o", "json")).Output).RootElement.GetProperty("version").GetString()!;
+        string version = JsonDocument
+            .Parse((await cli.RunAsync("version", "-o", "json")).Output)
+            .RootElement.GetProperty("version")
+            .GetString()!;
 
         Assert.Matches(@"^\d+\.\d+\.\d+", version);
         Assert.Contains($"version: {version}\n", (await cli.RunAsync("version", "-o", "yaml")).Text, StringComparison.Ordinal);

@@ -9,18 +9,25 @@ public sealed class TextStreamTests
 {
     private const string Clean = "Zürich\t1\nBern\t2\n";
 
-    public static TheoryData<string, byte[]> SameText => new()
-    {
-        { "UTF-8", Encoding.UTF8.GetBytes(Clean) },
-        { "with a mark", [.. Encoding.UTF8.Preamble, .. Encoding.UTF8.GetBytes(Clean)] },
-        { "with Windows line ends", Encoding.UTF8.GetBytes(Clean.Replace("\n", "\r\n", StringComparison.Ordinal)) },
-        { "with old Mac line ends", Encoding.UTF8.GetBytes(Clean.Replace('\n', '\r')) },
-        { "two files joined, each with a mark", [.. Encoding.UTF8.Preamble, .. "Zürich\t1\r\n"u8, .. Encoding.UTF8.Preamble, .. "Bern\t2\n"u8] },
-        { "UTF-16 with a mark", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(Clean.Replace("\n", "\r\n", StringComparison.Ordinal))] },
-        { "UTF-16 without a mark", Encoding.Unicode.GetBytes(Clean) },
-        { "UTF-16, high byte first", [.. Encoding.BigEndianUnicode.Preamble, .. Encoding.BigEndianUnicode.GetBytes(Clean)] },
-        { "the same without a mark", Encoding.BigEndianUnicode.GetBytes(Clean) },
-    };
+    public static TheoryData<string, byte[]> SameText =>
+        new()
+        {
+            { "UTF-8", Encoding.UTF8.GetBytes(Clean) },
+            { "with a mark", [.. Encoding.UTF8.Preamble, .. Encoding.UTF8.GetBytes(Clean)] },
+            { "with Windows line ends", Encoding.UTF8.GetBytes(Clean.Replace("\n", "\r\n", StringComparison.Ordinal)) },
+            { "with old Mac line ends", Encoding.UTF8.GetBytes(Clean.Replace('\n', '\r')) },
+            {
+                "two files joined, each with a mark",
+                [.. Encoding.UTF8.Preamble, .. "Zürich\t1\r\n"u8, .. Encoding.UTF8.Preamble, .. "Bern\t2\n"u8]
+            },
+            {
+                "UTF-16 with a mark",
+                [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(Clean.Replace("\n", "\r\n", StringComparison.Ordinal))]
+            },
+            { "UTF-16 without a mark", Encoding.Unicode.GetBytes(Clean) },
+            { "UTF-16, high byte first", [.. Encoding.BigEndianUnicode.Preamble, .. Encoding.BigEndianUnicode.GetBytes(Clean)] },
+            { "the same without a mark", Encoding.BigEndianUnicode.GetBytes(Clean) },
+        };
 
     [Theory]
     [MemberData(nameof(SameText))]
@@ -38,7 +45,8 @@ public sealed class TextStreamTests
     [InlineData("50%\r100%\n")]
     [InlineData("a\0b\n")]
     [InlineData("in the \uFEFF middle\n")]
-    public async Task What_is_no_line_end_and_no_mark_stays(string text) => Assert.Equal(text, await ReadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text))));
+    public async Task What_is_no_line_end_and_no_mark_stays(string text) =>
+        Assert.Equal(text, await ReadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text))));
 
     [Theory]
     [InlineData("windows-1252")]
@@ -55,7 +63,9 @@ public sealed class TextStreamTests
     [Fact]
     public async Task Bytes_that_are_no_text_are_refused_with_their_line()
     {
-        CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() => ReadAsync(new MemoryStream([.. "tea\nmilk\ncaf"u8, 0xE9, (byte)'\n'])));
+        CommandFailure failure = await Assert.ThrowsAsync<CommandFailure>(() =>
+            ReadAsync(new MemoryStream([.. "tea\nmilk\ncaf"u8, 0xE9, (byte)'\n']))
+        );
 
         Assert.Equal("names.txt, line 3 is not valid utf-8 (0xE9)", failure.Message);
         Assert.Contains("--encoding windows-1252", failure.Next, StringComparison.Ordinal);
@@ -66,8 +76,14 @@ public sealed class TextStreamTests
     {
         string text = string.Concat(Enumerable.Range(0, 30_000).Select(i => $"{i} naïve 日本 😀\r\n"));
 
-        Assert.Equal(text.Replace("\r", string.Empty, StringComparison.Ordinal), await ReadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text))));
-        Assert.Equal(text.Replace("\r", string.Empty, StringComparison.Ordinal), await ReadAsync(new MemoryStream([0xFF, 0xFE, .. Encoding.Unicode.GetBytes(text)])));
+        Assert.Equal(
+            text.Replace("\r", string.Empty, StringComparison.Ordinal),
+            await ReadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text)))
+        );
+        Assert.Equal(
+            text.Replace("\r", string.Empty, StringComparison.Ordinal),
+            await ReadAsync(new MemoryStream([0xFF, 0xFE, .. Encoding.Unicode.GetBytes(text)]))
+        );
     }
 
     private static async Task<string> ReadAsync(Stream bytes, Encoding? named = null)

@@ -9,8 +9,16 @@ public sealed class TopicSettingTextTests
     [Fact]
     public void Settings_are_read_by_their_names_in_any_spelling()
     {
-        TopicConfiguration settings = TopicSettingText.Parse(
-            ["retention.ms=60000", "retentionBytes=-1", "segment-bytes=1MiB", "segmentMs=1h", "cleanup.policy=Compact", "maxMessageBytes=4096", "flushMode=interval", "flushIntervalMs=250"]);
+        TopicConfiguration settings = TopicSettingText.Parse([
+            "retention.ms=60000",
+            "retentionBytes=-1",
+            "segment-bytes=1MiB",
+            "segmentMs=1h",
+            "cleanup.policy=Compact",
+            "maxMessageBytes=4096",
+            "flushMode=interval",
+            "flushIntervalMs=250",
+        ]);
 
         Assert.Equal(
             new TopicConfiguration
@@ -24,7 +32,8 @@ public sealed class TopicSettingTextTests
                 Flush = TopicFlush.Interval,
                 FlushInterval = TimeSpan.FromMilliseconds(250),
             },
-            settings);
+            settings
+        );
     }
 
     [Fact]
@@ -60,10 +69,18 @@ public sealed class TopicSettingTextTests
     [Fact]
     public void Settings_as_json_have_the_names_and_units_of_the_rest_interface()
     {
-        TopicConfiguration settings = new() { Retention = Timeout.InfiniteTimeSpan, SegmentBytes = 5, Cleanup = TopicCleanup.Delete, Flush = TopicFlush.None, FlushInterval = TimeSpan.FromSeconds(1) };
+        TopicConfiguration settings = new()
+        {
+            Retention = Timeout.InfiniteTimeSpan,
+            SegmentBytes = 5,
+            Cleanup = TopicCleanup.Delete,
+            Flush = TopicFlush.None,
+            FlushInterval = TimeSpan.FromSeconds(1),
+        };
 
         Assert.Equal(
             """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null}""",
-            TopicSettingText.ToJson(settings).ToJsonString());
+            TopicSettingText.ToJson(settings).ToJsonString()
+        );
     }
 }

@@ -45,5 +45,6 @@ public sealed class InstantTextTests
     public void What_is_no_instant_is_refused(string text) => Assert.NotNull(InstantText.Parse(text, Now, out _));
 
     [Fact]
-    public void An_instant_is_printed_in_utc_with_milliseconds() => Assert.Equal("2026-01-31T12:00:00.250Z", InstantText.Format(1_769_860_800_250));
+    public void An_instant_is_printed_in_utc_with_milliseconds() =>
+        Assert.Equal("2026-01-31T12:00:00.250Z", InstantText.Format(1_769_860_800_250));
 }

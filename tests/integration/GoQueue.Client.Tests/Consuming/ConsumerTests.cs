@@ -8,7 +8,14 @@ namespace GoQueue.Client.Tests.Consuming;
 
 public sealed class ConsumerTests
 {
-    private static readonly CompressionCodec[] Codecs = [CompressionCodec.None, CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd];
+    private static readonly CompressionCodec[] Codecs =
+    [
+        CompressionCodec.None,
+        CompressionCodec.Gzip,
+        CompressionCodec.Snappy,
+        CompressionCodec.Lz4,
+        CompressionCodec.Zstd,
+    ];
 
     [Fact]
     public async Task It_reads_every_message_of_every_partition_in_order_and_stops_at_the_end()
@@ -20,7 +27,14 @@ public sealed class ConsumerTests
             stored[i % 3].Append(Batch(5, $"{i % 3}:{i / 3}", Codecs[i % Codecs.Length]), 1 << 20);
         }
 
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true, MaxResponseBytes = 1024 });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                MaxResponseBytes = 1024,
+            }
+        );
         List<ConsumedMessage> messages = await AllAsync(consumer.ReadAsync());
 
         Assert.Equal(1500, messages.Count);
@@ -58,18 +72,31 @@ public sealed class ConsumerTests
         fixture.Server.AddTopic("t");
         GoQueueProducer producer = fixture.Producer();
         DateTimeOffset time = new(2020, 2, 3, 4, 5, 6, 789, TimeSpan.Zero);
-        await producer.SendAsync("t", ProducerMessage.OfText("key", "värde") with
-        {
-            Headers = new[] { RecordHeader.OfText("a", "1"), new RecordHeader("a", default, ValueIsNull: true), new RecordHeader("empty", default) },
-            Priority = PriorityLane.High,
-            Timestamp = time,
-        });
+        await producer.SendAsync(
+            "t",
+            ProducerMessage.OfText("key", "värde") with
+            {
+                Headers = new[]
+                {
+                    RecordHeader.OfText("a", "1"),
+                    new RecordHeader("a", default, ValueIsNull: true),
+                    new RecordHeader("empty", default),
+                },
+                Priority = PriorityLane.High,
+                Timestamp = time,
+            }
+        );
         await producer.SendAsync("t", ProducerMessage.OfText(null, null));
         await producer.SendAsync("t", ProducerMessage.OfText("", ""));
 
-        List<ConsumedMessage> messages = await AllAsync(fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true }).ReadAsync());
+        List<ConsumedMessage> messages = await AllAsync(
+            fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true }).ReadAsync()
+        );
 
-        Assert.Equal(("key", "värde", PriorityLane.High, time), (messages[0].KeyText, messages[0].ValueText, messages[0].Priority, messages[0].Timestamp));
+        Assert.Equal(
+            ("key", "värde", PriorityLane.High, time),
+            (messages[0].KeyText, messages[0].ValueText, messages[0].Priority, messages[0].Timestamp)
+        );
         Assert.Equal(["a", "a", "empty"], messages[0].Headers.Select(header => header.Key));
         Assert.Equal([false, true, false], messages[0].Headers.Select(header => header.ValueIsNull));
         Assert.Equal((null, null), (messages[1].Key, messages[1].Value));
@@ -90,9 +117,19 @@ public sealed class ConsumerTests
             stored[0].Append(Batch(5, "v"), 1 << 20);
         }
 
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", Start = StartPosition.AtOffset(offset), StopAtEnd = true });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                Start = StartPosition.AtOffset(offset),
+                StopAtEnd = true,
+            }
+        );
 
-        Assert.Equal(Enumerable.Range((int)offset, 20 - (int)offset).Select(i => (long)i), (await AllAsync(consumer.ReadAsync())).Select(message => message.Offset));
+        Assert.Equal(
+            Enumerable.Range((int)offset, 20 - (int)offset).Select(i => (long)i),
+            (await AllAsync(consumer.ReadAsync())).Select(message => message.Offset)
+        );
     }
 
     [Fact]
@@ -105,8 +142,22 @@ public sealed class ConsumerTests
             stored[0].Append(Batch(1, $"v{i}", at: 1000 + (i * 10)), 1 << 20);
         }
 
-        GoQueueConsumer middle = fixture.Consumer(new ConsumerOptions { Topic = "t", Start = StartPosition.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(1045)), StopAtEnd = true });
-        GoQueueConsumer beyond = fixture.Consumer(new ConsumerOptions { Topic = "t", Start = StartPosition.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(9999)), StopAtEnd = true });
+        GoQueueConsumer middle = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                Start = StartPosition.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(1045)),
+                StopAtEnd = true,
+            }
+        );
+        GoQueueConsumer beyond = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                Start = StartPosition.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(9999)),
+                StopAtEnd = true,
+            }
+        );
 
         Assert.Equal([5, 6, 7, 8, 9], (await AllAsync(middle.ReadAsync())).Select(message => message.Offset));
         Assert.Empty(await AllAsync(beyond.ReadAsync()));
@@ -142,7 +193,14 @@ public sealed class ConsumerTests
         }
 
         fixture.Server.CutSubscription = (subscription, response) => subscription < 20 && response == subscription % 3;
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true, MaxResponseBytes = 1024 });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                MaxResponseBytes = 1024,
+            }
+        );
         List<ConsumedMessage> messages = await AllAsync(consumer.ReadAsync());
 
         Assert.True(fixture.Server.Subscriptions > 10);
@@ -174,7 +232,8 @@ public sealed class ConsumerTests
                 fixture.Time.Advance(TimeSpan.FromMilliseconds(5));
                 return next.IsCompleted;
             },
-            "it reads");
+            "it reads"
+        );
 
         Assert.Equal("meanwhile:0", messages.Current.ValueText);
     }
@@ -189,7 +248,15 @@ public sealed class ConsumerTests
             stored[i % 4].Append(Batch(1, new string('x', 10_000)), 1 << 20);
         }
 
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true, PrefetchBytes = 64 << 10, MaxResponseBytes = 20_000 });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                PrefetchBytes = 64 << 10,
+                MaxResponseBytes = 20_000,
+            }
+        );
         int count = 0;
         await foreach (MessageBatch batch in consumer.ReadBatchesAsync())
         {
@@ -265,14 +332,27 @@ public sealed class ConsumerTests
         }
 
         stored[0].DeleteBefore(50);
-        GoQueueConsumer strict = fixture.Consumer(new ConsumerOptions { Topic = "t", Start = StartPosition.AtOffset(10), StopAtEnd = true });
+        GoQueueConsumer strict = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                Start = StartPosition.AtOffset(10),
+                StopAtEnd = true,
+            }
+        );
         GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(() => AllAsync(strict.ReadAsync()));
         Assert.Equal(ErrorCode.OffsetOutOfRange, refusal.Code);
         strict.Seek(0, 95);
         Assert.Equal(5, (await AllAsync(strict.ReadAsync())).Count);
 
         List<OffsetReset> resets = [];
-        ConsumerOptions lenient = new() { Topic = "t", Start = StartPosition.AtOffset(10), StopAtEnd = true, OnReset = resets.Add };
+        ConsumerOptions lenient = new()
+        {
+            Topic = "t",
+            Start = StartPosition.AtOffset(10),
+            StopAtEnd = true,
+            OnReset = resets.Add,
+        };
         Assert.Equal(50, (await AllAsync(fixture.Consumer(lenient with { OnOutOfRange = OffsetResetPolicy.Earliest }).ReadAsync())).Count);
         Assert.Empty(await AllAsync(fixture.Consumer(lenient with { OnOutOfRange = OffsetResetPolicy.Latest }).ReadAsync()));
         Assert.Equal([new OffsetReset("t", 0, 10, 50), new OffsetReset("t", 0, 10, 100)], resets);
@@ -287,7 +367,14 @@ public sealed class ConsumerTests
         byte[] damaged = Batch(3, "bad");
         damaged[^1] ^= 1;
         stored[0].AppendRaw(damaged);
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true, MaxResponseBytes = 1024 });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                MaxResponseBytes = 1024,
+            }
+        );
 
         GoQueueException error = await Assert.ThrowsAsync<GoQueueException>(() => AllAsync(consumer.ReadAsync()));
 
@@ -302,7 +389,14 @@ public sealed class ConsumerTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
         stored[0].Append(Batch(1, new string('a', 200_000), CompressionCodec.Gzip), 1 << 20);
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", StopAtEnd = true, MaxDecompressedBytes = 64 << 10 });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                MaxDecompressedBytes = 64 << 10,
+            }
+        );
 
         GoQueueException error = await Assert.ThrowsAsync<GoQueueException>(() => AllAsync(consumer.ReadAsync()));
 
@@ -315,9 +409,12 @@ public sealed class ConsumerTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t");
 
-        GoQueueException topic = await Assert.ThrowsAsync<GoQueueException>(() => AllAsync(fixture.Consumer(new ConsumerOptions { Topic = "none" }).ReadAsync()));
-        GoQueueException partition = await Assert.ThrowsAsync<GoQueueException>(
-            () => AllAsync(fixture.Consumer(new ConsumerOptions { Topic = "t", Partitions = [5] }).ReadAsync()));
+        GoQueueException topic = await Assert.ThrowsAsync<GoQueueException>(() =>
+            AllAsync(fixture.Consumer(new ConsumerOptions { Topic = "none" }).ReadAsync())
+        );
+        GoQueueException partition = await Assert.ThrowsAsync<GoQueueException>(() =>
+            AllAsync(fixture.Consumer(new ConsumerOptions { Topic = "t", Partitions = [5] }).ReadAsync())
+        );
 
         Assert.Equal((ErrorCode.UnknownTopic, ErrorCode.UnknownPartition), (topic.Code, partition.Code));
     }
@@ -347,13 +444,14 @@ public sealed class ConsumerTests
         Assert.True(consumer.Context.Budget.Used > 0);
         IAsyncEnumerator<MessageBatch> second = consumer.ReadBatchesAsync().GetAsyncEnumerator();
         Assert.True(await second.MoveNextAsync());
-        Assert.Throws<InvalidOperationException>(() => { consumer.ReadAsync().GetAsyncEnumerator().MoveNextAsync().AsTask().GetAwaiter().GetResult(); });
+        Assert.Throws<InvalidOperationException>(() =>
+        {
+            consumer.ReadAsync().GetAsyncEnumerator().MoveNextAsync().AsTask().GetAwaiter().GetResult();
+        });
         await consumer.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(async () =>
         {
-            while (await second.MoveNextAsync())
-            {
-            }
+            while (await second.MoveNextAsync()) { }
         });
         Assert.Equal(0, consumer.Context.Budget.Used);
     }

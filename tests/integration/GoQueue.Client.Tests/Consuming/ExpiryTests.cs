@@ -14,7 +14,9 @@ public sealed class ExpiryTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        fixture.Server.Metadata.Topics["t"].Topic.Settings.CleanupPolicy = isCompacted ? Contracts.V1.CleanupPolicy.Compact : Contracts.V1.CleanupPolicy.Delete;
+        fixture.Server.Metadata.Topics["t"].Topic.Settings.CleanupPolicy = isCompacted
+            ? Contracts.V1.CleanupPolicy.Compact
+            : Contracts.V1.CleanupPolicy.Delete;
         stored[0].AppendRaw(Batch("old"));
         stored[0].AppendRaw(Batch("expired", RecordHeader.OfText(RecordTtl.HeaderName, "1000")));
 

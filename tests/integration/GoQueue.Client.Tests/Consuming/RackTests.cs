@@ -27,7 +27,14 @@ public sealed class RackTests : IAsyncLifetime
 
         servers[0].AddTopic("t");
         cluster.InSync("t", 0, "n1", "n2", "n3");
-        client = GoQueueClient.Connect(new GoQueueClientOptions { Address = servers[0].Address, RetryBackoff = TimeSpan.FromMilliseconds(5), RetryBackoffMax = TimeSpan.FromMilliseconds(50) });
+        client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = servers[0].Address,
+                RetryBackoff = TimeSpan.FromMilliseconds(5),
+                RetryBackoffMax = TimeSpan.FromMilliseconds(50),
+            }
+        );
         producer = client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero });
     }
 
@@ -74,19 +81,19 @@ public sealed class RackTests : IAsyncLifetime
     {
         await using GoQueueConsumer consumer = Consumer("rack-n2");
         Assert.Equal(Expected, await ReadAsync(consumer, async sent =>
-        {
-            if (sent == 20)
             {
-                await SubscribesAsync(1, 1);
-                cluster.InSync("t", 0, "n1", "n3");
-                await SubscribesAsync(0, 1);
-            }
-            else if (sent == 40)
-            {
-                cluster.InSync("t", 0, "n1", "n2", "n3");
-                await SubscribesAsync(1, 2);
-            }
-        }));
+                if (sent == 20)
+                {
+                    await SubscribesAsync(1, 1);
+                    cluster.InSync("t", 0, "n1", "n3");
+                    await SubscribesAsync(0, 1);
+                }
+                else if (sent == 40)
+                {
+                    cluster.InSync("t", 0, "n1", "n2", "n3");
+                    await SubscribesAsync(1, 2);
+                }
+            }));
     }
 
     [Fact]
@@ -94,13 +101,13 @@ public sealed class RackTests : IAsyncLifetime
     {
         await using GoQueueConsumer consumer = Consumer("rack-n2");
         Assert.Equal(Expected, await ReadAsync(consumer, async sent =>
-        {
-            if (sent == Count / 2)
             {
-                await SubscribesAsync(1, 1);
-                await servers[1].StopAsync();
-            }
-        }));
+                if (sent == Count / 2)
+                {
+                    await SubscribesAsync(1, 1);
+                    await servers[1].StopAsync();
+                }
+            }));
         Assert.True(servers[0].Subscriptions > 0);
     }
 
@@ -108,12 +115,15 @@ public sealed class RackTests : IAsyncLifetime
 
     private GoQueueConsumer Consumer(string? rack) => client.CreateConsumer(new ConsumerOptions { Topic = "t", Rack = rack });
 
-    private Task SubscribesAsync(int server, int times) => Eventually.TrueAsync(() => servers[server].Subscriptions >= times, $"subscription {times} at n{server + 1}");
+    private Task SubscribesAsync(int server, int times) =>
+        Eventually.TrueAsync(() => servers[server].Subscriptions >= times, $"subscription {times} at n{server + 1}");
 
     /// <summary>Sends and reads at once; what the test does to the cluster comes in between.</summary>
     private async Task<List<string>> ReadAsync(GoQueueConsumer consumer, Func<int, Task> before)
     {
-        Task<List<string>> reading = Task.Run(async () => await consumer.ReadAsync().Select(message => message.ValueText!).Take(Count).ToListAsync());
+        Task<List<string>> reading = Task.Run(async () =>
+            await consumer.ReadAsync().Select(message => message.ValueText!).Take(Count).ToListAsync()
+        );
         for (int i = 0; i < Count; i++)
         {
             await before(i);

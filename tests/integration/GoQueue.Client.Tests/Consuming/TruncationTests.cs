@@ -42,12 +42,14 @@ public sealed class TruncationTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"), (1, "c"));
         List<string> seen = [];
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions
-        {
-            Topic = "t",
-            OnTruncated = TruncationPolicy.Continue,
-            OnTruncation = lost => seen.Add($"{lost.ReadTo} back to {lost.DivergesAt} of epoch {lost.LastEpoch}"),
-        });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                OnTruncated = TruncationPolicy.Continue,
+                OnTruncation = lost => seen.Add($"{lost.ReadTo} back to {lost.DivergesAt} of epoch {lost.LastEpoch}"),
+            }
+        );
         await foreach (ConsumedMessage message in consumer.ReadAsync())
         {
             seen.Add($"{message.Offset}={message.ValueText}");
@@ -73,7 +75,14 @@ public sealed class TruncationTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"), (3, "c"), (3, "d"), (3, "e"));
         List<LogTruncation> told = [];
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", OnTruncated = TruncationPolicy.Continue, OnTruncation = told.Add });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                OnTruncated = TruncationPolicy.Continue,
+                OnTruncation = told.Add,
+            }
+        );
         await using IAsyncEnumerator<ConsumedMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         await TakeAsync(messages, 5);
         LoseUncleanly(stored, 3, (2, "v"), (2, "w"), (4, "x"), (4, "y"));
@@ -86,11 +95,23 @@ public sealed class TruncationTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         Stored(fixture, (1, "a"), (3, "x"), (3, "y"), (3, "z"));
-        ConsumerOptions kept = new() { Topic = "t", StartOffsets = new Dictionary<int, long> { [0] = 3 }, StartEpochs = new Dictionary<int, int> { [0] = 2 } };
-        GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () => await fixture.Consumer(kept).ReadAsync().FirstAsync());
+        ConsumerOptions kept = new()
+        {
+            Topic = "t",
+            StartOffsets = new Dictionary<int, long> { [0] = 3 },
+            StartEpochs = new Dictionary<int, int> { [0] = 2 },
+        };
+        GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await fixture.Consumer(kept).ReadAsync().FirstAsync()
+        );
         Assert.Equal((ErrorCode.LogTruncated, 1L), (failure.Code, failure.Truncation!.Value.DivergesAt));
-        Assert.Equal("z", (await fixture.Consumer(kept with { StartEpochs = new Dictionary<int, int> { [0] = 3 } }).ReadAsync().FirstAsync()).ValueText);
-        Assert.Throws<ArgumentException>(() => fixture.Client.CreateConsumer(new ConsumerOptions { Topic = "t", StartEpochs = kept.StartEpochs }));
+        Assert.Equal(
+            "z",
+            (await fixture.Consumer(kept with { StartEpochs = new Dictionary<int, int> { [0] = 3 } }).ReadAsync().FirstAsync()).ValueText
+        );
+        Assert.Throws<ArgumentException>(() =>
+            fixture.Client.CreateConsumer(new ConsumerOptions { Topic = "t", StartEpochs = kept.StartEpochs })
+        );
     }
 
     [Fact]
@@ -110,14 +131,16 @@ public sealed class TruncationTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"), (1, "c"));
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions
-        {
-            Topic = "t",
-            StopAtEnd = true,
-            OnTruncated = TruncationPolicy.Continue,
-            StartOffsets = new Dictionary<int, long> { [0] = 2 },
-            StartEpochs = new Dictionary<int, int> { [0] = 1 },
-        });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                StopAtEnd = true,
+                OnTruncated = TruncationPolicy.Continue,
+                StartOffsets = new Dictionary<int, long> { [0] = 2 },
+                StartEpochs = new Dictionary<int, int> { [0] = 1 },
+            }
+        );
         fixture.Server.OnCall = method =>
         {
             if (method == "Subscribe" && stored.End.Value == 3)
@@ -139,7 +162,14 @@ public sealed class TruncationTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         Stored(fixture, (1, "a"), (1, "b"));
         List<LogTruncation> told = [];
-        GoQueueConsumer consumer = fixture.Consumer(new ConsumerOptions { Topic = "t", OnTruncated = policy, OnTruncation = told.Add });
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                OnTruncated = policy,
+                OnTruncation = told.Add,
+            }
+        );
         await using IAsyncEnumerator<ConsumedMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Assert.Equal(["a", "b"], await TakeAsync(messages, 2));
 
@@ -178,13 +208,16 @@ public sealed class TruncationTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         Stored(fixture, (1, "a"));
         int refusals = 0;
-        fixture.Server.OnCall = method => method != "Subscribe" ? ErrorCode.None : Interlocked.Increment(ref refusals) switch
-        {
-            1 => ErrorCode.FencedLeaderEpoch,
-            2 => ErrorCode.UnknownLeaderEpoch,
-            3 => ErrorCode.OffsetNotAvailable,
-            _ => ErrorCode.None,
-        };
+        fixture.Server.OnCall = method =>
+            method != "Subscribe"
+                ? ErrorCode.None
+                : Interlocked.Increment(ref refusals) switch
+                {
+                    1 => ErrorCode.FencedLeaderEpoch,
+                    2 => ErrorCode.UnknownLeaderEpoch,
+                    3 => ErrorCode.OffsetNotAvailable,
+                    _ => ErrorCode.None,
+                };
         Assert.Equal("a", (await fixture.Consumer(new ConsumerOptions { Topic = "t" }).ReadAsync().FirstAsync()).ValueText);
         Assert.Equal(4, refusals);
     }

@@ -24,13 +24,15 @@ internal sealed class ClientFixture : IAsyncDisposable
     {
         ScriptedServer server = await ScriptedServer.StartAsync();
         TestClock time = new();
-        GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions
-        {
-            Address = server.Address,
-            Time = systemTime ? TimeProvider.System : time,
-            RetryBackoff = TimeSpan.FromMilliseconds(1),
-            RetryBackoffMax = TimeSpan.FromMilliseconds(5),
-        });
+        GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = server.Address,
+                Time = systemTime ? TimeProvider.System : time,
+                RetryBackoff = TimeSpan.FromMilliseconds(1),
+                RetryBackoffMax = TimeSpan.FromMilliseconds(5),
+            }
+        );
         return new ClientFixture(server, time, client);
     }
 
@@ -57,7 +59,8 @@ internal sealed class ClientFixture : IAsyncDisposable
 
     /// <summary>Sends these values to partition 0.</summary>
     public Task SendAsync(string topic, IEnumerable<string> values, Func<string, string?>? key = null) =>
-        Producer().SendBatchAsync(topic, [.. values.Select(value => ProducerMessage.OfText(key?.Invoke(value), value) with { Partition = 0 })]);
+        Producer()
+            .SendBatchAsync(topic, [.. values.Select(value => ProducerMessage.OfText(key?.Invoke(value), value) with { Partition = 0 })]);
 
     /// <summary>Does something that waits for the clock, which goes on meanwhile.</summary>
     public async Task WhileTimePassesAsync(Func<Task> work)
@@ -69,7 +72,8 @@ internal sealed class ClientFixture : IAsyncDisposable
                 Time.Advance(running.IsCompleted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(5));
                 return running.IsCompleted;
             },
-            "it is done");
+            "it is done"
+        );
         await running;
     }
 

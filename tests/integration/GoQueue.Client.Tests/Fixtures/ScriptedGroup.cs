@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Tests.Fixtures;
@@ -24,7 +24,8 @@ internal sealed class ScriptedGroup
     public Func<string, Lease, ErrorCode> OnSettle { get; set; } = (_, _) => ErrorCode.None;
 
     /// <summary>Answers a heartbeat; null: UNKNOWN_MEMBER.</summary>
-    public Func<GroupsHeartbeatRequest, GroupsHeartbeatResponse?> OnHeartbeat { get; set; } = request => new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
+    public Func<GroupsHeartbeatRequest, GroupsHeartbeatResponse?> OnHeartbeat { get; set; } =
+        request => new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
 
     /// <summary>What a member gets that joins.</summary>
     public Func<GroupsJoinRequest, AssignedPartition[]> OnJoin { get; set; } = _ => [];
@@ -53,9 +54,19 @@ internal sealed class ScriptedGroup
     }
 
     /// <summary>Acknowledged offsets of a partition, in order.</summary>
-    public long[] Acked(int partition) => [.. Settled.Where(part => part.Call == "Ack" && part.Partition == partition).SelectMany(part => Enumerable.Range(0, part.Count).Select(i => part.First + i)).Order()];
+    public long[] Acked(int partition) =>
+        [
+            .. Settled
+                .Where(part => part.Call == "Ack" && part.Partition == partition)
+                .SelectMany(part => Enumerable.Range(0, part.Count).Select(i => part.First + i))
+                .Order(),
+        ];
 
-    public async Task<GroupsPollResponse> PollAsync(GroupsPollRequest request, ScriptedMetadata metadata, CancellationToken cancellationToken)
+    public async Task<GroupsPollResponse> PollAsync(
+        GroupsPollRequest request,
+        ScriptedMetadata metadata,
+        CancellationToken cancellationToken
+    )
     {
         Requests.Enqueue(request);
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -69,7 +80,9 @@ internal sealed class ScriptedGroup
             {
                 news = changed.Task;
                 int room = request.MaxMessages;
-                foreach ((string topic, var stored) in metadata.Topics.Where(topic => request.HasMember || request.Topics.Contains(topic.Key)))
+                foreach (
+                    (string topic, var stored) in metadata.Topics.Where(topic => request.HasMember || request.Topics.Contains(topic.Key))
+                )
                 {
                     for (int partition = 0; partition < stored.Partitions.Length && room > 0; partition++)
                     {
@@ -83,7 +96,14 @@ internal sealed class ScriptedGroup
                         PartitionLeases leases = Lease(stored.Topic.Id, partition, stored.Partitions[partition].End.Value, ref room);
                         if (leases.Leases.Count > 0)
                         {
-                            answer.Partitions.Add(new LeasedBatches { Topic = topic, Batches = { ByteString.CopyFrom(batches) }, Leases = leases });
+                            answer.Partitions.Add(
+                                new LeasedBatches
+                                {
+                                    Topic = topic,
+                                    Batches = { ByteString.CopyFrom(batches) },
+                                    Leases = leases,
+                                }
+                            );
                         }
                     }
                 }
@@ -107,7 +127,10 @@ internal sealed class ScriptedGroup
                 return (Settle(method, ack.Leases, null, null), ErrorCode.None);
             case "Nack":
                 GroupsNackRequest nack = Note(GroupsNackRequest.Parser, request);
-                return (Settle(method, nack.Leases, nack.HasReason ? nack.Reason : null, nack.HasDelayMs ? nack.DelayMs : null), ErrorCode.None);
+                return (
+                    Settle(method, nack.Leases, nack.HasReason ? nack.Reason : null, nack.HasDelayMs ? nack.DelayMs : null),
+                    ErrorCode.None
+                );
             case "Reject":
                 GroupsRejectRequest reject = Note(GroupsRejectRequest.Parser, request);
                 return (Settle(method, reject.Leases, reject.HasReason ? reject.Reason : null, null), ErrorCode.None);
@@ -122,7 +145,16 @@ internal sealed class ScriptedGroup
                     return (null, ErrorCode.Timeout);
                 }
 
-                return (new GroupsJoinResponse { Member = $"m{Joins}", Epoch = Joins, HeartbeatMs = 20, Assignment = { OnJoin(join) } }, ErrorCode.None);
+                return (
+                    new GroupsJoinResponse
+                    {
+                        Member = $"m{Joins}",
+                        Epoch = Joins,
+                        HeartbeatMs = 20,
+                        Assignment = { OnJoin(join) },
+                    },
+                    ErrorCode.None
+                );
             case "Heartbeat":
                 return (OnHeartbeat(Note(GroupsHeartbeatRequest.Parser, request)), ErrorCode.UnknownMember);
             case "Commit":
@@ -172,7 +204,15 @@ internal sealed class ScriptedGroup
             }
             else
             {
-                leases.Leases.Add(new Lease { FirstOffset = offset, Count = 1, Delivery = delivery, Attempt = attempt });
+                leases.Leases.Add(
+                    new Lease
+                    {
+                        FirstOffset = offset,
+                        Count = 1,
+                        Delivery = delivery,
+                        Attempt = attempt,
+                    }
+                );
             }
         }
 
@@ -189,9 +229,20 @@ internal sealed class ScriptedGroup
                 Place place = PlaceOf(one.TopicId, one.Partition);
                 foreach (Lease lease in one.Leases)
                 {
-                    bool isKnown = Enumerable.Range(0, lease.Count).All(i => place.Leased.GetValueOrDefault(lease.FirstOffset + i) == lease.Delivery);
-                    ErrorCode refused = OnSettle(call, lease) is var scripted && scripted != ErrorCode.None ? scripted : isKnown ? ErrorCode.None : ErrorCode.UnknownReceipt;
-                    answer.Results.Add(new SettleResult { Error = (Contracts.V1.ErrorCode)(int)refused, Detail = refused == ErrorCode.None ? "" : "scripted" });
+                    bool isKnown = Enumerable
+                        .Range(0, lease.Count)
+                        .All(i => place.Leased.GetValueOrDefault(lease.FirstOffset + i) == lease.Delivery);
+                    ErrorCode refused =
+                        OnSettle(call, lease) is var scripted && scripted != ErrorCode.None ? scripted
+                        : isKnown ? ErrorCode.None
+                        : ErrorCode.UnknownReceipt;
+                    answer.Results.Add(
+                        new SettleResult
+                        {
+                            Error = (Contracts.V1.ErrorCode)(int)refused,
+                            Detail = refused == ErrorCode.None ? "" : "scripted",
+                        }
+                    );
                     if (refused != ErrorCode.None)
                     {
                         continue;
@@ -218,7 +269,8 @@ internal sealed class ScriptedGroup
         return answer;
     }
 
-    private Place PlaceOf(string topicId, int partition) => places.TryGetValue((topicId, partition), out Place? place) ? place : places[(topicId, partition)] = new Place();
+    private Place PlaceOf(string topicId, int partition) =>
+        places.TryGetValue((topicId, partition), out Place? place) ? place : places[(topicId, partition)] = new Place();
 
     private sealed class Place
     {

@@ -81,8 +81,21 @@ internal sealed class ScriptedMetadata
 
         lock (gate)
         {
-            GetMetadataResponse response = new() { ClusterId = "scripted", Node = node, Version = Version };
-            response.Nodes.AddRange(Nodes.Select(pair => new Node { Id = pair.Key, Endpoint = pair.Value, Available = true, Rack = Racks.GetValueOrDefault(pair.Key, "") }));
+            GetMetadataResponse response = new()
+            {
+                ClusterId = "scripted",
+                Node = node,
+                Version = Version,
+            };
+            response.Nodes.AddRange(
+                Nodes.Select(pair => new Node
+                {
+                    Id = pair.Key,
+                    Endpoint = pair.Value,
+                    Available = true,
+                    Rack = Racks.GetValueOrDefault(pair.Key, ""),
+                })
+            );
             foreach (string name in request.Topics)
             {
                 if (!Topics.TryGetValue(name, out var found))

@@ -219,11 +219,14 @@ internal sealed class ScriptedPartition
     {
         lock (gate)
         {
-            return [.. batches.Select(batch =>
-            {
-                RecordBatchHeader header = new(batch);
-                return (header.RecordCount, header.Lane, batch.Length, header.ProducerEpoch, header.Compression);
-            })];
+            return
+            [
+                .. batches.Select(batch =>
+                {
+                    RecordBatchHeader header = new(batch);
+                    return (header.RecordCount, header.Lane, batch.Length, header.ProducerEpoch, header.Compression);
+                }),
+            ];
         }
     }
 

@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
@@ -16,9 +16,10 @@ internal sealed partial class ScriptedServer
 
     private async Task GroupCallAsync(HttpContext context, string method, byte[] request)
     {
-        (IMessage? answer, ErrorCode code) = method == "Poll"
-            ? (await Group.PollAsync(GroupsPollRequest.Parser.ParseFrom(request), Metadata, context.RequestAborted), ErrorCode.None)
-            : Group.Answer(method, request);
+        (IMessage? answer, ErrorCode code) =
+            method == "Poll"
+                ? (await Group.PollAsync(GroupsPollRequest.Parser.ParseFrom(request), Metadata, context.RequestAborted), ErrorCode.None)
+                : Group.Answer(method, request);
         if (CutGroupCall(method))
         {
             Cut(context);

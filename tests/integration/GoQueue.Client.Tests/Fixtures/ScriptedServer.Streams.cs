@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
@@ -75,18 +75,33 @@ internal sealed partial class ScriptedServer
         if (LedElsewhere(request.Topic, request.Partition) is { } led)
         {
             PublishStreamResponse refused = Refusal(ErrorCode.NotLeader);
-            refused.Leader = NamesLeaders ? new PartitionLeader { Node = led.Leader, Endpoint = Metadata.Nodes.GetValueOrDefault(led.Leader, ""), LeaderEpoch = led.LeaderEpoch } : null;
+            refused.Leader = NamesLeaders
+                ? new PartitionLeader
+                {
+                    Node = led.Leader,
+                    Endpoint = Metadata.Nodes.GetValueOrDefault(led.Leader, ""),
+                    LeaderEpoch = led.LeaderEpoch,
+                }
+                : null;
             return refused;
         }
 
-        (Error error, long baseOffset) = partition.Append(request.Batch.ToByteArray(), topics[request.Topic].Topic.Settings.MaxMessageBytes);
+        (Error error, long baseOffset) = partition.Append(
+            request.Batch.ToByteArray(),
+            topics[request.Topic].Topic.Settings.MaxMessageBytes
+        );
         return error.Code != ErrorCode.None
             ? Refusal(error.Code, error.Detail)
             : new PublishStreamResponse
             {
                 BaseOffset = baseOffset,
                 TimestampMs = 1234,
-                Durability = new Durability { Acks = request.Acks, Replicas = 1, Flushed = true },
+                Durability = new Durability
+                {
+                    Acks = request.Acks,
+                    Replicas = 1,
+                    Flushed = true,
+                },
             };
     }
 
@@ -124,7 +139,12 @@ internal sealed partial class ScriptedServer
             refused = ErrorCode.LogTruncated;
         }
 
-        if (refused == ErrorCode.None && request.HasLastEpoch && partition.EndOf(request.LastEpoch) is var (epoch, ends) && (epoch != request.LastEpoch || ends < request.Offset))
+        if (
+            refused == ErrorCode.None
+            && request.HasLastEpoch
+            && partition.EndOf(request.LastEpoch) is var (epoch, ends)
+            && (epoch != request.LastEpoch || ends < request.Offset)
+        )
         {
             context.Response.Headers["goqueue-diverging-offset"] = Math.Min(ends, request.Offset).ToString();
             context.Response.Headers["goqueue-diverging-epoch"] = epoch.ToString();
@@ -169,13 +189,16 @@ internal sealed partial class ScriptedServer
                 }
 
                 position = next;
-                await WriteFrameAsync(context.Response.Body, new SubscribeResponse
-                {
-                    Batches = ByteString.CopyFrom(bytes),
-                    NextOffset = next,
-                    HighWatermark = partition.End.Value,
-                    LogStartOffset = partition.Start.Value,
-                });
+                await WriteFrameAsync(
+                    context.Response.Body,
+                    new SubscribeResponse
+                    {
+                        Batches = ByteString.CopyFrom(bytes),
+                        NextOffset = next,
+                        HighWatermark = partition.End.Value,
+                        LogStartOffset = partition.Start.Value,
+                    }
+                );
                 await context.Response.Body.FlushAsync();
                 if (CutSubscription(subscription, number))
                 {
@@ -190,10 +213,11 @@ internal sealed partial class ScriptedServer
         }
     }
 
-    private static PublishStreamResponse Refusal(ErrorCode code, string detail = "scripted refusal") => new()
-    {
-        BaseOffset = -1,
-        Error = (Contracts.V1.ErrorCode)(int)code,
-        Detail = detail,
-    };
+    private static PublishStreamResponse Refusal(ErrorCode code, string detail = "scripted refusal") =>
+        new()
+        {
+            BaseOffset = -1,
+            Error = (Contracts.V1.ErrorCode)(int)code,
+            Detail = detail,
+        };
 }

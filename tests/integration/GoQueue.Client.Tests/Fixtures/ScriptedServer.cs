@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
@@ -72,28 +72,38 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
     public bool NamesLeaders { get; set; } = true;
 
     /// <param name="encrypt">Null: without TLS.</param>
-    public static async Task<ScriptedServer> StartAsync(int port = 0, string node = "n1", ScriptedMetadata? cluster = null, Action<ListenOptions>? encrypt = null)
+    public static async Task<ScriptedServer> StartAsync(
+        int port = 0,
+        string node = "n1",
+        ScriptedMetadata? cluster = null,
+        Action<ListenOptions>? encrypt = null
+    )
     {
         ScriptedServer server = new() { Node = node, Metadata = cluster ?? new ScriptedMetadata() };
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.Listen(IPAddress.Loopback, port, listen =>
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
             {
-                listen.Protocols = HttpProtocols.Http2;
-                encrypt?.Invoke(listen);
+                kestrel.Listen(IPAddress.Loopback, port, listen =>
+                {
+                    listen.Protocols = HttpProtocols.Http2;
+                    encrypt?.Invoke(listen);
+                });
+                kestrel.Limits.MaxRequestBodySize = null;
+                kestrel.Limits.MinRequestBodyDataRate = null;
+                kestrel.Limits.MinResponseDataRate = null;
+                kestrel.Limits.Http2.InitialStreamWindowSize = 4 << 20;
+                kestrel.Limits.Http2.InitialConnectionWindowSize = 8 << 20;
             });
-            kestrel.Limits.MaxRequestBodySize = null;
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Limits.Http2.InitialStreamWindowSize = 4 << 20;
-            kestrel.Limits.Http2.InitialConnectionWindowSize = 8 << 20;
-        });
         builder.Services.AddRoutingCore();
         server.app = builder.Build();
         server.app.Run(server.HandleAsync);
         await server.app.StartAsync();
-        string bound = server.app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.First();
+        string bound = server
+            .app.Services.GetRequiredService<IServer>()
+            .Features.GetRequiredFeature<IServerAddressesFeature>()
+            .Addresses.First();
         server.Address = bound.Replace("http://", "", StringComparison.Ordinal);
         if (cluster is not null)
         {
@@ -115,7 +125,16 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         for (int i = 0; i < partitions; i++)
         {
             HashRange range = HashRange.Equal(reversedRanges ? partitions - 1 - i : i, partitions);
-            topic.Partitions.Add(new Partition { Index = i, FirstHash = range.First, LastHash = range.Last, Leader = "n1", LeaderEpoch = 1 });
+            topic.Partitions.Add(
+                new Partition
+                {
+                    Index = i,
+                    FirstHash = range.First,
+                    LastHash = range.Last,
+                    Leader = "n1",
+                    LeaderEpoch = 1,
+                }
+            );
         }
 
         ScriptedPartition[] stored = [.. Enumerable.Range(0, partitions).Select(_ => new ScriptedPartition())];
@@ -132,7 +151,16 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         foreach (Partition partition in before.Partitions)
         {
             uint middle = partition.FirstHash + ((partition.LastHash - partition.FirstHash) / 2) + 1;
-            topic.Partitions.Add(new Partition { Index = topic.Partitions.Count, FirstHash = middle, LastHash = partition.LastHash, Leader = "n1", LeaderEpoch = 1 });
+            topic.Partitions.Add(
+                new Partition
+                {
+                    Index = topic.Partitions.Count,
+                    FirstHash = middle,
+                    LastHash = partition.LastHash,
+                    Leader = "n1",
+                    LeaderEpoch = 1,
+                }
+            );
             topic.Partitions[partition.Index].LastHash = middle - 1;
         }
 
@@ -193,7 +221,10 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
 
         if (method == "GetMetadata")
         {
-            await WriteFrameAsync(context.Response.Body, await Metadata.AnswerAsync(GetMetadataRequest.Parser.ParseFrom(request), Node, context.RequestAborted));
+            await WriteFrameAsync(
+                context.Response.Body,
+                await Metadata.AnswerAsync(GetMetadataRequest.Parser.ParseFrom(request), Node, context.RequestAborted)
+            );
             context.Response.AppendTrailer("grpc-status", "0");
             return;
         }
@@ -222,11 +253,18 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         {
             case "GetTopic":
                 code = ErrorCode.UnknownTopic;
-                return topics.TryGetValue(GetTopicRequest.Parser.ParseFrom(request).Name, out var found) ? new GetTopicResponse { Topic = found.Topic } : null;
+                return topics.TryGetValue(GetTopicRequest.Parser.ParseFrom(request).Name, out var found)
+                    ? new GetTopicResponse { Topic = found.Topic }
+                    : null;
             case "InitProducer":
                 return new InitProducerResponse { ProducerId = Interlocked.Increment(ref nextProducer), ProducerEpoch = 0 };
             case "Begin":
-                return new TransactionsBeginResponse { TransactionalId = TransactionsBeginRequest.Parser.ParseFrom(request).TransactionalId, ProducerId = Interlocked.Increment(ref nextProducer), Epoch = 0 };
+                return new TransactionsBeginResponse
+                {
+                    TransactionalId = TransactionsBeginRequest.Parser.ParseFrom(request).TransactionalId,
+                    ProducerId = Interlocked.Increment(ref nextProducer),
+                    Epoch = 0,
+                };
             case "Commit" or "Abort": // both name the transaction in the same field
                 Transaction ended = TransactionsCommitRequest.Parser.ParseFrom(request).Transaction;
                 ended.Epoch++;
@@ -261,7 +299,10 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
                 return new DeleteTopicResponse();
             case "AlterTopic":
                 AlterTopicRequest alter = AlterTopicRequest.Parser.ParseFrom(request);
-                code = alter.HasExpectedVersion && alter.ExpectedVersion != topics[alter.Name].Topic.Version ? ErrorCode.PreconditionFailed : ErrorCode.None;
+                code =
+                    alter.HasExpectedVersion && alter.ExpectedVersion != topics[alter.Name].Topic.Version
+                        ? ErrorCode.PreconditionFailed
+                        : ErrorCode.None;
                 topics[alter.Name].Topic.Settings.MergeFrom(alter.Settings);
                 return code == ErrorCode.None ? new AlterTopicResponse { Topic = topics[alter.Name].Topic } : null;
             default:
@@ -283,7 +324,10 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
 
     /// <summary>The leader, when that is another node; null when it is this one, or the server stands alone.</summary>
     private Partition? LedElsewhere(string topic, int index) =>
-        !Metadata.Nodes.IsEmpty && topics.TryGetValue(topic, out var found) && index < found.Partitions.Length && found.Topic.Partitions[index].Leader != Node
+        !Metadata.Nodes.IsEmpty
+        && topics.TryGetValue(topic, out var found)
+        && index < found.Partitions.Length
+        && found.Topic.Partitions[index].Leader != Node
             ? found.Topic.Partitions[index]
             : null;
 

@@ -6,5 +6,6 @@ namespace GoQueue.Client.Tests.Fixtures;
 internal static class TransportChoice
 {
     [ModuleInitializer]
-    internal static void Read() => AppContext.SetSwitch("GoQueue.Client.UseHttpClient", Environment.GetEnvironmentVariable("GOQUEUE_TEST_HTTPCLIENT") == "1");
+    internal static void Read() =>
+        AppContext.SetSwitch("GoQueue.Client.UseHttpClient", Environment.GetEnvironmentVariable("GOQUEUE_TEST_HTTPCLIENT") == "1");
 }

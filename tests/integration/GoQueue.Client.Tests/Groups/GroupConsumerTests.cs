@@ -63,7 +63,14 @@ public sealed class GroupConsumerTests
     {
         await using ClientFixture fixture = await StartAsync(50, systemTime: false);
         // so that its last poll finds something
-        GoQueueGroupConsumer first = fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], PrefetchMessages = 10 });
+        GoQueueGroupConsumer first = fixture.GroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = "g",
+                Topics = ["t"],
+                PrefetchMessages = 10,
+            }
+        );
         await foreach (GroupMessage message in first.ReadAsync())
         {
             if (message.Offset == 20)
@@ -95,10 +102,23 @@ public sealed class GroupConsumerTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t");
-        await fixture.SendAsync("t", Numbers(2000), value => int.Parse(value, System.Globalization.CultureInfo.InvariantCulture) % 2 == 0 ? "even" : "odd");
+        await fixture.SendAsync("t", Numbers(2000), value =>
+            int.Parse(value, System.Globalization.CultureInfo.InvariantCulture) % 2 == 0 ? "even" : "odd"
+        );
         List<GroupMessage> seen = [];
         GroupMessage? returned = null;
-        await foreach (GroupMessage message in fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], KeepKeyOrder = true }).ReadAsync())
+        await foreach (
+            GroupMessage message in fixture
+                .GroupConsumer(
+                    new GroupConsumerOptions
+                    {
+                        Group = "g",
+                        Topics = ["t"],
+                        KeepKeyOrder = true,
+                    }
+                )
+                .ReadAsync()
+        )
         {
             seen.Add(message);
             if (message.Offset == 1999)
@@ -112,7 +132,9 @@ public sealed class GroupConsumerTests
             }
         }
 
-        Assert.DoesNotContain(seen, message => message.KeyText == "even" && message.Offset > 1000 && message.Lease.Returned == returned!.Lease.Returned);
+        Assert.DoesNotContain(seen, message =>
+            message.KeyText == "even" && message.Offset > 1000 && message.Lease.Returned == returned!.Lease.Returned
+        );
         Assert.Equal(1000, seen.Count(message => message.KeyText == "odd"));
         Assert.Equal(GroupOrder.Key, fixture.Server.Group.Requests.OfType<GroupsPollRequest>().First().Order);
     }
@@ -143,8 +165,15 @@ public sealed class GroupConsumerTests
         Assert.True(all[3].IsSettled);
         Assert.False(all[2].IsSettled);
         Assert.Equal(
-            [("Nack", 0, "later", 3000L), ("Reject", 1, new string('x', 1000), null), ("Extend", 2, null, 60_000L), ("Return", 3, null, 0L), ("Ack", 4, null, (long?)null)],
-            fixture.Server.Group.Settled.OrderBy(part => part.First).Select(part => (part.Call, (int)part.First, part.Reason, part.Millis)));
+            [
+                ("Nack", 0, "later", 3000L),
+                ("Reject", 1, new string('x', 1000), null),
+                ("Extend", 2, null, 60_000L),
+                ("Return", 3, null, 0L),
+                ("Ack", 4, null, (long?)null),
+            ],
+            fixture.Server.Group.Settled.OrderBy(part => part.First).Select(part => (part.Call, (int)part.First, part.Reason, part.Millis))
+        );
     }
 
     [Fact]
@@ -154,7 +183,16 @@ public sealed class GroupConsumerTests
         int calls = 0;
         fixture.Server.CutGroupCall = method => method == "Ack" && Interlocked.Increment(ref calls) == 1;
         List<SettleFailure> failures = [];
-        GroupMessage message = await FirstAsync(fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], OnSettleFailed = failures.Add }));
+        GroupMessage message = await FirstAsync(
+            fixture.GroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = "g",
+                    Topics = ["t"],
+                    OnSettleFailed = failures.Add,
+                }
+            )
+        );
 
         await message.AckAsync();
 
@@ -169,7 +207,16 @@ public sealed class GroupConsumerTests
         await using ClientFixture fixture = await StartAsync(1);
         fixture.Server.Group.OnSettle = (_, _) => ErrorCode.LeaseExpired;
         List<SettleFailure> failures = [];
-        GroupMessage message = await FirstAsync(fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], OnSettleFailed = failures.Add }));
+        GroupMessage message = await FirstAsync(
+            fixture.GroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = "g",
+                    Topics = ["t"],
+                    OnSettleFailed = failures.Add,
+                }
+            )
+        );
 
         GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(message.AckAsync);
 
@@ -181,9 +228,17 @@ public sealed class GroupConsumerTests
     public async Task One_lost_lease_does_not_cost_the_acknowledgements_beside_it()
     {
         await using ClientFixture fixture = await StartAsync(10);
-        fixture.Server.Group.OnSettle = (_, lease) => lease.FirstOffset <= 4 && lease.FirstOffset + lease.Count > 4 ? ErrorCode.LeaseExpired : ErrorCode.None;
+        fixture.Server.Group.OnSettle = (_, lease) =>
+            lease.FirstOffset <= 4 && lease.FirstOffset + lease.Count > 4 ? ErrorCode.LeaseExpired : ErrorCode.None;
         ConcurrentQueue<SettleFailure> failures = new();
-        GoQueueGroupConsumer consumer = fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], OnSettleFailed = failures.Enqueue });
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = "g",
+                Topics = ["t"],
+                OnSettleFailed = failures.Enqueue,
+            }
+        );
         List<GroupMessage> all = [];
         await foreach (GroupMessage message in consumer.ReadAsync())
         {
@@ -206,7 +261,8 @@ public sealed class GroupConsumerTests
     {
         await using ClientFixture fixture = await StartAsync(2);
         bool isDown = true;
-        fixture.Server.Group.OnSettle = (_, lease) => lease.FirstOffset == 0 && Volatile.Read(ref isDown) ? ErrorCode.NotLeader : ErrorCode.None;
+        fixture.Server.Group.OnSettle = (_, lease) =>
+            lease.FirstOffset == 0 && Volatile.Read(ref isDown) ? ErrorCode.NotLeader : ErrorCode.None;
         List<GroupMessage> both = [];
         await foreach (GroupMessage message in fixture.GroupConsumer().ReadAsync())
         {
@@ -230,11 +286,23 @@ public sealed class GroupConsumerTests
     public async Task Leases_are_renewed_as_long_as_messages_are_not_settled()
     {
         await using ClientFixture fixture = await StartAsync(3);
-        GoQueueGroupConsumer consumer = fixture.GroupConsumer(new GroupConsumerOptions { Group = "g", Topics = ["t"], Visibility = TimeSpan.FromSeconds(1) });
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = "g",
+                Topics = ["t"],
+                Visibility = TimeSpan.FromSeconds(1),
+            }
+        );
         GroupMessage message = await FirstAsync(consumer);
 
-        await Eventually.TrueAsync(() => fixture.Server.Group.Settled.Count(part => part is { Call: "Extend", First: 0, Millis: 1000 }) >= 2, "the lease is renewed twice");
-        Assert.Contains(fixture.Server.Group.Requests.OfType<GroupsPollRequest>(), poll => poll.VisibilityMs == 1000 && poll.Consumer.Length > 0);
+        await Eventually.TrueAsync(
+            () => fixture.Server.Group.Settled.Count(part => part is { Call: "Extend", First: 0, Millis: 1000 }) >= 2,
+            "the lease is renewed twice"
+        );
+        Assert.Contains(fixture.Server.Group.Requests.OfType<GroupsPollRequest>(), poll =>
+            poll.VisibilityMs == 1000 && poll.Consumer.Length > 0
+        );
         await message.AckAsync();
         int renewals = fixture.Server.Group.Settled.Count;
         await fixture.SendAsync("t", ["more"]);
@@ -265,11 +333,21 @@ public sealed class GroupConsumerTests
     [Fact]
     public void Options_outside_their_bounds_are_named_together()
     {
-        GroupConsumerOptions wrong = new() { Group = "", Topics = [], Concurrency = 0, AutoCommit = true, Start = StartPosition.AtOffset(3) };
+        GroupConsumerOptions wrong = new()
+        {
+            Group = "",
+            Topics = [],
+            Concurrency = 0,
+            AutoCommit = true,
+            Start = StartPosition.AtOffset(3),
+        };
 
         string message = Assert.Throws<ArgumentException>(wrong.Validate).Message;
 
-        Assert.All(["Group is empty", "Topics is empty or contains an empty name", "Concurrency is 0", "AutoCommit", "Start must be"], part => Assert.Contains(part, message, StringComparison.Ordinal));
+        Assert.All(
+            ["Group is empty", "Topics is empty or contains an empty name", "Concurrency is 0", "AutoCommit", "Start must be"],
+            part => Assert.Contains(part, message, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -15,7 +15,9 @@ public sealed class HandlerTests
         ConcurrentQueue<Exception> logged = new();
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options with { OnHandlerFailed = (_, problem) => logged.Enqueue(problem) });
         Task running = consumer.RunAsync(
-            (message, _) => message is { Offset: 4, Attempt: 1 } ? throw new FormatException("no number") : Task.CompletedTask, stop.Token);
+            (message, _) => message is { Offset: 4, Attempt: 1 } ? throw new FormatException("no number") : Task.CompletedTask,
+            stop.Token
+        );
 
         await Eventually.TrueAsync(() => fixture.Server.Group.Acked(0).Length == 10, "all are done, one at the second attempt");
         await stop.CancelAsync();
@@ -34,20 +36,23 @@ public sealed class HandlerTests
         int now = 0;
         int most = 0;
         TaskCompletionSource four = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task running = fixture.GroupConsumer(Options with { Concurrency = 4 }).RunAsync(
-            async (_, _) =>
-            {
-                int running = Interlocked.Increment(ref now);
-                most = Math.Max(most, running);
-                if (running == 4)
+        Task running = fixture
+            .GroupConsumer(Options with { Concurrency = 4 })
+            .RunAsync(
+                async (_, _) =>
                 {
-                    four.TrySetResult();
-                }
+                    int running = Interlocked.Increment(ref now);
+                    most = Math.Max(most, running);
+                    if (running == 4)
+                    {
+                        four.TrySetResult();
+                    }
 
-                await four.Task;
-                Interlocked.Decrement(ref now);
-            },
-            stop.Token);
+                    await four.Task;
+                    Interlocked.Decrement(ref now);
+                },
+                stop.Token
+            );
 
         await Eventually.TrueAsync(() => fixture.Server.Group.Acked(0).Length == 200, "all are done");
         await stop.CancelAsync();
@@ -63,13 +68,16 @@ public sealed class HandlerTests
         using CancellationTokenSource stop = new();
         TaskCompletionSource began = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource end = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task running = fixture.GroupConsumer().RunAsync(
-            async (_, _) =>
-            {
-                began.TrySetResult();
-                await end.Task;
-            },
-            stop.Token);
+        Task running = fixture
+            .GroupConsumer()
+            .RunAsync(
+                async (_, _) =>
+                {
+                    began.TrySetResult();
+                    await end.Task;
+                },
+                stop.Token
+            );
         await began.Task;
 
         await stop.CancelAsync();
@@ -95,7 +103,8 @@ public sealed class HandlerTests
                 await stop.CancelAsync();
                 await Task.Delay(Timeout.Infinite, cut);
             },
-            stop.Token);
+            stop.Token
+        );
 
         Assert.Equal("Return", Assert.Single(fixture.Server.Group.Settled).Call);
     }
@@ -111,25 +120,28 @@ public sealed class HandlerTests
         using CancellationTokenSource stop = new();
         ConcurrentQueue<string> calls = new();
         TaskCompletionSource othersAreDone = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task running = fixture.GroupConsumer(Options with { Concurrency = 3, Order = HandlingOrder.PerKey }).RunAsync(
-            async (message, _) =>
-            {
-                calls.Enqueue(message.ValueText!);
-                if (message.ValueText == "b2")
+        Task running = fixture
+            .GroupConsumer(Options with { Concurrency = 3, Order = HandlingOrder.PerKey })
+            .RunAsync(
+                async (message, _) =>
                 {
-                    othersAreDone.SetResult();
-                }
-
-                if (message.ValueText == "a1")
-                {
-                    await othersAreDone.Task;
-                    if (calls.Count(value => value == "a1") < 4)
+                    calls.Enqueue(message.ValueText!);
+                    if (message.ValueText == "b2")
                     {
-                        throw new InvalidOperationException("not yet");
+                        othersAreDone.SetResult();
                     }
-                }
-            },
-            stop.Token);
+
+                    if (message.ValueText == "a1")
+                    {
+                        await othersAreDone.Task;
+                        if (calls.Count(value => value == "a1") < 4)
+                        {
+                            throw new InvalidOperationException("not yet");
+                        }
+                    }
+                },
+                stop.Token
+            );
 
         await Eventually.TrueAsync(() => fixture.Server.Group.Acked(0).Length == 5, "all are done");
         await stop.CancelAsync();
@@ -146,23 +158,28 @@ public sealed class HandlerTests
         const int Keys = 50;
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t");
-        await fixture.SendAsync("t", Enumerable.Range(0, Messages).Select(static i => $"{i}"), static value => $"k{int.Parse(value) % Keys}");
+        await fixture.SendAsync("t", Enumerable.Range(0, Messages).Select(static i => $"{i}"), static value =>
+            $"k{int.Parse(value) % Keys}"
+        );
         using CancellationTokenSource stop = new();
         int[] last = new int[Keys];
         int outOfOrder = 0;
         int handled = 0;
-        await fixture.GroupConsumer(Options with { Concurrency = 16, Order = HandlingOrder.PerKey }).RunAsync(
-            (message, _) =>
-            {
-                int number = int.Parse(message.ValueText!);
-                if (Interlocked.Exchange(ref last[number % Keys], number) > number)
+        await fixture
+            .GroupConsumer(Options with { Concurrency = 16, Order = HandlingOrder.PerKey })
+            .RunAsync(
+                (message, _) =>
                 {
-                    Interlocked.Increment(ref outOfOrder);
-                }
+                    int number = int.Parse(message.ValueText!);
+                    if (Interlocked.Exchange(ref last[number % Keys], number) > number)
+                    {
+                        Interlocked.Increment(ref outOfOrder);
+                    }
 
-                return Interlocked.Increment(ref handled) == Messages ? stop.CancelAsync() : Task.CompletedTask;
-            },
-            stop.Token);
+                    return Interlocked.Increment(ref handled) == Messages ? stop.CancelAsync() : Task.CompletedTask;
+                },
+                stop.Token
+            );
 
         Assert.Equal((Messages, 0), (handled, outOfOrder));
     }
@@ -176,15 +193,28 @@ public sealed class HandlerTests
         await fixture.SendAsync("t", ["bad", "good"], _ => "k");
         using CancellationTokenSource stop = new();
         int tries = 0;
-        Task running = fixture.GroupConsumer(Options with { Order = HandlingOrder.PerKey }).RunAsync(
-            (message, _) => message.ValueText == "bad" && Interlocked.Increment(ref tries) > 0 ? throw new FormatException("bad") : Task.CompletedTask, stop.Token);
+        Task running = fixture
+            .GroupConsumer(Options with { Order = HandlingOrder.PerKey })
+            .RunAsync(
+                (message, _) =>
+                    message.ValueText == "bad" && Interlocked.Increment(ref tries) > 0
+                        ? throw new FormatException("bad")
+                        : Task.CompletedTask,
+                stop.Token
+            );
 
         await Eventually.TrueAsync(() => fixture.Server.Group.Acked(0).Length == 1, "the good one is done");
         await stop.CancelAsync();
         await running;
 
         Assert.Equal(3, tries);
-        Assert.Equal((0, "FormatException: bad"), (fixture.Server.Group.Settled.First(part => part.Call == "Reject").First, fixture.Server.Group.Settled.First(part => part.Call == "Reject").Reason));
+        Assert.Equal(
+            (0, "FormatException: bad"),
+            (
+                fixture.Server.Group.Settled.First(part => part.Call == "Reject").First,
+                fixture.Server.Group.Settled.First(part => part.Call == "Reject").Reason
+            )
+        );
     }
 
     private static GroupConsumerOptions Options => new() { Group = "g", Topics = ["t"] };

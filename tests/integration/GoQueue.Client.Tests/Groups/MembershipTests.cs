@@ -13,23 +13,31 @@ public sealed class MembershipTests
 {
     private readonly ConcurrentQueue<string> told = new();
 
-    private GroupConsumerOptions Options => new()
-    {
-        Group = "g",
-        Topics = ["t"],
-        Type = ConsumerGroupType.Exclusive,
-        OnRebalance = change =>
+    private GroupConsumerOptions Options =>
+        new()
         {
-            told.Enqueue($"{change.Kind} {string.Join(' ', change.Partitions)}");
-            return default;
-        },
-    };
+            Group = "g",
+            Topics = ["t"],
+            Type = ConsumerGroupType.Exclusive,
+            OnRebalance = change =>
+            {
+                told.Enqueue($"{change.Kind} {string.Join(' ', change.Partitions)}");
+                return default;
+            },
+        };
 
     [Fact]
     public async Task A_member_joins_reads_what_it_is_given_and_leaves()
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
-        GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options with { InstanceId = null, SessionTimeout = TimeSpan.FromSeconds(9), Assignor = PartitionAssignor.Range });
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(
+            Options with
+            {
+                InstanceId = null,
+                SessionTimeout = TimeSpan.FromSeconds(9),
+                Assignor = PartitionAssignor.Range,
+            }
+        );
         await foreach (GroupMessage message in consumer.ReadAsync())
         {
             Assert.Equal([new PartitionName("t", 0)], consumer.Assignment);
@@ -43,7 +51,10 @@ public sealed class MembershipTests
         await consumer.DisposeAsync();
 
         GroupsJoinRequest join = Assert.Single(fixture.Server.Group.Requests.OfType<GroupsJoinRequest>());
-        Assert.Equal((GroupType.Exclusive, 9000, Assignor.Range, false), (join.Type, join.SessionTimeoutMs, join.Assignor, join.HasInstanceId));
+        Assert.Equal(
+            (GroupType.Exclusive, 9000, Assignor.Range, false),
+            (join.Type, join.SessionTimeoutMs, join.Assignor, join.HasInstanceId)
+        );
         GroupsCommitRequest commit = Assert.Single(fixture.Server.Group.Requests.OfType<GroupsCommitRequest>());
         Assert.Equal(("m1", 1, 5), (commit.Member, commit.Epoch, commit.Offsets[0].Offset));
         Assert.Equal("m1", Assert.Single(fixture.Server.Group.Requests.OfType<GroupsLeaveRequest>()).Member);
@@ -56,7 +67,10 @@ public sealed class MembershipTests
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
         fixture.Server.Group.LostJoins = 3;
         bool isOut = false;
-        fixture.Server.Group.OnHeartbeat = request => isOut && request.Member == "m4" ? null : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
+        fixture.Server.Group.OnHeartbeat = request =>
+            isOut && request.Member == "m4"
+                ? null
+                : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Assert.True(await messages.MoveNextAsync());
@@ -74,9 +88,10 @@ public sealed class MembershipTests
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
         bool isRevoked = false;
-        fixture.Server.Group.OnHeartbeat = request => isRevoked
-            ? new GroupsHeartbeatResponse { Epoch = 2, Revoke = { request.Owned.Partitions } }
-            : new GroupsHeartbeatResponse { Epoch = 1, Assignment = { request.Owned.Partitions } };
+        fixture.Server.Group.OnHeartbeat = request =>
+            isRevoked
+                ? new GroupsHeartbeatResponse { Epoch = 2, Revoke = { request.Owned.Partitions } }
+                : new GroupsHeartbeatResponse { Epoch = 1, Assignment = { request.Owned.Partitions } };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Assert.True(await messages.MoveNextAsync());
@@ -90,7 +105,10 @@ public sealed class MembershipTests
         Assert.Equal(["Assigned t/0"], told);
 
         await inHands.AckAsync();
-        await Eventually.TrueAsync(() => fixture.Server.Group.Requests.OfType<GroupsHeartbeatRequest>().Last().Owned.Partitions.Count == 0, "the partition is given up");
+        await Eventually.TrueAsync(
+            () => fixture.Server.Group.Requests.OfType<GroupsHeartbeatRequest>().Last().Owned.Partitions.Count == 0,
+            "the partition is given up"
+        );
         Assert.Equal(["Assigned t/0", "Revoked t/0"], told);
         Assert.Equal([0L], fixture.Server.Group.Acked(0));
     }
@@ -106,11 +124,22 @@ public sealed class MembershipTests
         fixture.Server.AddTopic("t", partitions: 2);
         ScriptedGroup group = fixture.Server.Group;
         group.OnJoin = _ => [new AssignedPartition { Topic = "t", Partition = 0 }, new AssignedPartition { Topic = "t", Partition = 1 }];
-        group.OnHeartbeat = request => new GroupsHeartbeatResponse { Epoch = 2, Assignment = { new AssignedPartition { Topic = "t", Partition = 0 } }, Revoke = { request.Owned.Partitions.Where(static owned => owned.Partition == 1) } };
+        group.OnHeartbeat = request => new GroupsHeartbeatResponse
+        {
+            Epoch = 2,
+            Assignment =
+            {
+                new AssignedPartition { Topic = "t", Partition = 0 },
+            },
+            Revoke = { request.Owned.Partitions.Where(static owned => owned.Partition == 1) },
+        };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Task<bool> next = messages.MoveNextAsync().AsTask();
-        await Eventually.TrueAsync(() => group.Requests.OfType<GroupsHeartbeatRequest>().LastOrDefault()?.Owned.Partitions.Count == 1, "the partition is given back");
+        await Eventually.TrueAsync(
+            () => group.Requests.OfType<GroupsHeartbeatRequest>().LastOrDefault()?.Owned.Partitions.Count == 1,
+            "the partition is given back"
+        );
 
         using ManualResetEventSlim silent = new();
         group.OnHeartbeat = _ =>
@@ -135,9 +164,10 @@ public sealed class MembershipTests
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
         bool isRevoked = false;
-        fixture.Server.Group.OnHeartbeat = request => isRevoked
-            ? new GroupsHeartbeatResponse { Epoch = 2, Revoke = { request.Owned.Partitions } }
-            : new GroupsHeartbeatResponse { Epoch = 1, Assignment = { request.Owned.Partitions } };
+        fixture.Server.Group.OnHeartbeat = request =>
+            isRevoked
+                ? new GroupsHeartbeatResponse { Epoch = 2, Revoke = { request.Owned.Partitions } }
+                : new GroupsHeartbeatResponse { Epoch = 1, Assignment = { request.Owned.Partitions } };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Assert.True(await messages.MoveNextAsync());
@@ -158,7 +188,10 @@ public sealed class MembershipTests
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
         bool isFenced = false;
-        fixture.Server.Group.OnHeartbeat = request => isFenced && request.Member == "m1" ? null : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
+        fixture.Server.Group.OnHeartbeat = request =>
+            isFenced && request.Member == "m1"
+                ? null
+                : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         Assert.True(await messages.MoveNextAsync());
@@ -178,7 +211,10 @@ public sealed class MembershipTests
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
         bool isFenced = false;
-        fixture.Server.Group.OnHeartbeat = request => isFenced && request.Member == "m1" ? null : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
+        fixture.Server.Group.OnHeartbeat = request =>
+            isFenced && request.Member == "m1"
+                ? null
+                : new GroupsHeartbeatResponse { Epoch = request.Epoch, Assignment = { request.Owned.Partitions } };
         GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
         using CancellationTokenSource stop = new();
 
@@ -191,7 +227,8 @@ public sealed class MembershipTests
                 await stop.CancelAsync();
             },
             maxMessages: 3,
-            stop.Token);
+            stop.Token
+        );
 
         Assert.Contains("Abort", fixture.Server.Calls);
         Assert.DoesNotContain("Commit", fixture.Server.Calls);
@@ -221,7 +258,8 @@ public sealed class MembershipTests
                 }
             },
             maxMessages: 8,
-            stop.Token);
+            stop.Token
+        );
 
         int found = sizes.IndexOf(1); // then it is returned as failed, and comes again
         Assert.True(found >= 0, "alone, too");
@@ -232,14 +270,23 @@ public sealed class MembershipTests
     public async Task Automatic_commits_leave_out_the_message_in_hands()
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);
-        GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options with { AutoCommit = true, AutoCommitInterval = TimeSpan.FromMilliseconds(20) });
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(
+            Options with
+            {
+                AutoCommit = true,
+                AutoCommitInterval = TimeSpan.FromMilliseconds(20),
+            }
+        );
         await using IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
         for (int i = 0; i < 4; i++)
         {
             Assert.True(await messages.MoveNextAsync());
         }
 
-        await Eventually.TrueAsync(() => fixture.Server.Group.Requests.OfType<GroupsCommitRequest>().Any(commit => commit.Offsets[0].Offset == 3), "three messages are committed");
+        await Eventually.TrueAsync(
+            () => fixture.Server.Group.Requests.OfType<GroupsCommitRequest>().Any(commit => commit.Offsets[0].Offset == 3),
+            "three messages are committed"
+        );
         await messages.DisposeAsync();
         await consumer.DisposeAsync();
 

@@ -18,22 +18,30 @@ public sealed class ConnectionTests
         using X509Certificate2 serverCertificate = Certificate("localhost");
         using X509Certificate2 clientCertificate = Certificate("app-7");
         string? seen = null;
-        await using ScriptedServer server = await ScriptedServer.StartAsync(encrypt: listen => listen.UseHttps(new HttpsConnectionAdapterOptions
-        {
-            ServerCertificate = serverCertificate,
-            ClientCertificateMode = ClientCertificateMode.RequireCertificate,
-            ClientCertificateValidation = (certificate, _, _) => (seen = certificate.Subject) == clientCertificate.Subject,
-        }));
-        await AssertRoundTripAsync(server, new GoQueueClientOptions
-        {
-            Address = server.Address,
-            UsesHttpClient = byHttpClient,
-            Tls = new SslClientAuthenticationOptions
+        await using ScriptedServer server = await ScriptedServer.StartAsync(encrypt: listen =>
+            listen.UseHttps(
+                new HttpsConnectionAdapterOptions
+                {
+                    ServerCertificate = serverCertificate,
+                    ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+                    ClientCertificateValidation = (certificate, _, _) => (seen = certificate.Subject) == clientCertificate.Subject,
+                }
+            )
+        );
+        await AssertRoundTripAsync(
+            server,
+            new GoQueueClientOptions
             {
-                ClientCertificates = [clientCertificate],
-                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate!.GetCertHashString() == serverCertificate.GetCertHashString(),
-            },
-        });
+                Address = server.Address,
+                UsesHttpClient = byHttpClient,
+                Tls = new SslClientAuthenticationOptions
+                {
+                    ClientCertificates = [clientCertificate],
+                    RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                        certificate!.GetCertHashString() == serverCertificate.GetCertHashString(),
+                },
+            }
+        );
         Assert.Equal("CN=app-7", seen);
     }
 
@@ -43,8 +51,9 @@ public sealed class ConnectionTests
         using X509Certificate2 certificate = Certificate("localhost");
         await using ScriptedServer server = await ScriptedServer.StartAsync(encrypt: listen => listen.UseHttps(certificate));
         using Transport.GrpcChannel channel = new(new GoQueueClientOptions { Address = server.Address }, new Uri(server.Address));
-        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(
-            () => channel.OpenStreamAsync("Subscribe", new Contracts.V1.SubscribeRequest(), 1 << 20, CancellationToken.None));
+        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(() =>
+            channel.OpenStreamAsync("Subscribe", new Contracts.V1.SubscribeRequest(), 1 << 20, CancellationToken.None)
+        );
         Assert.Contains("certificate", refused.Message, StringComparison.Ordinal);
     }
 
@@ -73,7 +82,10 @@ public sealed class ConnectionTests
         await using GoQueueClient client = GoQueueClient.Connect(options);
         await using (GoQueueProducer producer = client.CreateProducer(new ProducerOptions { MaxInFlightPerPartition = 1 }))
         {
-            await producer.SendBatchAsync("t", [.. values.Select((value, i) => ProducerMessage.OfText(null, value) with { Partition = i % 2 })]);
+            await producer.SendBatchAsync(
+                "t",
+                [.. values.Select((value, i) => ProducerMessage.OfText(null, value) with { Partition = i % 2 })]
+            );
         }
 
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = "t", StopAtEnd = true });

@@ -16,9 +16,13 @@ public sealed class HeaderBlockTests
     [InlineData("9bd9ab", "gzip")]
     [InlineData("d07abe941054d444a8200595040b8166e082a62d1bff", "Mon, 21 Oct 2013 20:13:21 GMT")]
     [InlineData("9d29ad171863c78f0b97c8e9ae82ae43d3", "https://www.example.com")]
-    [InlineData("94e7821dd7f2e6c7b335dfdfcd5b3960d5af27087f3672c1ab270fb5291f9587316065c003ed4ee5b1063d5007", "foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1")]
+    [InlineData(
+        "94e7821dd7f2e6c7b335dfdfcd5b3960d5af27087f3672c1ab270fb5291f9587316065c003ed4ee5b1063d5007",
+        "foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1"
+    )]
     [InlineData("", "")]
-    public void Huffman_code_reads_as_in_the_examples(string coded, string text) => Assert.Equal(text, HuffmanCode.Decode(Convert.FromHexString(coded)));
+    public void Huffman_code_reads_as_in_the_examples(string coded, string text) =>
+        Assert.Equal(text, HuffmanCode.Decode(Convert.FromHexString(coded)));
 
     [Theory]
     [InlineData("fffffffc")] // the end of the string within it
@@ -51,10 +55,21 @@ public sealed class HeaderBlockTests
     public void A_request_reads_back_however_long_its_texts_are()
     {
         string clientId = new('x', 5000);
-        List<(string Name, string Value)> headers = HeaderBlock.Read(RequestHead.Write(new Uri("https://[::1]:9000"), "/goqueue.v1.GoQueue/Subscribe", clientId));
+        List<(string Name, string Value)> headers = HeaderBlock.Read(
+            RequestHead.Write(new Uri("https://[::1]:9000"), "/goqueue.v1.GoQueue/Subscribe", clientId)
+        );
         Assert.Equal(
-            [(":method", "POST"), (":scheme", "https"), (":path", "/goqueue.v1.GoQueue/Subscribe"), (":authority", "[::1]:9000"), ("content-type", "application/grpc"), ("user-agent", clientId), ("te", "trailers")],
-            headers);
+            [
+                (":method", "POST"),
+                (":scheme", "https"),
+                (":path", "/goqueue.v1.GoQueue/Subscribe"),
+                (":authority", "[::1]:9000"),
+                ("content-type", "application/grpc"),
+                ("user-agent", clientId),
+                ("te", "trailers"),
+            ],
+            headers
+        );
     }
 
     private static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));

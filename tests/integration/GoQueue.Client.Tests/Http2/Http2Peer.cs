@@ -47,7 +47,7 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
             }
 
             List<(int, int, int, byte[])> frames = [];
-            for (int at = 24; at + 9 <= bytes.Length;)
+            for (int at = 24; at + 9 <= bytes.Length; )
             {
                 int length = (bytes[at] << 16) | (bytes[at + 1] << 8) | bytes[at + 2];
                 if (at + 9 + length > bytes.Length)
@@ -55,7 +55,14 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
                     break;
                 }
 
-                frames.Add((bytes[at + 3], bytes[at + 4], BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + 5)), bytes[(at + 9)..(at + 9 + length)]));
+                frames.Add(
+                    (
+                        bytes[at + 3],
+                        bytes[at + 4],
+                        BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + 5)),
+                        bytes[(at + 9)..(at + 9 + length)]
+                    )
+                );
                 at += 9 + length;
             }
 
@@ -64,7 +71,15 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     }
 
     public static byte[] Frame(int type, int flags, int call, params byte[] payload) =>
-        [(byte)(payload.Length >> 16), (byte)(payload.Length >> 8), (byte)payload.Length, (byte)type, (byte)flags, .. Number(call), .. payload];
+        [
+            (byte)(payload.Length >> 16),
+            (byte)(payload.Length >> 8),
+            (byte)payload.Length,
+            (byte)type,
+            (byte)flags,
+            .. Number(call),
+            .. payload,
+        ];
 
     public static byte[] Number(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
 
@@ -94,7 +109,8 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     public Task<Http2ResponseStream> CallAsync(CancellationToken cancellationToken = default)
     {
         MessageQueue messages = new(maxMessageBytes: 64 << 20);
-        Http2Call call = messages.BeginOn(connection!, RequestHead.Write(new Uri("http://h:1"), "/s/m", "test")) ?? throw new InvalidOperationException("the connection takes no call");
+        Http2Call call = messages.BeginOn(connection!, RequestHead.Write(new Uri("http://h:1"), "/s/m", "test"))
+            ?? throw new InvalidOperationException("the connection takes no call");
         return Http2ResponseStream.OpenAsync(call, messages, "request"u8.ToArray(), cancellationToken);
     }
 
@@ -120,7 +136,8 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
     public void ReadAgain() => writesEnd.TrySetResult();
 
     /// <summary>The sum of the window updates of a call.</summary>
-    public int WindowGivenTo(int call) => Frames.Where(frame => frame.Type == 8 && frame.Call == call).Sum(frame => BinaryPrimitives.ReadInt32BigEndian(frame.Payload));
+    public int WindowGivenTo(int call) =>
+        Frames.Where(frame => frame.Type == 8 && frame.Call == call).Sum(frame => BinaryPrimitives.ReadInt32BigEndian(frame.Payload));
 
     /// <summary>Ends the connection after what was sent.</summary>
     public void Hang()
@@ -134,7 +151,8 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         came.Release();
     }
 
-    public Task WaitForAsync(int type, int call, string what) => Eventually.TrueAsync(() => Frames.Any(frame => frame.Type == type && frame.Call == call), what);
+    public Task WaitForAsync(int type, int call, string what) =>
+        Eventually.TrueAsync(() => Frames.Any(frame => frame.Type == type && frame.Call == call), what);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -178,7 +196,10 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
         base.Dispose(disposing);
     }
 
-    private static byte[] Text(string text) => text.Length < 127 ? [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)] : [127, .. Rest(text.Length - 127), .. Encoding.ASCII.GetBytes(text)];
+    private static byte[] Text(string text) =>
+        text.Length < 127
+            ? [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)]
+            : [127, .. Rest(text.Length - 127), .. Encoding.ASCII.GetBytes(text)];
 
     private static byte[] Rest(int value) => value < 128 ? [(byte)value] : [(byte)(value | 0x80), .. Rest(value >> 7)];
 
@@ -190,11 +211,13 @@ internal sealed class Http2Peer(int pieceBytes = int.MaxValue) : Stream
 
     public override long Length => throw new NotSupportedException();
 
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-    public override void Flush()
+    public override long Position
     {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
     }
+
+    public override void Flush() { }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 

@@ -8,7 +8,16 @@ namespace GoQueue.Client.Tests.Http2;
 /// <summary>What a server, a proxy or a load balancer may send, and how the answers still come whole and in order.</summary>
 public sealed class Http2ReceivingTests
 {
-    private static readonly byte[][] Answers = [[], [1], RandomBytes(3), RandomBytes(5000), RandomBytes(100), RandomBytes(70_000), []];
+    private static readonly byte[][] Answers =
+    [
+        [],
+        [1],
+        RandomBytes(3),
+        RandomBytes(5000),
+        RandomBytes(100),
+        RandomBytes(70_000),
+        [],
+    ];
 
     public static TheoryData<int> Pieces => [1, 2, 5, 8, 9, 10, 64, 1000, 4096, 16_384, 100_000, int.MaxValue];
 
@@ -90,7 +99,11 @@ public sealed class Http2ReceivingTests
         Http2Peer peer = new();
         using Http2Connection connection = await peer.ConnectAsync();
         Task<Http2ResponseStream> opening = peer.CallAsync();
-        peer.Send([.. Frame(1, 4, 1, GoodHeaders), .. Frame(0, 0, 1, Message([1, 2, 3])), .. Frame(0, 0, 1, Message(new byte[1000])[..500])]);
+        peer.Send([
+            .. Frame(1, 4, 1, GoodHeaders),
+            .. Frame(0, 0, 1, Message([1, 2, 3])),
+            .. Frame(0, 0, 1, Message(new byte[1000])[..500]),
+        ]);
         await using Http2ResponseStream answers = await opening;
         int room = 0;
         using (SharedBuffer? whole = await answers.ReadAsync(Admit, Dismiss, CancellationToken.None))
@@ -195,7 +208,12 @@ public sealed class Http2ReceivingTests
         await enough.CancelAsync();
         await Assert.ThrowsAsync<IOException>(async () => await reading);
         await peer.WaitForAsync(3, 1, "the server is told");
-        peer.Send([.. Frame(0, 0, 1, new byte[30_000]), .. Frame(1, 5, 1, GoodTrailers), .. Frame(0, 0, 3, Message([7])), .. Frame(1, 5, 3, GoodTrailers)]);
+        peer.Send([
+            .. Frame(0, 0, 1, new byte[30_000]),
+            .. Frame(1, 5, 1, GoodTrailers),
+            .. Frame(0, 0, 3, Message([7])),
+            .. Frame(1, 5, 3, GoodTrailers),
+        ]);
         await using Http2ResponseStream answers = await second;
         Assert.Equal([7], await ReadAsync(answers));
         Assert.Null(await ReadAsync(answers));
@@ -290,7 +308,13 @@ public sealed class Http2ReceivingTests
             response.Write(count % 3 == 0 ? Frame(0, 8, 1, [(byte)padding, .. part, .. new byte[padding]]) : Frame(0, 0, 1, part));
             if (count % 5 == 0 && count < 5000) // more pings at once may count as a flood
             {
-                response.Write([.. Frame(6, 0, 0, new byte[8]), .. Frame(0xbe, 0xff, 1, [1, 2, 3]), .. Frame(0, 0, 1), .. Frame(4, 0, 0, Setting(3, 10)), .. Frame(2, 0, 1, new byte[5])]);
+                response.Write([
+                    .. Frame(6, 0, 0, new byte[8]),
+                    .. Frame(0xbe, 0xff, 1, [1, 2, 3]),
+                    .. Frame(0, 0, 1),
+                    .. Frame(4, 0, 0, Setting(3, 10)),
+                    .. Frame(2, 0, 1, new byte[5]),
+                ]);
             }
         }
 

@@ -87,7 +87,10 @@ public sealed class Http2SendingTests
 
         peer.Send(Frame(6, 1, 0, new byte[8]));
         peer.Send(Frame(6, 0, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
-        await Eventually.TrueAsync(() => peer.Frames.Any(frame => frame is { Type: 6, Flags: 1 } && frame.Payload[7] == 8), "the server's own question is answered");
+        await Eventually.TrueAsync(
+            () => peer.Frames.Any(frame => frame is { Type: 6, Flags: 1 } && frame.Payload[7] == 8),
+            "the server's own question is answered"
+        );
         time.Advance(TimeSpan.FromSeconds(15));
         Assert.Null(connection.Failure);
         time.Advance(TimeSpan.FromSeconds(5));
@@ -109,5 +112,6 @@ public sealed class Http2SendingTests
         Assert.True(peer.IsClosed);
     }
 
-    private static Http2Call Begin(Http2Connection connection) => new MessageQueue(1 << 20).BeginOn(connection, [0x83]) ?? throw new InvalidOperationException("the connection takes no call");
+    private static Http2Call Begin(Http2Connection connection) =>
+        new MessageQueue(1 << 20).BeginOn(connection, [0x83]) ?? throw new InvalidOperationException("the connection takes no call");
 }

@@ -13,7 +13,10 @@ public sealed class TlsOptionsTests
     {
         SslClientAuthenticationOptions given = new();
         string[] ours = [nameof(given.TargetHost), nameof(given.ApplicationProtocols)];
-        PropertyInfo[] options = [.. typeof(SslClientAuthenticationOptions).GetProperties().Where(option => option.CanWrite && !ours.Contains(option.Name))];
+        PropertyInfo[] options =
+        [
+            .. typeof(SslClientAuthenticationOptions).GetProperties().Where(option => option.CanWrite && !ours.Contains(option.Name)),
+        ];
         foreach (PropertyInfo option in options)
         {
             option.SetValue(given, Other(option, given));
@@ -26,15 +29,18 @@ public sealed class TlsOptionsTests
     }
 
     /// <summary>A value that is not the usual one.</summary>
-    private static object? Other(PropertyInfo option, SslClientAuthenticationOptions options) => option.Name switch
-    {
-        nameof(options.CertificateRevocationCheckMode) => X509RevocationMode.Online,
-        nameof(options.EnabledSslProtocols) => Enum.GetValues(option.PropertyType).Cast<object>().Last(),
-        nameof(options.ClientCertificates) => new X509CertificateCollection(),
-        nameof(options.CertificateChainPolicy) => new X509ChainPolicy(),
-        nameof(options.LocalCertificateSelectionCallback) => new LocalCertificateSelectionCallback((_, _, _, _, _) => null!),
-        nameof(options.RemoteCertificateValidationCallback) => new RemoteCertificateValidationCallback((_, certificate, _, _) => certificate is not null),
-        _ when option.PropertyType == typeof(bool) => !(bool)option.GetValue(options)!,
-        _ => option.GetValue(options), // needs a certificate, or has one value that works
-    };
+    private static object? Other(PropertyInfo option, SslClientAuthenticationOptions options) =>
+        option.Name switch
+        {
+            nameof(options.CertificateRevocationCheckMode) => X509RevocationMode.Online,
+            nameof(options.EnabledSslProtocols) => Enum.GetValues(option.PropertyType).Cast<object>().Last(),
+            nameof(options.ClientCertificates) => new X509CertificateCollection(),
+            nameof(options.CertificateChainPolicy) => new X509ChainPolicy(),
+            nameof(options.LocalCertificateSelectionCallback) => new LocalCertificateSelectionCallback((_, _, _, _, _) => null!),
+            nameof(options.RemoteCertificateValidationCallback) => new RemoteCertificateValidationCallback(
+                (_, certificate, _, _) => certificate is not null
+            ),
+            _ when option.PropertyType == typeof(bool) => !(bool)option.GetValue(options)!,
+            _ => option.GetValue(options), // needs a certificate, or has one value that works
+        };
 }

@@ -19,30 +19,39 @@ public sealed class AddedPartitionTests
     [InlineData(false, ProducerAcks.All)]
     [InlineData(true, ProducerAcks.All)]
     [InlineData(false, ProducerAcks.None)]
-    public async Task Z4_what_comes_too_late_for_a_partition_goes_where_its_keys_are_now_and_keeps_their_order(bool isCompressed, ProducerAcks acks)
+    public async Task Z4_what_comes_too_late_for_a_partition_goes_where_its_keys_are_now_and_keeps_their_order(
+        bool isCompressed,
+        ProducerAcks acks
+    )
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t", partitions: 2);
         int partitions = 2;
         TaskCompletionSource awake = new(TaskCreationOptions.RunContinuationsAsynchronously);
         fixture.Server.BeforePublish = () => fixture.Server.Publishes < 20 ? Task.CompletedTask : awake.Task;
-        fixture.Server.OnPublish = (_, request) => request.KnownPartitions < Volatile.Read(ref partitions) ? PublishPlan.Refuse(ErrorCode.PreconditionFailed) : PublishPlan.Store;
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions
-        {
-            Acks = acks,
-            BatchMessages = 5,
-            MaxBatchBytes = 1024,
-            Linger = TimeSpan.FromMilliseconds(1),
-            Connections = 2,
-            Compression = isCompressed ? Core.Records.CompressionCodec.Gzip : Core.Records.CompressionCodec.None,
-        });
+        fixture.Server.OnPublish = (_, request) =>
+            request.KnownPartitions < Volatile.Read(ref partitions) ? PublishPlan.Refuse(ErrorCode.PreconditionFailed) : PublishPlan.Store;
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                Acks = acks,
+                BatchMessages = 5,
+                MaxBatchBytes = 1024,
+                Linger = TimeSpan.FromMilliseconds(1),
+                Connections = 2,
+                Compression = isCompressed ? Core.Records.CompressionCodec.Gzip : Core.Records.CompressionCodec.None,
+            }
+        );
 
         Task<IReadOnlyList<DeliveryReport>> before = producer.SendBatchAsync("t", [.. Enumerable.Range(0, Messages / 2).Select(Message)]);
         await Testing.Eventually.TrueAsync(() => fixture.Server.Publishes >= 20, "the first messages are stored");
         ScriptedPartition[] stored = fixture.Server.SplitTopic("t");
         Volatile.Write(ref partitions, 4);
         awake.SetResult();
-        Task<IReadOnlyList<DeliveryReport>> after = producer.SendBatchAsync("t", [.. Enumerable.Range(Messages / 2, Messages / 2).Select(Message)]);
+        Task<IReadOnlyList<DeliveryReport>> after = producer.SendBatchAsync(
+            "t",
+            [.. Enumerable.Range(Messages / 2, Messages / 2).Select(Message)]
+        );
         await producer.FlushAsync(); // waits for what goes elsewhere, too
 
         List<string>[] values = [.. stored.Select(partition => partition.Values())];
@@ -52,7 +61,12 @@ public sealed class AddedPartitionTests
         Assert.All(inOrder.GroupBy(number => number % Keys), key => Assert.Equal(key.Order(), key));
         Assert.NotEmpty(values[2]);
         DeliveryReport[] reports = [.. await before, .. await after];
-        Assert.All(reports.Index(), report => Assert.Contains($"{report.Index}", acks == ProducerAcks.None ? values[report.Item.Partition] : [values[report.Item.Partition][(int)report.Item.Offset]]));
+        Assert.All(reports.Index(), report =>
+            Assert.Contains(
+                $"{report.Index}",
+                acks == ProducerAcks.None ? values[report.Item.Partition] : [values[report.Item.Partition][(int)report.Item.Offset]]
+            )
+        );
 
         await producer.DisposeAsync();
         Assert.Equal((0, 0, 0L), (producer.Context.Counters.HeldBuffers, producer.Context.Builders.Rented, producer.Context.Memory.Used));
@@ -68,7 +82,8 @@ public sealed class AddedPartitionTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t", partitions: 2);
         int silent = 0;
-        fixture.Server.OnPublish = (_, request) => request.Partition == Volatile.Read(ref silent) ? PublishPlan.Refuse(ErrorCode.NotLeader) : PublishPlan.Store;
+        fixture.Server.OnPublish = (_, request) =>
+            request.Partition == Volatile.Read(ref silent) ? PublishPlan.Refuse(ErrorCode.NotLeader) : PublishPlan.Store;
         GoQueueProducer producer = fixture.Producer();
         await producer.SendAsync("t", ProducerMessage.OfText(null, "known") with { Partition = 1 });
 
@@ -76,9 +91,21 @@ public sealed class AddedPartitionTests
         await Testing.Eventually.TrueAsync(() => fixture.Server.Publishes > 3, "the partition without a leader was tried");
         ScriptedPartition[] stored = fixture.Server.SplitTopic("t");
         await Testing.Eventually.TrueAsync(() => producer.Context.Catalog.Find("t")?.Partitions.Length == 4, "the client has heard");
-        Task<DeliveryReport>[] after = [.. Enumerable.Range(Keys, Keys).Select(number => producer.SendAsync("t", Message(number)).AsTask())];
+        Task<DeliveryReport>[] after =
+        [
+            .. Enumerable.Range(Keys, Keys).Select(number => producer.SendAsync("t", Message(number)).AsTask()),
+        ];
 
-        await Testing.Eventually.TrueAsync(() => stored[1].Values().Concat(stored[3].Values()).Count(value => value != "known" && int.Parse(value, CultureInfo.InvariantCulture) >= Keys) == after.Count(done => done.IsCompleted) && after.Any(done => done.IsCompleted), "the others go on");
+        await Testing.Eventually.TrueAsync(
+            () =>
+                stored[1]
+                    .Values()
+                    .Concat(stored[3].Values())
+                    .Count(value => value != "known" && int.Parse(value, CultureInfo.InvariantCulture) >= Keys)
+                    == after.Count(done => done.IsCompleted)
+                && after.Any(done => done.IsCompleted),
+            "the others go on"
+        );
         Assert.Empty(stored[0].Values().Concat(stored[2].Values()));
         Assert.False(before.IsCompleted);
 
@@ -86,7 +113,13 @@ public sealed class AddedPartitionTests
         await before;
         DeliveryReport[] reports = await Task.WhenAll(after);
         Assert.Equal([0, 1, 2, 3], reports.Select(static report => report.Partition).Distinct().Order());
-        int[] inOrder = [.. stored.SelectMany(of => of.Values()).Where(value => value != "known").Select(value => int.Parse(value, CultureInfo.InvariantCulture))];
+        int[] inOrder =
+        [
+            .. stored
+                .SelectMany(of => of.Values())
+                .Where(value => value != "known")
+                .Select(value => int.Parse(value, CultureInfo.InvariantCulture)),
+        ];
         Assert.All(inOrder.GroupBy(number => number % Keys), key => Assert.Equal(key.Order(), key));
     }
 

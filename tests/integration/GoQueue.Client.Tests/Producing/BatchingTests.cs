@@ -13,7 +13,14 @@ public sealed class BatchingTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchMessages = 100, MaxBatchBytes = 1024, Linger = TimeSpan.FromMilliseconds(50) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchMessages = 100,
+                MaxBatchBytes = 1024,
+                Linger = TimeSpan.FromMilliseconds(50),
+            }
+        );
 
         Task<IReadOnlyList<DeliveryReport>> sent = producer.SendBatchAsync("t", Messages(0, 250));
         await Eventually.TrueAsync(() => stored[0].End.Value == 200, "two full batches are stored");
@@ -26,7 +33,8 @@ public sealed class BatchingTests
                 fixture.Time.Advance(TimeSpan.FromMilliseconds(10)); // again if the loop had not set its timer yet
                 return sent.IsCompleted;
             },
-            "the rest follows when its time is over");
+            "the rest follows when its time is over"
+        );
         Assert.Equal(Enumerable.Range(0, 250).Select(i => (long)i), (await sent).Select(report => report.Offset));
         Assert.Equal([100, 100, 50], stored[0].Headers().Select(header => header.Records));
     }
@@ -36,9 +44,20 @@ public sealed class BatchingTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchBytes = 4096, MaxBatchBytes = 4096, BatchMessages = 1000, Linger = TimeSpan.FromMinutes(1) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchBytes = 4096,
+                MaxBatchBytes = 4096,
+                BatchMessages = 1000,
+                Linger = TimeSpan.FromMinutes(1),
+            }
+        );
 
-        Task<IReadOnlyList<DeliveryReport>> sent = producer.SendBatchAsync("t", [.. Enumerable.Range(0, 40).Select(_ => new ProducerMessage(null, new byte[1000]))]);
+        Task<IReadOnlyList<DeliveryReport>> sent = producer.SendBatchAsync(
+            "t",
+            [.. Enumerable.Range(0, 40).Select(_ => new ProducerMessage(null, new byte[1000]))]
+        );
         await Eventually.TrueAsync(() => stored[0].End.Value >= 36, "full batches are stored");
         await producer.FlushAsync();
         await sent;
@@ -53,10 +72,19 @@ public sealed class BatchingTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", maxMessageBytes: 100_000);
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchBytes = 4096, MaxBatchBytes = 4096, Linger = TimeSpan.FromMinutes(1) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchBytes = 4096,
+                MaxBatchBytes = 4096,
+                Linger = TimeSpan.FromMinutes(1),
+            }
+        );
 
         Task<IReadOnlyList<DeliveryReport>> sent = producer.SendBatchAsync(
-            "t", [ProducerMessage.OfText(null, "before"), new ProducerMessage(null, new byte[50_000]), ProducerMessage.OfText(null, "after")]);
+            "t",
+            [ProducerMessage.OfText(null, "before"), new ProducerMessage(null, new byte[50_000]), ProducerMessage.OfText(null, "after")]
+        );
         await Eventually.TrueAsync(() => stored[0].End.Value >= 2, "the large one is sent at once");
         await producer.FlushAsync();
 
@@ -71,7 +99,9 @@ public sealed class BatchingTests
         fixture.Server.AddTopic("t", maxMessageBytes: 10_000);
         GoQueueProducer producer = fixture.Producer();
 
-        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", new ProducerMessage(null, new byte[10_001])));
+        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", new ProducerMessage(null, new byte[10_001]))
+        );
 
         Assert.Equal(ErrorCode.MessageTooLarge, refusal.Code);
         Assert.Contains("10000", refusal.Message, StringComparison.Ordinal);
@@ -162,17 +192,19 @@ public sealed class BatchingTests
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", partitions: 2);
         ConcurrentDictionary<long, (int Partition, long Offset)> delivered = new();
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions
-        {
-            OnDelivery = (in BatchDelivery batch) =>
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
             {
-                for (int i = 0; i < batch.Count; i++)
+                OnDelivery = (in BatchDelivery batch) =>
                 {
-                    Assert.Null(batch.Error);
-                    delivered[batch.Tags[i]] = (batch.Partition, batch.BaseOffset + i);
-                }
-            },
-        });
+                    for (int i = 0; i < batch.Count; i++)
+                    {
+                        Assert.Null(batch.Error);
+                        delivered[batch.Tags[i]] = (batch.Partition, batch.BaseOffset + i);
+                    }
+                },
+            }
+        );
         for (int i = 0; i < 1000; i++)
         {
             ProducerMessage message = ProducerMessage.OfText($"k{i}", $"v{i}");
@@ -197,7 +229,9 @@ public sealed class BatchingTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { OnDelivery = (in BatchDelivery _) => throw new InvalidOperationException("mine") });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions { OnDelivery = (in BatchDelivery _) => throw new InvalidOperationException("mine") }
+        );
 
         Assert.Equal(0, (await producer.SendAsync("t", ProducerMessage.OfText(null, "a"))).Offset);
         Assert.Equal(1, (await producer.SendAsync("t", ProducerMessage.OfText(null, "b"))).Offset);

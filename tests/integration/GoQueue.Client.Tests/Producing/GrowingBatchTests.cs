@@ -54,7 +54,14 @@ public sealed class GrowingBatchTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", maxMessageBytes: maxMessageBytes);
-        GoQueueProducer producer = fixture.Producer(OneInFlight with { BatchBytes = 1024, MaxBatchBytes = maxBatchBytes, Compression = codec });
+        GoQueueProducer producer = fixture.Producer(
+            OneInFlight with
+            {
+                BatchBytes = 1024,
+                MaxBatchBytes = maxBatchBytes,
+                Compression = codec,
+            }
+        );
         byte[] noise = new byte[500];
         new Random(1).NextBytes(noise);
         ProducerMessage[] messages = [.. Enumerable.Range(0, 100).Select(_ => new ProducerMessage(null, noise))];
@@ -78,7 +85,13 @@ public sealed class GrowingBatchTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", partitions: 3);
         fixture.Server.OnPublish = (_, request) => request.Partition == 0 ? new PublishPlan(PublishStep.Ignore) : PublishPlan.Store;
-        GoQueueProducer producer = fixture.Producer(OneInFlight with { Linger = TimeSpan.FromMinutes(1), CloseTimeout = TimeSpan.FromMilliseconds(1) });
+        GoQueueProducer producer = fixture.Producer(
+            OneInFlight with
+            {
+                Linger = TimeSpan.FromMinutes(1),
+                CloseTimeout = TimeSpan.FromMilliseconds(1),
+            }
+        );
         await producer.SendBatchAsync("t", [.. Enumerable.Repeat(ProducerMessage.OfText(null, "layout") with { Partition = 1 }, 10)]);
         Enqueue(10, partition: 0);
         await Eventually.TrueAsync(() => fixture.Server.Publishes == 2, "the first batch to partition 0 is in flight");
@@ -88,7 +101,10 @@ public sealed class GrowingBatchTests
         {
             Enqueue(21, partition: null);
 
-            await Eventually.TrueAsync(() => stored[1].End.Value + stored[2].End.Value == 10 + (20 * round), "one of 21 went to partition 0");
+            await Eventually.TrueAsync(
+                () => stored[1].End.Value + stored[2].End.Value == 10 + (20 * round),
+                "one of 21 went to partition 0"
+            );
         }
 
         void Enqueue(int count, int? partition)
@@ -119,7 +135,11 @@ public sealed class GrowingBatchTests
     }
 
     /// <summary>Sends a first batch that arrives and is looked at once the source is set.</summary>
-    private static async Task<(Task Sent, TaskCompletionSource Answers)> SendAndHoldAsync(ScriptedServer server, GoQueueProducer producer, ProducerMessage[] messages)
+    private static async Task<(Task Sent, TaskCompletionSource Answers)> SendAndHoldAsync(
+        ScriptedServer server,
+        GoQueueProducer producer,
+        ProducerMessage[] messages
+    )
     {
         TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource answers = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -18,8 +18,10 @@ public sealed class LimitTests
         GoQueueProducer producer = fixture.Producer(SmallBuffer);
         string filler = new('x', 1000);
 
-        Task<IReadOnlyList<DeliveryReport>> sent =
-            producer.SendBatchAsync("t", [.. Enumerable.Range(0, 500).Select(i => ProducerMessage.OfText("k", $"{i}:{filler}"))]);
+        Task<IReadOnlyList<DeliveryReport>> sent = producer.SendBatchAsync(
+            "t",
+            [.. Enumerable.Range(0, 500).Select(i => ProducerMessage.OfText("k", $"{i}:{filler}"))]
+        );
         await Eventually.TrueAsync(() => producer.Statistics.BytesSent > 0, "the first batch is sent");
 
         Assert.InRange(producer.Statistics.BufferedBytes, 1, 64 << 10);
@@ -37,7 +39,8 @@ public sealed class LimitTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", maxMessageBytes: 8 << 20);
-        fixture.Server.OnPublish = (_, request) => request.Batch.Length > 1 << 20 ? new PublishPlan(PublishStep.End, ErrorCode.MessageTooLarge) : PublishPlan.Store;
+        fixture.Server.OnPublish = (_, request) =>
+            request.Batch.Length > 1 << 20 ? new PublishPlan(PublishStep.End, ErrorCode.MessageTooLarge) : PublishPlan.Store;
         GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.Zero });
         Task<DeliveryReport> before = producer.SendAsync("t", ProducerMessage.OfText("k", "before")).AsTask();
         Task<DeliveryReport> large = producer.SendAsync("t", new ProducerMessage("k"u8.ToArray(), new byte[2 << 20])).AsTask();
@@ -57,7 +60,10 @@ public sealed class LimitTests
         TaskCompletionSource gate = new();
         fixture.Server.BeforePublish = () => gate.Task;
         GoQueueProducer producer = fixture.Producer(SmallBuffer with { MaxBlock = TimeSpan.FromSeconds(5) });
-        Task<DeliveryReport>[] accepted = [.. Enumerable.Range(0, 60).Select(_ => producer.SendAsync("t", new ProducerMessage(null, new byte[1000])).AsTask())];
+        Task<DeliveryReport>[] accepted =
+        [
+            .. Enumerable.Range(0, 60).Select(_ => producer.SendAsync("t", new ProducerMessage(null, new byte[1000])).AsTask()),
+        ];
         await Eventually.TrueAsync(() => producer.Statistics.BytesSent > 0, "the first batch is sent");
 
         Task<DeliveryReport> waits = producer.SendAsync("t", new ProducerMessage(null, new byte[20_000])).AsTask();
@@ -66,7 +72,11 @@ public sealed class LimitTests
         GoQueueException late = await Assert.ThrowsAsync<GoQueueException>(() => waits);
 
         Assert.Equal(ErrorCode.Timeout, late.Code);
-        Assert.Contains("no space became available in the 65536-byte buffer within 5 s; the message was not sent", late.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no space became available in the 65536-byte buffer within 5 s; the message was not sent",
+            late.Message,
+            StringComparison.Ordinal
+        );
         gate.SetResult();
         await Task.WhenAll(accepted);
     }
@@ -108,7 +118,9 @@ public sealed class LimitTests
             accepted.Add(producer.SendAsync("t", new ProducerMessage(null, new byte[20_000])).AsTask());
         }
 
-        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", new ProducerMessage(null, new byte[20_000])));
+        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", new ProducerMessage(null, new byte[20_000]))
+        );
 
         Assert.Equal(ErrorCode.Overloaded, refused.Code);
         gate.SetResult();
@@ -121,7 +133,9 @@ public sealed class LimitTests
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
         fixture.Server.OnPublish = (number, _) => number == 0 ? new PublishPlan(PublishStep.Ignore) : PublishPlan.Store;
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromSeconds(20) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromSeconds(20) }
+        );
         Task<DeliveryReport> first = producer.SendAsync("t", ProducerMessage.OfText("k", "first")).AsTask();
         await Eventually.TrueAsync(() => fixture.Server.Publishes == 1, "it is sent");
 
@@ -139,7 +153,9 @@ public sealed class LimitTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMinutes(2) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMinutes(2) }
+        );
         fixture.Server.OnCall = method => method == "InitProducer" ? ErrorCode.MetadataUnavailable : ErrorCode.None;
 
         Task<DeliveryReport> sent = producer.SendAsync("t", ProducerMessage.OfText("k", "v")).AsTask();
@@ -150,7 +166,8 @@ public sealed class LimitTests
                 fixture.Time.Advance(TimeSpan.FromMilliseconds(10));
                 return fixture.Server.Calls.Count(call => call == "InitProducer") >= 2;
             },
-            "it asks again, so it has read the first refusal");
+            "it asks again, so it has read the first refusal"
+        );
         GoQueueException late = await FailsWithTime(fixture, sent);
 
         Assert.Equal(ErrorCode.Timeout, late.Code);
@@ -175,7 +192,8 @@ public sealed class LimitTests
                 fixture.Time.Advance(TimeSpan.FromSeconds(1));
                 return sent.IsCompleted;
             },
-            "the batch is sent over a new call");
+            "the batch is sent over a new call"
+        );
 
         Assert.Equal(0, (await sent).Offset);
         Assert.Equal(["v"], stored[0].Values()); // the repeat was recognised
@@ -188,7 +206,10 @@ public sealed class LimitTests
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", partitions: 3);
         GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.FromMinutes(1) });
-        Task<DeliveryReport>[] sent = [.. Enumerable.Range(0, 1000).Select(i => producer.SendAsync("t", ProducerMessage.OfText($"k{i}", "v")).AsTask())];
+        Task<DeliveryReport>[] sent =
+        [
+            .. Enumerable.Range(0, 1000).Select(i => producer.SendAsync("t", ProducerMessage.OfText($"k{i}", "v")).AsTask()),
+        ];
 
         await producer.DisposeAsync();
 
@@ -205,15 +226,23 @@ public sealed class LimitTests
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         fixture.Server.AddTopic("t", partitions: 3);
         fixture.Server.OnPublish = (number, _) => number > 2 ? new PublishPlan(PublishStep.Ignore) : PublishPlan.Store;
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions
-        {
-            BatchMessages = 10,
-            Linger = TimeSpan.Zero,
-            BufferBytes = 64 << 10,
-            OnDelivery = (in BatchDelivery _) => { },
-        });
-        Task<DeliveryReport>[] sent = [.. Enumerable.Range(0, 1000).Select(i => producer.SendAsync("t", new ProducerMessage(null, new byte[1000])).AsTask())];
-        await Eventually.TrueAsync(() => fixture.Server.Publishes > 3 && producer.Statistics.WaitingSends > 0, "batches are in flight and senders wait");
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchMessages = 10,
+                Linger = TimeSpan.Zero,
+                BufferBytes = 64 << 10,
+                OnDelivery = (in BatchDelivery _) => { },
+            }
+        );
+        Task<DeliveryReport>[] sent =
+        [
+            .. Enumerable.Range(0, 1000).Select(i => producer.SendAsync("t", new ProducerMessage(null, new byte[1000])).AsTask()),
+        ];
+        await Eventually.TrueAsync(
+            () => fixture.Server.Publishes > 3 && producer.Statistics.WaitingSends > 0,
+            "batches are in flight and senders wait"
+        );
 
         Task disposal = producer.DisposeAsync().AsTask();
         await Eventually.TrueAsync(
@@ -222,7 +251,8 @@ public sealed class LimitTests
                 fixture.Time.Advance(TimeSpan.FromSeconds(31)); // the close time-out
                 return disposal.IsCompleted;
             },
-            "disposing ends");
+            "disposing ends"
+        );
 
         await disposal;
         await Task.WhenAll(sent).ContinueWith(_ => { }).WaitAsync(TimeSpan.FromMinutes(1)); // every sender is told
@@ -237,10 +267,22 @@ public sealed class LimitTests
     {
         GoQueueClient client = GoQueueClient.Connect("localhost:1");
 
-        ArgumentException mistakes = Assert.Throws<ArgumentException>(
-            () => client.CreateProducer(new ProducerOptions { BatchBytes = 1, BatchMessages = 0, Acks = ProducerAcks.None, Idempotence = true, MaxInFlightPerPartition = 6 }));
+        ArgumentException mistakes = Assert.Throws<ArgumentException>(() =>
+            client.CreateProducer(
+                new ProducerOptions
+                {
+                    BatchBytes = 1,
+                    BatchMessages = 0,
+                    Acks = ProducerAcks.None,
+                    Idempotence = true,
+                    MaxInFlightPerPartition = 6,
+                }
+            )
+        );
 
-        Assert.All(["BatchBytes", "BatchMessages", "Idempotence", "MaxInFlightPerPartition"], name => Assert.Contains(name, mistakes.Message, StringComparison.Ordinal));
+        Assert.All(["BatchBytes", "BatchMessages", "Idempotence", "MaxInFlightPerPartition"], name =>
+            Assert.Contains(name, mistakes.Message, StringComparison.Ordinal)
+        );
         Assert.Throws<ArgumentException>(() => GoQueueClient.Connect("ftp://x"));
         Assert.Throws<ArgumentException>(() => GoQueueClient.Connect("http://x:9000/path"));
         Assert.Throws<ArgumentException>(() => client.CreateConsumer(new ConsumerOptions { Topic = "t", Partitions = [] }));
@@ -254,7 +296,8 @@ public sealed class LimitTests
                 fixture.Time.Advance(TimeSpan.FromSeconds(1));
                 return sent.IsCompleted;
             },
-            "the message fails in time");
+            "the message fails in time"
+        );
         return await Assert.ThrowsAsync<GoQueueException>(() => sent);
     }
 }

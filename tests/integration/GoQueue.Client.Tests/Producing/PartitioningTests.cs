@@ -16,14 +16,18 @@ public sealed class PartitioningTests
         GoQueueProducer producer = fixture.Producer();
         string[] keys = [.. Enumerable.Range(0, 200).Select(i => $"key-{i}"), ""];
 
-        IReadOnlyList<DeliveryReport> reports = await producer.SendBatchAsync("t", [.. keys.Select(key => ProducerMessage.OfText(key, "v"))]);
+        IReadOnlyList<DeliveryReport> reports = await producer.SendBatchAsync(
+            "t",
+            [.. keys.Select(key => ProducerMessage.OfText(key, "v"))]
+        );
 
         TopicDescription topic = await fixture.Client.Admin.DescribeTopicAsync("t");
         for (int i = 0; i < keys.Length; i++)
         {
             byte[] key = Encoding.UTF8.GetBytes(keys[i]);
-            PartitionDescription expected = Assert.Single(
-                topic.Partitions, partition => new HashRange(partition.FirstHash, partition.LastHash).Contains(Murmur3.Hash(key)));
+            PartitionDescription expected = Assert.Single(topic.Partitions, partition =>
+                new HashRange(partition.FirstHash, partition.LastHash).Contains(Murmur3.Hash(key))
+            );
             Assert.Equal(expected.Index, reports[i].Partition);
             Assert.Equal(expected, topic.PartitionOf(key));
         }
@@ -36,12 +40,22 @@ public sealed class PartitioningTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t", partitions: 3);
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchMessages = 10, MaxBatchBytes = 1024, Linger = TimeSpan.FromMinutes(1) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions
+            {
+                BatchMessages = 10,
+                MaxBatchBytes = 1024,
+                Linger = TimeSpan.FromMinutes(1),
+            }
+        );
 
         IReadOnlyList<DeliveryReport> reports = await producer.SendBatchAsync("t", BatchingTests.Messages(0, 60, key: null));
 
         Assert.All(stored, partition => Assert.Equal([10, 10], partition.Headers().Select(header => header.Records)));
-        Assert.Equal([0, 1, 2, 0, 1, 2], reports.Chunk(10).Select(chunk => Assert.Single(chunk.Select(report => report.Partition).Distinct())));
+        Assert.Equal(
+            [0, 1, 2, 0, 1, 2],
+            reports.Chunk(10).Select(chunk => Assert.Single(chunk.Select(report => report.Partition).Distinct()))
+        );
     }
 
     [Fact]
@@ -53,11 +67,15 @@ public sealed class PartitioningTests
 
         for (int partition = 0; partition < 3; partition++)
         {
-            Assert.Equal(partition, (await producer.SendAsync("t", ProducerMessage.OfText("same", "v") with { Partition = partition })).Partition);
+            Assert.Equal(
+                partition,
+                (await producer.SendAsync("t", ProducerMessage.OfText("same", "v") with { Partition = partition })).Partition
+            );
         }
 
-        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(
-            async () => await producer.SendAsync("t", ProducerMessage.OfText("same", "v") with { Partition = 3 }));
+        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("same", "v") with { Partition = 3 })
+        );
         Assert.Equal(ErrorCode.UnknownPartition, refusal.Code);
     }
 
@@ -67,7 +85,9 @@ public sealed class PartitioningTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         GoQueueProducer producer = fixture.Producer();
 
-        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "v")));
+        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "v"))
+        );
         fixture.Server.AddTopic("t");
 
         Assert.Equal(ErrorCode.UnknownTopic, refusal.Code);
@@ -84,7 +104,9 @@ public sealed class PartitioningTests
         await producer.SendAsync("t", ProducerMessage.OfText("k", "v"));
         fixture.Server.RemoveTopic("t");
 
-        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "w")));
+        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "w"))
+        );
         Assert.Equal(ErrorCode.UnknownTopic, refusal.Code);
 
         fixture.Server.AddTopic("t");

@@ -7,7 +7,12 @@ namespace GoQueue.Client.Tests.Producing;
 
 public sealed class RetryTests
 {
-    private static readonly ProducerOptions SmallBatches = new() { BatchMessages = 5, MaxBatchBytes = 1024, Linger = TimeSpan.FromMilliseconds(1) };
+    private static readonly ProducerOptions SmallBatches = new()
+    {
+        BatchMessages = 5,
+        MaxBatchBytes = 1024,
+        Linger = TimeSpan.FromMilliseconds(1),
+    };
 
     [Theory]
     [InlineData(PublishStep.StoreAndCut)]
@@ -70,7 +75,10 @@ public sealed class RetryTests
         Random random = new(seed);
         PublishPlan[] faults =
         [
-            new(PublishStep.Cut), new(PublishStep.StoreAndCut), PublishPlan.Refuse(ErrorCode.Overloaded), PublishPlan.Refuse(ErrorCode.NotLeader),
+            new(PublishStep.Cut),
+            new(PublishStep.StoreAndCut),
+            PublishPlan.Refuse(ErrorCode.Overloaded),
+            PublishPlan.Refuse(ErrorCode.NotLeader),
             new(PublishStep.StoreAndRefuse, ErrorCode.OutcomeUnknown),
         ];
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
@@ -85,7 +93,9 @@ public sealed class RetryTests
         GoQueueProducer producer = fixture.Producer(SmallBatches with { Linger = TimeSpan.Zero, Connections = 2 });
 
         IReadOnlyList<DeliveryReport> reports = await producer.SendBatchAsync(
-            "t", [.. Enumerable.Range(0, 3000).Select(i => ProducerMessage.OfText($"k{i % 50}", $"{i % 50}:{i}"))]);
+            "t",
+            [.. Enumerable.Range(0, 3000).Select(i => ProducerMessage.OfText($"k{i % 50}", $"{i % 50}:{i}"))]
+        );
 
         List<string>[] values = [.. stored.Select(partition => partition.Values())];
         List<string> all = [.. values.SelectMany(value => value)];
@@ -120,7 +130,9 @@ public sealed class RetryTests
         Assert.Equal(5, failed.Length);
         Assert.Equal(Enumerable.Range(0, 60).Select(i => $"v{i}").Except(failed), stored[0].Values());
         Assert.Equal([0, 1], stored[0].Headers().Select(header => (int)header.Epoch).Distinct());
-        Assert.All(sent.Where(task => task.IsFaulted), task => Assert.Equal(ErrorCode.CorruptBatch, ((GoQueueException)task.Exception!.InnerException!).Code));
+        Assert.All(sent.Where(task => task.IsFaulted), task =>
+            Assert.Equal(ErrorCode.CorruptBatch, ((GoQueueException)task.Exception!.InnerException!).Code)
+        );
     }
 
     [Fact]
@@ -133,7 +145,9 @@ public sealed class RetryTests
         await producer.SendBatchAsync("t", BatchingTests.Messages(5, 5));
         stored[0].LoseNewest(1);
 
-        GoQueueException lost = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "fails")));
+        GoQueueException lost = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "fails"))
+        );
         await producer.SendAsync("t", ProducerMessage.OfText("k", "works"));
 
         Assert.Equal(ErrorCode.OutOfOrderSequence, lost.Code);
@@ -166,7 +180,9 @@ public sealed class RetryTests
         GoQueueProducer producer = fixture.Producer(SmallBatches);
         await producer.SendAsync("t", ProducerMessage.OfText("k", "first"));
 
-        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "fails")));
+        GoQueueException refusal = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "fails"))
+        );
         await producer.SendBatchAsync("t", BatchingTests.Messages(0, 20));
 
         Assert.Equal(code, refusal.Code);
@@ -198,7 +214,9 @@ public sealed class RetryTests
         GoQueueProducer producer = fixture.Producer(SmallBatches with { Acks = ProducerAcks.None, MaxInFlightPerPartition = 1 });
         await producer.SendAsync("t", ProducerMessage.OfText("k", "first"));
 
-        GoQueueException unknown = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "second")));
+        GoQueueException unknown = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "second"))
+        );
         await producer.SendAsync("t", ProducerMessage.OfText("k", "third"));
 
         Assert.Equal(ErrorCode.OutcomeUnknown, unknown.Code);
@@ -215,7 +233,9 @@ public sealed class RetryTests
         int port = int.Parse(fixture.Server.Address.Split(':')[1]);
         await fixture.Server.StopAsync();
 
-        ConcurrentQueue<Task<DeliveryReport>> sent = new(BatchingTests.Messages(0, 20).Select(message => producer.SendAsync("t", message).AsTask()));
+        ConcurrentQueue<Task<DeliveryReport>> sent = new(
+            BatchingTests.Messages(0, 20).Select(message => producer.SendAsync("t", message).AsTask())
+        );
         await using ScriptedServer second = await ScriptedServer.StartAsync(port);
         ScriptedPartition[] stored = second.AddTopic("t");
         await Task.WhenAll(sent).WaitAsync(TimeSpan.FromMinutes(1));
@@ -228,11 +248,15 @@ public sealed class RetryTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         fixture.Server.AddTopic("t");
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMilliseconds(300) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMilliseconds(300) }
+        );
         await producer.SendAsync("t", ProducerMessage.OfText("k", "before"));
         int port = int.Parse(fixture.Server.Address.Split(':')[1]);
         await fixture.Server.StopAsync();
-        GoQueueException late = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("t", ProducerMessage.OfText("k", "late")));
+        GoQueueException late = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("t", ProducerMessage.OfText("k", "late"))
+        );
         Assert.Equal(ErrorCode.Timeout, late.Code);
 
         await using ScriptedServer second = await ScriptedServer.StartAsync(port);
@@ -250,7 +274,8 @@ public sealed class RetryTests
                     return false; // a slow machine; what must not be is that nothing happens at all
                 }
             },
-            "the producer sends again");
+            "the producer sends again"
+        );
     }
 
     [Fact]

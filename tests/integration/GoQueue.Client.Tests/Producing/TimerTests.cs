@@ -29,7 +29,8 @@ public sealed class TimerTests
                     time.Advance(TimeSpan.FromMicroseconds(300));
                     return stored[0].End.Value == i + 1;
                 },
-                "it is sent when its linger is over");
+                "it is sent when its linger is over"
+            );
         }
 
         Assert.NotEmpty(noting.DueTimes);

@@ -34,7 +34,8 @@ public sealed class TransactionTests
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
         bool isEnded = false;
-        fixture.Server.OnPublish = (_, _) => Volatile.Read(ref isEnded) ? PublishPlan.Refuse(ErrorCode.TransactionEnded) : PublishPlan.Store;
+        fixture.Server.OnPublish = (_, _) =>
+            Volatile.Read(ref isEnded) ? PublishPlan.Refuse(ErrorCode.TransactionEnded) : PublishPlan.Store;
         await using GoQueueTransaction broken = await fixture.Client.Transactions.BeginAsync("program");
         await broken.PublishAsync("t", Messages(0, 10));
         Volatile.Write(ref isEnded, true);
@@ -51,5 +52,6 @@ public sealed class TransactionTests
         Assert.Single(fixture.Server.Calls, "Commit");
     }
 
-    private static ProducerMessage[] Messages(int first, int count) => [.. Enumerable.Range(first, count).Select(static i => ProducerMessage.OfText($"k{i}", $"v{i}"))];
+    private static ProducerMessage[] Messages(int first, int count) =>
+        [.. Enumerable.Range(first, count).Select(static i => ProducerMessage.OfText($"k{i}", $"v{i}"))];
 }

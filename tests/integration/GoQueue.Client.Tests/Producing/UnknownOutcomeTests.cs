@@ -18,7 +18,9 @@ public sealed class UnknownOutcomeTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        (Task first, Task<DeliveryReport> second) = await StoreTwoAsync(fixture, answer, static _ => PublishPlan.Refuse(ErrorCode.NotEnoughReplicas));
+        (Task first, Task<DeliveryReport> second) = await StoreTwoAsync(fixture, answer, static _ =>
+            PublishPlan.Refuse(ErrorCode.NotEnoughReplicas)
+        );
         await AdvanceUntilAsync(fixture, () => fixture.Server.Publishes >= 5, "both went again, so the first answers were read");
 
         fixture.Time.Advance(TimeSpan.FromSeconds(40));
@@ -28,7 +30,11 @@ public sealed class UnknownOutcomeTests
 
         Assert.Equal(["before", "first", "second"], stored[0].Values());
         Assert.Equal(2, (await second).Offset);
-        Assert.Contains("times and may have been stored", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "times and may have been stored",
+            (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -36,21 +42,33 @@ public sealed class UnknownOutcomeTests
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
-        (Task first, Task<DeliveryReport> second) = await StoreTwoAsync(
-            fixture, ErrorCode.OutcomeUnknown, static number => number == 3 ? PublishPlan.Refuse(ErrorCode.PermissionDenied) : number == 4 ? PublishPlan.Refuse(ErrorCode.Overloaded) : PublishPlan.Store);
+        (Task first, Task<DeliveryReport> second) = await StoreTwoAsync(fixture, ErrorCode.OutcomeUnknown, static number => number == 3
+                ? PublishPlan.Refuse(ErrorCode.PermissionDenied)
+            : number == 4 ? PublishPlan.Refuse(ErrorCode.Overloaded)
+            : PublishPlan.Store);
 
         await AdvanceUntilAsync(fixture, () => second.IsCompleted, "the second is acknowledged");
 
         Assert.Equal(["before", "first", "second"], stored[0].Values());
         Assert.Equal(2, (await second).Offset);
-        Assert.Contains("An earlier attempt may have been stored", (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "An earlier attempt may have been stored",
+            (await Assert.ThrowsAsync<GoQueueException>(() => first)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>The second is 20 s younger than the first, and each has a minute.</summary>
     /// <param name="later">What becomes of the publishes from number 3 on.</param>
-    private static async Task<(Task First, Task<DeliveryReport> Second)> StoreTwoAsync(ClientFixture fixture, ErrorCode answer, Func<long, PublishPlan> later)
+    private static async Task<(Task First, Task<DeliveryReport> Second)> StoreTwoAsync(
+        ClientFixture fixture,
+        ErrorCode answer,
+        Func<long, PublishPlan> later
+    )
     {
-        GoQueueProducer producer = fixture.Producer(new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMinutes(1) });
+        GoQueueProducer producer = fixture.Producer(
+            new ProducerOptions { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromMinutes(1) }
+        );
         await producer.SendAsync("t", ProducerMessage.OfText("k", "before"));
         TaskCompletionSource gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
         fixture.Server.BeforePublish = () => gate.Task;
@@ -66,11 +84,13 @@ public sealed class UnknownOutcomeTests
         return (first, second);
     }
 
-    private static Task AdvanceUntilAsync(ClientFixture fixture, Func<bool> isDone, string what) => Eventually.TrueAsync(
-        () =>
-        {
-            fixture.Time.Advance(TimeSpan.FromMilliseconds(5)); // little beside the time-outs, enough for the pauses between tries
-            return isDone();
-        },
-        what);
+    private static Task AdvanceUntilAsync(ClientFixture fixture, Func<bool> isDone, string what) =>
+        Eventually.TrueAsync(
+            () =>
+            {
+                fixture.Time.Advance(TimeSpan.FromMilliseconds(5)); // little beside the time-outs, enough for the pauses between tries
+                return isDone();
+            },
+            what
+        );
 }

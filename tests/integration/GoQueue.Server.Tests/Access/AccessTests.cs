@@ -31,8 +31,15 @@ public sealed class AccessTests
 
         using HttpClient metrics = new() { BaseAddress = new Uri($"http://{node.Node.Host.Addresses.Metrics}") };
         Assert.Equal(HttpStatusCode.Unauthorized, (await metrics.GetAsync(new Uri("/metrics", UriKind.Relative))).StatusCode);
-        metrics.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes("prometheus:" + node.AdminKey)));
-        Assert.Contains("goqueue_auth_failures_total 4", await metrics.GetStringAsync(new Uri("/metrics", UriKind.Relative)), StringComparison.Ordinal);
+        metrics.DefaultRequestHeaders.Authorization = new(
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes("prometheus:" + node.AdminKey))
+        );
+        Assert.Contains(
+            "goqueue_auth_failures_total 4",
+            await metrics.GetStringAsync(new Uri("/metrics", UriKind.Relative)),
+            StringComparison.Ordinal
+        );
 
         await using GoQueueClient client = node.Connect(stranger);
         Assert.Equal(ErrorCode.Unauthenticated, (await Assert.ThrowsAsync<GoQueueException>(() => client.Admin.ListTopicsAsync())).Code);
@@ -45,19 +52,37 @@ public sealed class AccessTests
         await using GoQueueClient client = node.Connect(node.AdminKey);
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/publish", """{"value":"a"}""");
-        await node.SendAsync(node.AdminKey, "POST", "/v1/groups/billing/commit", """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}""");
+        await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/groups/billing/commit",
+            """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}"""
+        );
 
         const string Five = """{"settings":{"maxAttempts":5}}""";
-        string plan = (await node.SendAsync(node.AdminKey, "PATCH", "/v1/topics/orders?dryRun=true", Five)).Json.GetProperty("id").GetString()!;
+        string plan = (await node.SendAsync(node.AdminKey, "PATCH", "/v1/topics/orders?dryRun=true", Five))
+            .Json.GetProperty("id")
+            .GetString()!;
         await node.SendAsync(node.AdminKey, "PATCH", $"/v1/topics/orders?plan={plan}", Five);
-        (await node.SendAsync(node.AdminKey, "PATCH", $"/v1/topics/orders?plan={plan}", """{"settings":{"maxAttempts":6}}""")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync(node.AdminKey, "PATCH", $"/v1/topics/orders?plan={plan}", """{"settings":{"maxAttempts":6}}""")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
         TopicConfiguration seven = new() { MaxAttempts = 7 };
         await client.Admin.AlterTopicAsync(await client.Admin.PlanTopicAlterationAsync("orders", seven), "orders", seven);
         await node.SendAsync(node.AdminKey, "POST", "/v1/groups/billing/reset-offsets", """{"topic":"orders","to":"earliest"}""");
 
         await Grpc.Eventually.TrueAsync(() => node.AuditLines().Length >= 7);
-        IEnumerable<JsonElement> changes = node.AuditLines().SelectMany(static line => JsonSerializer.Deserialize<JsonElement>(line).TryGetProperty("changes", out JsonElement some) ? some.EnumerateArray().ToArray() : []);
-        Assert.Equal(["1 to 0", "3 to 5", "5 to 7"], changes.Select(static change => $"{change.GetProperty("from")} to {change.GetProperty("to")}").Order(StringComparer.Ordinal));
+        IEnumerable<JsonElement> changes = node.AuditLines()
+            .SelectMany(static line =>
+                JsonSerializer.Deserialize<JsonElement>(line).TryGetProperty("changes", out JsonElement some)
+                    ? some.EnumerateArray().ToArray()
+                    : []
+            );
+        Assert.Equal(
+            ["1 to 0", "3 to 5", "5 to 7"],
+            changes.Select(static change => $"{change.GetProperty("from")} to {change.GetProperty("to")}").Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -71,16 +96,35 @@ public sealed class AccessTests
         RestAnswer there = await node.SendAsync(key, "GET", "/v1/topics/orders/partitions/0/messages");
         RestAnswer notThere = await node.SendAsync(key, "GET", "/v1/topics/nowhere/partitions/0/messages");
         there.IsRefused(HttpStatusCode.Forbidden, "PERMISSION_DENIED");
-        Assert.Equal((there.Status, there.Detail), (notThere.Status, notThere.Detail.Replace("nowhere", "orders", StringComparison.Ordinal)));
+        Assert.Equal(
+            (there.Status, there.Detail),
+            (notThere.Status, notThere.Detail.Replace("nowhere", "orders", StringComparison.Ordinal))
+        );
 
         long rule = await node.AddRuleAsync("""{"user":"billing","actions":["consume"],"resource":"topic","name":"ord*"}""");
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(key, "GET", "/v1/topics/orders/partitions/0/messages")).Status);
-        RestAnswer test = await node.SendAsync(node.AdminKey, "POST", "/v1/admin/acls/test", """{"user":"billing","action":"consume","resource":"topic","name":"orders"}""");
-        Assert.Equal((true, rule), (test.Json.GetProperty("allowed").GetBoolean(), test.Json.GetProperty("rule").GetProperty("id").GetInt64()));
+        RestAnswer test = await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/admin/acls/test",
+            """{"user":"billing","action":"consume","resource":"topic","name":"orders"}"""
+        );
+        Assert.Equal(
+            (true, rule),
+            (test.Json.GetProperty("allowed").GetBoolean(), test.Json.GetProperty("rule").GetProperty("id").GetInt64())
+        );
 
-        RestAnswer rotated = await node.SendAsync(node.AdminKey, "POST", $"/v1/admin/keys/{key[4..16]}/rotate", """{"overlapMs":3600000}""");
+        RestAnswer rotated = await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            $"/v1/admin/keys/{key[4..16]}/rotate",
+            """{"overlapMs":3600000}"""
+        );
         string next = rotated.Json.GetProperty("secret").GetString()!;
-        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK], [(await node.SendAsync(key, "GET", "/v1/topics")).Status, (await node.SendAsync(next, "GET", "/v1/topics")).Status]);
+        Assert.Equal(
+            [HttpStatusCode.OK, HttpStatusCode.OK],
+            [(await node.SendAsync(key, "GET", "/v1/topics")).Status, (await node.SendAsync(next, "GET", "/v1/topics")).Status]
+        );
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/keys/{key[4..16]}")).Status);
         (await node.SendAsync(key, "GET", "/v1/topics")).IsRefused(HttpStatusCode.Unauthorized, "UNAUTHENTICATED");
     }
@@ -98,7 +142,9 @@ public sealed class AccessTests
 
         await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/acls/{rule}");
 
-        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("orders", ProducerMessage.OfText(null, "b")));
+        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("orders", ProducerMessage.OfText(null, "b"))
+        );
         Assert.Equal(ErrorCode.PermissionDenied, refused.Code);
     }
 
@@ -114,7 +160,9 @@ public sealed class AccessTests
 
         await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/keys/{key[4..16]}");
 
-        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () => await producer.SendAsync("orders", ProducerMessage.OfText(null, "b")));
+        GoQueueException refused = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await producer.SendAsync("orders", ProducerMessage.OfText(null, "b"))
+        );
         Assert.Equal(ErrorCode.Unauthenticated, refused.Code);
     }
 
@@ -131,10 +179,28 @@ public sealed class AccessTests
             await node.SendAsync(node.AdminKey, "POST", $"/v1/topics/{topic}/publish", """{"value":"a","delayMs":3600000}""");
         }
 
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "POST", "/v1/groups/mixed/poll", """{"topics":["open","secret"]}""")).Status);
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "POST", "/v1/groups/secret-group/poll", """{"topic":"secret"}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(node.AdminKey, "POST", "/v1/groups/mixed/poll", """{"topics":["open","secret"]}""")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(node.AdminKey, "POST", "/v1/groups/secret-group/poll", """{"topic":"secret"}""")).Status
+        );
 
-        foreach (string list in new[] { "/v1/topics", "/v1/groups", "/v1/groups/mixed", "/v1/delay/stats", "/v1/reliability/stats", "/v1/priority/stats", "/v1/schedules", "/v1/transactions" })
+        foreach (
+            string list in new[]
+            {
+                "/v1/topics",
+                "/v1/groups",
+                "/v1/groups/mixed",
+                "/v1/delay/stats",
+                "/v1/reliability/stats",
+                "/v1/priority/stats",
+                "/v1/schedules",
+                "/v1/transactions",
+            }
+        )
         {
             RestAnswer answer = await node.SendAsync(key, "GET", list);
             Assert.True(answer.Status == HttpStatusCode.OK, $"{list}: {answer.Json}");
@@ -154,15 +220,29 @@ public sealed class AccessTests
         string key = await node.CreateKeyAsync("nobody");
         List<string> open = [];
         int asked = 0;
-        foreach (RouteEndpoint endpoint in node.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
+        foreach (
+            RouteEndpoint endpoint in node.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+        )
         {
-            if (endpoint.Metadata.GetMetadata<EndpointDoc>() is not { } doc || (endpoint.Metadata.GetMetadata<NeedsAttribute>() is null && endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is null))
+            if (
+                endpoint.Metadata.GetMetadata<EndpointDoc>() is not { } doc
+                || (endpoint.Metadata.GetMetadata<NeedsAttribute>() is null && endpoint.Metadata.GetMetadata<NeedsAdminAttribute>() is null)
+            )
             {
                 continue;
             }
 
             string method = endpoint.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods[0];
-            string path = string.Concat(endpoint.RoutePattern.PathSegments.Select(static segment => "/" + string.Concat(segment.Parts.Select(static part => part is Microsoft.AspNetCore.Routing.Patterns.RoutePatternLiteralPart literal ? literal.Content : "1"))));
+            string path = string.Concat(
+                endpoint.RoutePattern.PathSegments.Select(static segment =>
+                    "/"
+                    + string.Concat(
+                        segment.Parts.Select(static part =>
+                            part is Microsoft.AspNetCore.Routing.Patterns.RoutePatternLiteralPart literal ? literal.Content : "1"
+                        )
+                    )
+                )
+            );
             RestAnswer answer = await node.SendAsync(key, method, path, method is "GET" or "DELETE" ? null : doc.Body?.Example ?? "{}");
             asked++;
             if (answer.Status != HttpStatusCode.Forbidden)
@@ -185,11 +265,17 @@ public sealed class AccessTests
         await node.SendAsync(node.AdminKey, "DELETE", "/v1/topics/orders");
         await using GoQueueClient client = node.Connect(key);
         Assert.Empty(await client.Admin.ListDeletedTopicsAsync());
-        Assert.Equal(ErrorCode.PermissionDenied, (await Assert.ThrowsAsync<GoQueueException>(() => client.Admin.RestoreTopicAsync("orders"))).Code);
+        Assert.Equal(
+            ErrorCode.PermissionDenied,
+            (await Assert.ThrowsAsync<GoQueueException>(() => client.Admin.RestoreTopicAsync("orders"))).Code
+        );
 
         await node.AddRuleAsync("""{"user":"ann","actions":["describe","delete"],"resource":"topic","name":"orders"}""");
         Assert.Equal("orders", Assert.Single(await client.Admin.ListDeletedTopicsAsync()).Name);
-        Assert.Equal(ErrorCode.PermissionDenied, (await Assert.ThrowsAsync<GoQueueException>(() => client.Admin.RestoreTopicAsync("orders", "mine"))).Code);
+        Assert.Equal(
+            ErrorCode.PermissionDenied,
+            (await Assert.ThrowsAsync<GoQueueException>(() => client.Admin.RestoreTopicAsync("orders", "mine"))).Code
+        );
         Assert.Equal("orders", (await client.Admin.RestoreTopicAsync("orders")).Name);
         await client.Admin.EraseTopicAsync("orders");
         Assert.Empty(await client.Admin.ListDeletedTopicsAsync());
@@ -209,23 +295,52 @@ public sealed class AccessTests
 
             await node.SendAsync(node.AdminKey, "DELETE", "/v1/topics/nowhere");
             await using GoQueueClient client = node.Connect(node.AdminKey);
-            await client.Nodes.AlterSettingsAsync(new Contracts.V1.AlterSettingsRequest { Set = { new Contracts.V1.SettingValue { Key = "replication.max-lag", Value = "11s" } } });
+            await client.Nodes.AlterSettingsAsync(
+                new Contracts.V1.AlterSettingsRequest
+                {
+                    Set =
+                    {
+                        new Contracts.V1.SettingValue { Key = "replication.max-lag", Value = "11s" },
+                    },
+                }
+            );
             await client.Admin.DeleteTopicAsync("orders");
 
             string[] lines = [];
-            await Grpc.Eventually.TrueAsync(() => (lines = node.AuditLines()).Length >= 5 && Array.Exists(lines, static line => line.Contains("DeleteTopic", StringComparison.Ordinal)));
+            await Grpc.Eventually.TrueAsync(() =>
+                (lines = node.AuditLines()).Length >= 5
+                && Array.Exists(lines, static line => line.Contains("DeleteTopic", StringComparison.Ordinal))
+            );
             JsonElement[] entries = [.. lines.Select(static line => JsonSerializer.Deserialize<JsonElement>(line))];
 
             Assert.Contains(entries, static entry => Is(entry, "admin-key-file", "POST /v1/topics", "topic orders", "ok"));
-            Assert.Contains(entries, static entry => Is(entry, "admin-key-file", "DELETE /v1/topics/{topic}", "topic nowhere", "refused: 404"));
+            Assert.Contains(entries, static entry =>
+                Is(entry, "admin-key-file", "DELETE /v1/topics/{topic}", "topic nowhere", "refused: 404")
+            );
             Assert.Contains(entries, static entry => Is(entry, "admin-key-file", "/goqueue.v1.GoQueue/DeleteTopic", "topic orders", "ok"));
-            Assert.Contains("\"replication.max-lag\", \"value\": \"11s\"", entries.Single(static entry => Is(entry, "admin-key-file", "/goqueue.v1.Nodes/AlterSettings", "cluster", "ok")).GetProperty("request").GetString(), StringComparison.Ordinal);
-            Assert.Contains("\"bob", entries.Single(static entry => entry.GetProperty("act").GetString() == "POST /v1/admin/keys").GetProperty("request").GetString(), StringComparison.Ordinal);
+            Assert.Contains(
+                "\"replication.max-lag\", \"value\": \"11s\"",
+                entries
+                    .Single(static entry => Is(entry, "admin-key-file", "/goqueue.v1.Nodes/AlterSettings", "cluster", "ok"))
+                    .GetProperty("request")
+                    .GetString(),
+                StringComparison.Ordinal
+            );
+            Assert.Contains(
+                "\"bob",
+                entries
+                    .Single(static entry => entry.GetProperty("act").GetString() == "POST /v1/admin/keys")
+                    .GetProperty("request")
+                    .GetString(),
+                StringComparison.Ordinal
+            );
             Assert.InRange(entries.Count(static entry => Is(entry, "bob\u00e9", "delete", "topic orders", "denied")), 1, 15);
             Assert.All(entries, static entry => Assert.Equal("127.0.0.1", entry.GetProperty("address").GetString()));
         }
     }
 
     private static bool Is(JsonElement entry, string user, string act, string on, string result) =>
-        (entry.GetProperty("user").GetString(), entry.GetProperty("act").GetString(), entry.GetProperty("result").GetString()) == (user, act, result) && entry.GetProperty("on").EnumerateArray().Any(one => one.GetString() == on);
+        (entry.GetProperty("user").GetString(), entry.GetProperty("act").GetString(), entry.GetProperty("result").GetString())
+            == (user, act, result)
+        && entry.GetProperty("on").EnumerateArray().Any(one => one.GetString() == on);
 }

@@ -20,16 +20,33 @@ public sealed class CertificateKeyTests : IDisposable
         using TestAuthority authority = new(folder.Path);
         (string server, string serverKey) = authority.Write("server");
         (string certificate, string key) = authority.Write("billing.acme", default, null, CertificateUse.Client);
-        await using SecureNode node = await SecureNode.StartAsync($"grpc-tls.certificate={server}", $"grpc-tls.key={serverKey}", $"tls.client-ca={authority.File}");
+        await using SecureNode node = await SecureNode.StartAsync(
+            $"grpc-tls.certificate={server}",
+            $"grpc-tls.key={serverKey}",
+            $"tls.client-ca={authority.File}"
+        );
         await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", """{"name":"acme"}""");
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"acme/orders","partitions":1}""");
-        await using GoQueueClient billing = GoQueueClient.Connect(new GoQueueClientOptions
-        {
-            Address = $"https://localhost:{node.Node.Host.Addresses.Grpc.Port}", TlsFiles = new TlsFiles { Authority = authority.File, Certificate = certificate, Key = key },
-        });
+        await using GoQueueClient billing = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = $"https://localhost:{node.Node.Host.Addresses.Grpc.Port}",
+                TlsFiles = new TlsFiles
+                {
+                    Authority = authority.File,
+                    Certificate = certificate,
+                    Key = key,
+                },
+            }
+        );
         Assert.Empty(await billing.Admin.ListTopicsAsync()); // billing.acme of the default tenant, of whom no rule speaks
 
-        RestAnswer made = await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","roles":["viewer"],"tenant":"acme","certificate":"billing.acme"}""");
+        RestAnswer made = await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/admin/keys",
+            """{"user":"billing","roles":["viewer"],"tenant":"acme","certificate":"billing.acme"}"""
+        );
         Assert.Equal((HttpStatusCode.Created, string.Empty), (made.Status, made.Json.GetProperty("secret").GetString()));
         Assert.Equal("orders", Assert.Single(await billing.Admin.ListTopicsAsync()).Name);
 
@@ -37,7 +54,11 @@ public sealed class CertificateKeyTests : IDisposable
         twice.IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
         Assert.Contains("certificates for billing.acme are already mapped to billing", twice.Detail, StringComparison.Ordinal);
         string id = made.Json.GetProperty("key").GetProperty("id").GetString()!;
-        Assert.Contains("renew the certificate", (await node.SendAsync(node.AdminKey, "POST", $"/v1/admin/keys/{id}/rotate", "{}")).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "renew the certificate",
+            (await node.SendAsync(node.AdminKey, "POST", $"/v1/admin/keys/{id}/rotate", "{}")).Detail,
+            StringComparison.Ordinal
+        );
 
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/keys/{id}")).Status);
         Assert.Empty(await billing.Admin.ListTopicsAsync());
@@ -64,8 +85,14 @@ public sealed class CertificateKeyTests : IDisposable
         string ada = await node.CreateKeyAsync("ada");
         await node.AddRuleAsync("""{"user":"ada","actions":["publish"],"resource":"topic","name":"orders"}""");
 
-        (await node.SendAsync(ada, "POST", "/v1/topics/orders/publish", """{"value":"x"}""")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
-        (await node.SendAsync(ada, "POST", "/v1/topics/invoices/publish", """{"value":"x"}""")).IsRefused(HttpStatusCode.Forbidden, "PERMISSION_DENIED");
+        (await node.SendAsync(ada, "POST", "/v1/topics/orders/publish", """{"value":"x"}""")).IsRefused(
+            HttpStatusCode.NotFound,
+            "UNKNOWN_TOPIC"
+        );
+        (await node.SendAsync(ada, "POST", "/v1/topics/invoices/publish", """{"value":"x"}""")).IsRefused(
+            HttpStatusCode.Forbidden,
+            "PERMISSION_DENIED"
+        );
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(ada, "POST", "/v1/topics/orders/publish", """{"value":"x"}""")).Status);
     }

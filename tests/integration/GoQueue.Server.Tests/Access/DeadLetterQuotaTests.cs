@@ -64,19 +64,29 @@ public sealed class DeadLetterQuotaTests
         await DeadLetterAsync(1);
 
         JsonElement begun = (await node.SendAsync(key, "POST", "/v1/transactions/begin", """{"transactionalId":"t"}""")).Json;
-        AssertOverQuota(await node.SendAsync(key, "POST", "/v1/transactions/publish", $$"""
-            {"transactionalId":"t","producerId":{{begun.GetProperty("producerId")}},"epoch":{{begun.GetProperty("epoch")}},
-             "topic":"orders.dlq","value":"a"}
-            """));
+        AssertOverQuota(
+            await node.SendAsync(
+                key,
+                "POST",
+                "/v1/transactions/publish",
+                $$"""
+                {"transactionalId":"t","producerId":{{begun.GetProperty("producerId")}},"epoch":{{begun.GetProperty("epoch")}},
+                 "topic":"orders.dlq","value":"a"}
+                """
+            )
+        );
 
         async Task DeadLetterAsync(int offset)
         {
             JsonElement receipt = poll.Json.GetProperty("messages")[offset].GetProperty("receipt");
             await node.SendAsync(key, "POST", "/v1/groups/billing/reject", $$"""{"receipts":["{{receipt}}"]}""");
             await Eventually.TrueAsync(
-                async () => (await node.SendAsync(key, "GET", "/v1/topics/orders.dlq/partitions/0/messages?offset=0&limit=1000"))
-                    .Json.ToString().Contains($"orders/0/{offset}", StringComparison.Ordinal),
-                "the message is dead-lettered");
+                async () =>
+                    (await node.SendAsync(key, "GET", "/v1/topics/orders.dlq/partitions/0/messages?offset=0&limit=1000"))
+                        .Json.ToString()
+                        .Contains($"orders/0/{offset}", StringComparison.Ordinal),
+                "the message is dead-lettered"
+            );
         }
     }
 
@@ -94,7 +104,12 @@ public sealed class DeadLetterQuotaTests
     private static async Task<string> CreateTenantAsync(SecureNode node, string topic)
     {
         await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", """{"name":"acme"}""");
-        RestAnswer created = await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"ada","roles":["admin"],"tenant":"acme"}""");
+        RestAnswer created = await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/admin/keys",
+            """{"user":"ada","roles":["admin"],"tenant":"acme"}"""
+        );
         string key = created.Json.GetProperty("secret").GetString()!;
         Assert.Equal(HttpStatusCode.Created, (await CreateTopicAsync(node, key, topic)).Status);
         return key;
@@ -104,5 +119,8 @@ public sealed class DeadLetterQuotaTests
         node.SendAsync(key, "POST", "/v1/topics", $$"""{"name":"{{name}}","partitions":1}""");
 
     private static async Task LimitToOneAsync(SecureNode node, string quota) =>
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", $$"""{"tenant":"acme","{{quota}}":1}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", $$"""{"tenant":"acme","{{quota}}":1}""")).Status
+        );
 }

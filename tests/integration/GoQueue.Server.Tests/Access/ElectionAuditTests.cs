@@ -20,13 +20,20 @@ public sealed class ElectionAuditTests
         Assert.True(metadata!.Image.TryGetTopic("orders", out TopicImage? topic));
         PartitionChange change = new()
         {
-            Partition = new TopicPartition(topic.Id, new PartitionIndex(2)), Expected = PartitionEpoch.Zero, Leader = new NodeId("n3"), InSync = NodeList.Of(new NodeId("n3")), Election = ElectionKind.Unclean,
+            Partition = new TopicPartition(topic.Id, new PartitionIndex(2)),
+            Expected = PartitionEpoch.Zero,
+            Leader = new NodeId("n3"),
+            InSync = NodeList.Of(new NodeId("n3")),
+            Election = ElectionKind.Unclean,
         };
 
         new ElectionAudit(node.Node.Host.Services.GetRequiredService<AuditLog>(), new NodeId("n1"), metadata).Record(change);
 
         string? line = null;
-        await GoQueue.Testing.Eventually.TrueAsync(() => (line = node.AuditLines().FirstOrDefault(static line => line.Contains("unclean", StringComparison.Ordinal))) is not null, "it is written");
+        await GoQueue.Testing.Eventually.TrueAsync(
+            () => (line = node.AuditLines().FirstOrDefault(static line => line.Contains("unclean", StringComparison.Ordinal))) is not null,
+            "it is written"
+        );
         JsonElement entry = JsonElement.Parse(line!);
         Assert.Equal(("n1", "node", "unclean election", "ok"), (Text("user"), Text("credential"), Text("act"), Text("result")));
         Assert.Equal("topic orders", entry.GetProperty("on")[0].GetString());

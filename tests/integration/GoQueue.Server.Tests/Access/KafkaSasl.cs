@@ -25,7 +25,8 @@ internal static class KafkaSasl
         if (mechanism != "SCRAM-SHA-256")
         {
             return await client.SendSaslAsync(
-                mechanism == "PLAIN" ? $"\0ada\0{credential}" : $"n,,\u0001auth=Bearer {credential}\u0001\u0001");
+                mechanism == "PLAIN" ? $"\0ada\0{credential}" : $"n,,\u0001auth=Bearer {credential}\u0001\u0001"
+            );
         }
 
         const string First = "n=ada,r=nonce";
@@ -33,7 +34,8 @@ internal static class KafkaSasl
         Assert.Equal(0, challenge.LifetimeMillis);
         string server = Encoding.UTF8.GetString(challenge.Token);
         return await client.SendSaslAsync(
-            ScramTests.Prove(HashAlgorithmName.SHA256, First, server, credential, isOldLibrdkafka: false).Final);
+            ScramTests.Prove(HashAlgorithmName.SHA256, First, server, credential, isOldLibrdkafka: false).Final
+        );
     }
 
     public static async Task<SaslAuthenticateResponse?> SendSaslAsync(this KafkaWire client, string message) =>

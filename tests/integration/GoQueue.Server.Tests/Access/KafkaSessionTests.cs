@@ -36,11 +36,11 @@ public sealed class KafkaSessionTests : IDisposable
         await node.SendAsync(node.AdminKey, method, $"/v1/admin/keys/{key[4..16]}{action}", body);
 
         Assert.Null(await client.AskAsync((short)ApiKey.DeleteTopics, 1, static request =>
-        {
-            KafkaWire.Int32(request, 1);
-            KafkaWire.Text(request, "orders");
-            KafkaWire.Int32(request, 5000);
-        }));
+            {
+                KafkaWire.Int32(request, 1);
+                KafkaWire.Text(request, "orders");
+                KafkaWire.Int32(request, 5000);
+            }));
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "GET", "/v1/topics/orders")).Status);
     }
 
@@ -49,7 +49,8 @@ public sealed class KafkaSessionTests : IDisposable
     {
         await using SecureNode node = await SecureNode.StartAsync([.. issuer.Settings, "auth.jwt-clock-skew=10m"]);
         string expiring = (await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"ada","lifetimeMs":7200000}"""))
-            .Json.GetProperty("secret").GetString()!;
+            .Json.GetProperty("secret")
+            .GetString()!;
 
         Assert.InRange(await LifetimeAsync("OAUTHBEARER", issuer.Token(seconds: 3600)), 3_500_000, 3_600_000);
         Assert.InRange(await LifetimeAsync("OAUTHBEARER", issuer.Token(seconds: -60)), 440_000, 540_000); // within the clock skew
@@ -136,7 +137,9 @@ public sealed class KafkaSessionTests : IDisposable
         Assert.True(await unmapped.IsServedAsync());
 
         string id = (await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","certificate":"ada"}"""))
-            .Json.GetProperty("key").GetProperty("id").GetString()!;
+            .Json.GetProperty("key")
+            .GetProperty("id")
+            .GetString()!;
         Assert.False(await unmapped.IsServedAsync());
 
         using KafkaWire mapped = await KafkaWire.ConnectAsync(node.Node.Host.Addresses.Kafka!, tls);
@@ -151,8 +154,11 @@ public sealed class KafkaSessionTests : IDisposable
     public async Task Open_connections_end_when_their_client_certificate_expires(string isAuthenticationEnabled)
     {
         using TestAuthority authority = new(folder.Path);
-        await using SecureNode node = await SecureNode.StartAsync(
-            [.. TlsSettings(authority, "kafka"), .. TlsSettings(authority, "http"), $"auth.enabled={isAuthenticationEnabled}"]);
+        await using SecureNode node = await SecureNode.StartAsync([
+            .. TlsSettings(authority, "kafka"),
+            .. TlsSettings(authority, "http"),
+            $"auth.enabled={isAuthenticationEnabled}",
+        ]);
         SslClientAuthenticationOptions tls = ClientTls(authority, TimeSpan.FromSeconds(8));
         using HttpClient http = new(new SocketsHttpHandler { SslOptions = tls });
         http.DefaultRequestHeaders.Add("Authorization", $"Bearer {node.AdminKey}"); // a valid key does not outlive the certificate
@@ -169,8 +175,13 @@ public sealed class KafkaSessionTests : IDisposable
     private static string[] TlsSettings(TestAuthority authority, string listener)
     {
         (string certificate, string key) = authority.Write(listener);
-        return ["kafka-port=0", $"{listener}-tls.certificate={certificate}", $"{listener}-tls.key={key}",
-            $"tls.client-ca={authority.File}"];
+        return
+        [
+            "kafka-port=0",
+            $"{listener}-tls.certificate={certificate}",
+            $"{listener}-tls.key={key}",
+            $"tls.client-ca={authority.File}",
+        ];
     }
 
     private static SslClientAuthenticationOptions ClientTls(TestAuthority authority, TimeSpan validity)

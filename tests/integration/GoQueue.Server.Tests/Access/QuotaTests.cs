@@ -20,33 +20,67 @@ public sealed class QuotaTests
         await using SecureNode node = await SecureNode.StartAsync();
         await using GoQueueClient admin = node.Connect(node.AdminKey);
         await admin.Tenants.CreateAsync("acme");
-        string acme = (await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","roles":["admin"],"tenant":"acme"}""")).Json.GetProperty("secret").GetString()!;
+        string acme = (
+            await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","roles":["admin"],"tenant":"acme"}""")
+        )
+            .Json.GetProperty("secret")
+            .GetString()!;
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         Contracts.V1.Quota quota = who == "tenant acme" ? new() { Tenant = "acme" } : new() { User = "billing" };
-        await admin.Tenants.SetQuotaAsync(new(quota) { MaxOpenTransactions = 1, MaxDelayedMessages = 1, MaxTopics = 1 });
+        await admin.Tenants.SetQuotaAsync(
+            new(quota)
+            {
+                MaxOpenTransactions = 1,
+                MaxDelayedMessages = 1,
+                MaxTopics = 1,
+            }
+        );
 
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/transactions/begin", """{"transactionalId":"a"}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(acme, "POST", "/v1/transactions/begin", """{"transactionalId":"a"}""")).Status
+        );
         RestAnswer refused = await node.SendAsync(acme, "POST", "/v1/transactions/begin", """{"transactionalId":"b"}""");
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
-        Assert.Contains($"{who} has a quota of 1 open transactions and uses 1, so this request exceeds the quota; commit or abort open transactions, or ask an admin to raise the quota", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{who} has a quota of 1 open transactions and uses 1, so this request exceeds the quota; commit or abort open transactions, or ask an admin to raise the quota",
+            refused.Detail,
+            StringComparison.Ordinal
+        );
 
         refused = await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"bills"}""");
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
-        Assert.Contains($"{who} has a quota of 1 topics and uses 1, so this request exceeds the quota; delete unused resources", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{who} has a quota of 1 topics and uses 1, so this request exceeds the quota; delete unused resources",
+            refused.Detail,
+            StringComparison.Ordinal
+        );
 
         const string Later = """{"value":"later","delayMs":3600000}""";
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", Later)).Status);
-        await Eventually.TrueAsync(async () => (refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", Later)).Status != HttpStatusCode.OK, "too many wait");
+        await Eventually.TrueAsync(
+            async () => (refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", Later)).Status != HttpStatusCode.OK,
+            "too many wait"
+        );
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
         Assert.Contains("delayed messages", refused.Detail, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", """{"value":"now"}""")).Status);
 
         // A quota below what is stored takes nothing away.
         await admin.Tenants.SetQuotaAsync(new(quota) { MaxStoredBytes = 1 });
-        await Eventually.TrueAsync(async () => (refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", """{"value":"more"}""")).Status != HttpStatusCode.OK, "there is no room left");
+        await Eventually.TrueAsync(
+            async () =>
+                (refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", """{"value":"more"}""")).Status
+                != HttpStatusCode.OK,
+            "there is no room left"
+        );
         refused.IsRefused(HttpStatusCode.Conflict, "QUOTA_EXCEEDED");
         Assert.Contains("delete topics or shorten their retention", refused.Detail, StringComparison.Ordinal);
-        Assert.Contains("now", (await node.SendAsync(acme, "GET", "/v1/topics/orders/partitions/0/messages")).Json.ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "now",
+            (await node.SendAsync(acme, "GET", "/v1/topics/orders/partitions/0/messages")).Json.ToString(),
+            StringComparison.Ordinal
+        );
         Contracts.V1.QuotaUse used = (await admin.Tenants.ListQuotasAsync()).Single().Used;
         Assert.Equal((1, 1), (used.Topics, used.OpenTransactions));
         Assert.True(used.StoredBytes > 1);
@@ -85,7 +119,10 @@ public sealed class QuotaTests
         RestAnswer refused = await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages");
         refused.IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
         Assert.Contains("client reader has exceeded its quota of 1 read bytes/s: retry in", refused.Detail, StringComparison.Ordinal);
-        (await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders"}""")).IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
+        (await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders"}""")).IsRefused(
+            HttpStatusCode.TooManyRequests,
+            "OVERLOADED"
+        );
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("GET", "/v1/topics/orders")).Status);
         await SetAsync(node, """{"client":"reader","readBytesPerSecond":0}""");
         await node.ReadAsync("orders");
@@ -98,8 +135,7 @@ public sealed class QuotaTests
         {
             answer = await node.SendAsync("GET", "/v1/topics/orders");
             Assert.Equal(HttpStatusCode.OK, answer.Status);
-        }
-        while (!answer.Headers.ContainsKey("goqueue-throttle-ms") && ++asked < 100);
+        } while (!answer.Headers.ContainsKey("goqueue-throttle-ms") && ++asked < 100);
         Assert.InRange(asked, 1, 99);
     }
 
@@ -114,12 +150,19 @@ public sealed class QuotaTests
             Assert.Equal(HttpStatusCode.OK, (await first.GetAsync(new Uri("/v1/topics", UriKind.Relative))).StatusCode);
             using HttpResponseMessage refused = await second.GetAsync(new Uri("/v1/topics", UriKind.Relative));
             Assert.Equal(HttpStatusCode.Conflict, refused.StatusCode);
-            Assert.Contains("client few has a quota of 1 connections and uses 1, so this request exceeds the quota; close or share connections", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains(
+                "client few has a quota of 1 connections and uses 1, so this request exceeds the quota; close or share connections",
+                await refused.Content.ReadAsStringAsync(),
+                StringComparison.Ordinal
+            );
             Assert.True(refused.Headers.ConnectionClose);
             Assert.Equal(HttpStatusCode.OK, (await first.GetAsync(new Uri("/v1/topics", UriKind.Relative))).StatusCode);
         }
 
-        await Eventually.TrueAsync(async () => (await second.GetAsync(new Uri("/v1/topics", UriKind.Relative))).IsSuccessStatusCode, "the place is free again");
+        await Eventually.TrueAsync(
+            async () => (await second.GetAsync(new Uri("/v1/topics", UriKind.Relative))).IsSuccessStatusCode,
+            "the place is free again"
+        );
     }
 
     [Fact]
@@ -134,33 +177,33 @@ public sealed class QuotaTests
         using SharedBuffer batch = builder.Build();
 
         byte[] stored = (await producer.AskAsync(0, 3, body =>
-        {
-            KafkaWire.Int16(body, -1); // no transaction
-            KafkaWire.Int16(body, -1); // all replicas
-            KafkaWire.Int32(body, 1000);
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Text(body, "orders");
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Int32(body, 0);
-            KafkaWire.Int32(body, batch.Length);
-            System.Buffers.BuffersExtensions.Write(body, batch.Span);
-        }))!;
+            {
+                KafkaWire.Int16(body, -1); // no transaction
+                KafkaWire.Int16(body, -1); // all replicas
+                KafkaWire.Int32(body, 1000);
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Text(body, "orders");
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Int32(body, 0);
+                KafkaWire.Int32(body, batch.Length);
+                System.Buffers.BuffersExtensions.Write(body, batch.Span);
+            }))!;
         using KafkaWire consumer = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         byte[] read = (await consumer.AskAsync(1, 4, static body =>
-        {
-            KafkaWire.Int32(body, -1); // no replica
-            KafkaWire.Int32(body, 0);
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Int32(body, 1 << 20);
-            System.Buffers.BuffersExtensions.Write(body, new byte[1]);
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Text(body, "orders");
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Int32(body, 0);
-            KafkaWire.Int32(body, 0); // offset
-            KafkaWire.Int32(body, 0);
-            KafkaWire.Int32(body, 1 << 20);
-        }))!;
+            {
+                KafkaWire.Int32(body, -1); // no replica
+                KafkaWire.Int32(body, 0);
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Int32(body, 1 << 20);
+                System.Buffers.BuffersExtensions.Write(body, new byte[1]);
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Text(body, "orders");
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Int32(body, 0);
+                KafkaWire.Int32(body, 0); // offset
+                KafkaWire.Int32(body, 0);
+                KafkaWire.Int32(body, 1 << 20);
+            }))!;
 
         Assert.Equal(10_000, System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(stored.AsSpan(^4..)));
         Assert.Equal(10_000, System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(read));

@@ -23,9 +23,13 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
 
         Assert.NotEqual(first, second);
         Assert.Equal(
-            "\"float\"", (await SendAsync(cluster.AcmeAdmin, "GET", $"/schemas/schemas/ids/{second}")).GetProperty("schema").GetString());
+            "\"float\"",
+            (await SendAsync(cluster.AcmeAdmin, "GET", $"/schemas/schemas/ids/{second}")).GetProperty("schema").GetString()
+        );
         Assert.Equal(
-            "\"long\"", (await SendAsync(cluster.AcmeAdmin, "GET", "/schemas/schemas/ids/5000")).GetProperty("schema").GetString());
+            "\"long\"",
+            (await SendAsync(cluster.AcmeAdmin, "GET", "/schemas/schemas/ids/5000")).GetProperty("schema").GetString()
+        );
     }
 
     [Fact]
@@ -39,7 +43,11 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
         Assert.Equal(beta, await RegisterAsync(cluster.BetaAdmin, "orders", Schema, "PROTOBUF"));
         Assert.Equal(beta, await RegisterAsync(cluster.BetaAdmin, "returns", Schema, "PROTOBUF"));
         JsonElement found = await SendAsync(
-            cluster.BetaAdmin, "POST", "/schemas/subjects/orders", new { schema = Schema, schemaType = "PROTOBUF" });
+            cluster.BetaAdmin,
+            "POST",
+            "/schemas/subjects/orders",
+            new { schema = Schema, schemaType = "PROTOBUF" }
+        );
         Assert.Equal((beta, 1), (found.GetProperty("id").GetInt32(), found.GetProperty("version").GetInt32()));
         Assert.DoesNotContain(Scene.Secret, found.ToString(), StringComparison.Ordinal);
     }
@@ -72,7 +80,8 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
         await SendAsync(cluster.Outsider, "PATCH", path, new { schemaValidation = "enforce" });
         await Testing.Eventually.TrueAsync(
             async () => (await Publish(own).SendAsync(Node, cluster.Outsider)).Text.Contains(Scene.Secret, StringComparison.Ordinal),
-            "the topic validates, and the error names the missing field");
+            "the topic validates, and the error names the missing field"
+        );
         Reply rejected = await Publish(foreign).SendAsync(Node, cluster.Outsider);
         Assert.Contains($"no schema has the id {foreign["schemaId"]}", rejected.Text, StringComparison.Ordinal);
 
@@ -107,7 +116,18 @@ public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<
     public async Task A_required_subject_is_resolved_in_the_tenant_of_the_topic(string name, string schemaSubject, string subject)
     {
         const string Schema = """{"title":"Invoice"}""";
-        await SendAsync(cluster.AcmeAdmin, "POST", "/v1/topics", new { name, partitions = 1, schemaValidation = "enforce", schemaSubject });
+        await SendAsync(
+            cluster.AcmeAdmin,
+            "POST",
+            "/v1/topics",
+            new
+            {
+                name,
+                partitions = 1,
+                schemaValidation = "enforce",
+                schemaSubject,
+            }
+        );
         int id = await RegisterAsync(cluster.AcmeAdmin, "unrelated", Schema, "JSON");
         await RegisterAsync(Node.AdminKey, subject, Schema, "JSON");
         RestRequest publish = new("POST", $"/v1/topics/{name}/publish", $$$"""{"value":{},"headers":{"schema-id":"{{{id}}}"}}""");

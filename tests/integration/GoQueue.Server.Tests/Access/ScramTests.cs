@@ -19,7 +19,10 @@ public sealed class ScramTests
     [
         First.ToStored("a=b,c", [], "default", new UnixMillis(1), UnixMillis.None),
         Second.ToStored("a=b,c", [], "default", new UnixMillis(1), UnixMillis.None),
-        Old.ToStored("old", [], "default", new UnixMillis(1), UnixMillis.None) with { Scram = [] },
+        Old.ToStored("old", [], "default", new UnixMillis(1), UnixMillis.None) with
+        {
+            Scram = [],
+        },
     ];
 
     public static TheoryData<string> Hashes => ["SHA256", "SHA512"];
@@ -50,7 +53,8 @@ public sealed class ScramTests
     [InlineData("n,,n=,r=abc")]
     [InlineData("p=tls-unique,,n=ada,r=abc")]
     [InlineData("n,,m=x,n=ada,r=abc")]
-    public void A_first_message_that_is_none_is_refused(string message) => Assert.Equal(ErrorCode.Unauthenticated, new ScramLogin(HashAlgorithmName.SHA256).Begin(message).Error.Code);
+    public void A_first_message_that_is_none_is_refused(string message) =>
+        Assert.Equal(ErrorCode.Unauthenticated, new ScramLogin(HashAlgorithmName.SHA256).Begin(message).Error.Code);
 
     [Fact]
     public void A_second_message_counts_for_its_own_login_only()
@@ -61,7 +65,16 @@ public sealed class ScramTests
         _ = other.Begin("n,,n=a=3Db=2Cc,r=abc");
         Assert.False(other.Finish(final, Keys, out AccessKey? key).IsOk);
         Assert.Null(key);
-        foreach (string broken in new[] { "", "c=biws", "c=biws,r=abc,p=", final[..^1], final.Replace("c=biws", "c=eSws", StringComparison.Ordinal) })
+        foreach (
+            string broken in new[]
+            {
+                "",
+                "c=biws",
+                "c=biws,r=abc,p=",
+                final[..^1],
+                final.Replace("c=biws", "c=eSws", StringComparison.Ordinal),
+            }
+        )
         {
             Assert.False(one.Finish(broken, Keys, out _).IsOk);
         }
@@ -77,7 +90,13 @@ public sealed class ScramTests
 
     /// <summary>The client's second message, and what the cluster must answer.</summary>
     /// <param name="isOldLibrdkafka">With the client's part of the nonce twice, as librdkafka sends it before 2.6.1.</param>
-    private static (string Final, string Expected) Prove(HashAlgorithmName hash, ScramLogin login, string user, string password, bool isOldLibrdkafka = false)
+    private static (string Final, string Expected) Prove(
+        HashAlgorithmName hash,
+        ScramLogin login,
+        string user,
+        string password,
+        bool isOldLibrdkafka = false
+    )
     {
         string first = $"n={user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={Nonce}";
         return Prove(hash, first, login.Begin("n,," + first).Value, password, isOldLibrdkafka);
@@ -85,17 +104,31 @@ public sealed class ScramTests
 
     /// <summary>The same from the first messages of the client, without its header, and of the server.</summary>
     internal static (string Final, string Expected) Prove(
-        HashAlgorithmName hash, string first, string server, string password, bool isOldLibrdkafka)
+        HashAlgorithmName hash,
+        string first,
+        string server,
+        string password,
+        bool isOldLibrdkafka
+    )
     {
         string[] fields = server.Split(',');
         int length = hash == HashAlgorithmName.SHA256 ? 32 : 64;
-        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromBase64String(fields[1][2..]), int.Parse(fields[2][2..]), hash, length);
+        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(
+            password,
+            Convert.FromBase64String(fields[1][2..]),
+            int.Parse(fields[2][2..]),
+            hash,
+            length
+        );
         byte[] clientKey = CryptographicOperations.HmacData(hash, salted, "Client Key"u8.ToArray());
         string unproved = $"c=biws,{(isOldLibrdkafka ? $"r={Nonce}{fields[0][2..]}" : fields[0])}";
         byte[] all = Encoding.UTF8.GetBytes($"{first},{server},{unproved}");
         byte[] signature = CryptographicOperations.HmacData(hash, CryptographicOperations.HashData(hash, clientKey), all);
         byte[] proof = [.. clientKey.Zip(signature, static (one, other) => (byte)(one ^ other))];
         byte[] serverKey = CryptographicOperations.HmacData(hash, salted, "Server Key"u8.ToArray());
-        return ($"{unproved},p={Convert.ToBase64String(proof)}", $"v={Convert.ToBase64String(CryptographicOperations.HmacData(hash, serverKey, all))}");
+        return (
+            $"{unproved},p={Convert.ToBase64String(proof)}",
+            $"v={Convert.ToBase64String(CryptographicOperations.HmacData(hash, serverKey, all))}"
+        );
     }
 }

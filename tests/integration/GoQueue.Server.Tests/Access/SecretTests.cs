@@ -14,7 +14,13 @@ public sealed class SecretTests
     {
         ApiKey key = ApiKey.Generate();
         string secret = key.Reveal()[^43..];
-        object[] written = [key, key.ToStored("ada", ["admin"], "default", new UnixMillis(1), UnixMillis.None), GoQueueCredential.Of(key.Reveal()), new GoQueueClientOptions { Address = "localhost", Credential = GoQueueCredential.Of(key.Reveal()) }];
+        object[] written =
+        [
+            key,
+            key.ToStored("ada", ["admin"], "default", new UnixMillis(1), UnixMillis.None),
+            GoQueueCredential.Of(key.Reveal()),
+            new GoQueueClientOptions { Address = "localhost", Credential = GoQueueCredential.Of(key.Reveal()) },
+        ];
 
         Assert.All(written, one => Assert.DoesNotContain(secret, one.ToString(), StringComparison.Ordinal));
     }

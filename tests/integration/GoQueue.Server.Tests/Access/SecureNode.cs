@@ -74,7 +74,9 @@ internal sealed class SecureNode : IAsyncDisposable
     }
 
     public GoQueueClient Connect(string key) =>
-        GoQueueClient.Connect(new GoQueueClientOptions { Address = Node.Host.Addresses.Grpc.ToString(), Credential = GoQueueCredential.Of(key) });
+        GoQueueClient.Connect(
+            new GoQueueClientOptions { Address = Node.Host.Addresses.Grpc.ToString(), Credential = GoQueueCredential.Of(key) }
+        );
 
     public async ValueTask DisposeAsync()
     {

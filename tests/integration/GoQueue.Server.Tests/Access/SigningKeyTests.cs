@@ -116,9 +116,11 @@ public sealed class SigningKeyTests : IDisposable
         server.Run(async http =>
         {
             http.Response.StatusCode = failsRequest() ? StatusCodes.Status502BadGateway : StatusCodes.Status200OK;
-            await http.Response.WriteAsync(http.Request.Path == "/.well-known/openid-configuration"
-                ? $$"""{"issuer":"{{issuer.Name}}","jwks_uri":"{{issuer.Name}}keys"}"""
-                : await File.ReadAllTextAsync(issuer.KeysFile));
+            await http.Response.WriteAsync(
+                http.Request.Path == "/.well-known/openid-configuration"
+                    ? $$"""{"issuer":"{{issuer.Name}}","jwks_uri":"{{issuer.Name}}keys"}"""
+                    : await File.ReadAllTextAsync(issuer.KeysFile)
+            );
         });
         await server.StartAsync();
         issuer.Name = server.Urls.Single() + "/";

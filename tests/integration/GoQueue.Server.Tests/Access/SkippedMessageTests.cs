@@ -59,13 +59,22 @@ public sealed class SkippedMessageTests : IAsyncLifetime
         Assert.Equal("done, done, done, done", await StatesAsync());
     }
 
-    private Task<JsonElement> ResetAsync(string to) => SendAsync("POST", "/v1/groups/billing/reset-offsets", $$"""{"topic":"orders","to":"{{to}}"}""");
+    private Task<JsonElement> ResetAsync(string to) =>
+        SendAsync("POST", "/v1/groups/billing/reset-offsets", $$"""{"topic":"orders","to":"{{to}}"}""");
 
     /// <summary>Takes all that waits, and acknowledges some of it.</summary>
     private async Task AckAsync(params int[] offsets)
     {
-        JsonElement polled = (await SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"orders","waitMs":30000}""")).GetProperty("messages");
-        string?[] receipts = [.. polled.EnumerateArray().Where(message => offsets.Contains(message.GetProperty("offset").GetInt32())).Select(static message => message.GetProperty("receipt").GetString())];
+        JsonElement polled = (await SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"orders","waitMs":30000}""")).GetProperty(
+            "messages"
+        );
+        string?[] receipts =
+        [
+            .. polled
+                .EnumerateArray()
+                .Where(message => offsets.Contains(message.GetProperty("offset").GetInt32()))
+                .Select(static message => message.GetProperty("receipt").GetString()),
+        ];
         Assert.Equal(offsets.Length, receipts.Length);
         await SendAsync("POST", "/v1/groups/billing/ack", JsonSerializer.Serialize(new { receipts }));
     }
@@ -76,7 +85,9 @@ public sealed class SkippedMessageTests : IAsyncLifetime
         List<string?> states = [];
         for (int offset = 0; offset < 4; offset++)
         {
-            JsonElement group = (await SendAsync("GET", $"/v1/topics/orders/partitions/0/messages/{offset}/state")).GetProperty("groups")[0];
+            JsonElement group = (await SendAsync("GET", $"/v1/topics/orders/partitions/0/messages/{offset}/state")).GetProperty("groups")[
+                0
+            ];
             states.Add(group.GetProperty(group.TryGetProperty("skippedAt", out _) ? "skippedBy" : "state").GetString());
         }
 

@@ -22,8 +22,10 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     [InlineData("/v1/groups/$group/nack", """{"receipts":["$receipt"]}""")]
     [InlineData("/v1/groups/$group/reject", """{"receipts":["$receipt"]}""")]
     [InlineData("/v1/groups/$group/visibility", """{"receipts":["$receipt"],"visibilityMs":0}""")]
-    [InlineData("/v1/transactions/ack",
-        """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"group":"$group","receipts":["$receipt"]}""")]
+    [InlineData(
+        "/v1/transactions/ack",
+        """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"group":"$group","receipts":["$receipt"]}"""
+    )]
     [InlineData("/goqueue.v1.Groups/Ack", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/Nack", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/Reject", """{"group":"$group","receipts":["$receipt"]}""")]
@@ -58,8 +60,10 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         const string Heartbeat = """{"member":"$member","epoch":$memberEpoch,"owned":[{"topic":"$topic","partition":0}]}""";
         const string Commit = """{"member":"$member","epoch":$memberEpoch,"offsets":[{"topic":"$topic","partition":0,"offset":3}]}""";
 
-        await new RestRequest("POST", $"{path}/heartbeat", Request.Expand(Heartbeat, name => scene[name]))
-            .RunAsync(Node, cluster.AcmeAdmin);
+        await new RestRequest("POST", $"{path}/heartbeat", Request.Expand(Heartbeat, name => scene[name])).RunAsync(
+            Node,
+            cluster.AcmeAdmin
+        );
         await new RestRequest("POST", $"{path}/commit", Request.Expand(Commit, name => scene[name])).RunAsync(Node, cluster.AcmeAdmin);
 
         JsonElement group = await new RestRequest("GET", path).RunAsync(Node, cluster.AcmeAdmin);
@@ -75,7 +79,10 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
 
         Assert.Contains(scene["receipt"], (await leases.SendAsync(Node, cluster.Outsider)).Text, StringComparison.Ordinal);
         Assert.DoesNotContain(
-            scene["receipt"], (await leases.SendAsync(Node, cluster.Keys[Roles.Consumer])).Text, StringComparison.Ordinal);
+            scene["receipt"],
+            (await leases.SendAsync(Node, cluster.Keys[Roles.Consumer])).Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -102,22 +109,33 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         Assert.Equal(before, foreign.State());
         Assert.Null((await CommitAsync(own)).Error);
 
-        Task<Reply> CommitAsync(Scene of) => KafkaCall.Of<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
-            new()
-            {
-                TransactionalId = own["transactionalId"], Group = own["idleGroup"],
-                Producer = KafkaCalls.Number(of["producer"]), Epoch = (short)KafkaCalls.Number(of["epoch"]),
-                Topics = [new() { Name = own["topic"], Partitions = [new() { Offset = 1 }] }],
-            },
-            version: 4).SendAsync(Node, cluster.Outsider);
+        Task<Reply> CommitAsync(Scene of) =>
+            KafkaCall
+                .Of<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+                    new()
+                    {
+                        TransactionalId = own["transactionalId"],
+                        Group = own["idleGroup"],
+                        Producer = KafkaCalls.Number(of["producer"]),
+                        Epoch = (short)KafkaCalls.Number(of["epoch"]),
+                        Topics = [new() { Name = own["topic"], Partitions = [new() { Offset = 1 }] }],
+                    },
+                    version: 4
+                )
+                .SendAsync(Node, cluster.Outsider);
     }
 
     [Fact]
     public async Task A_Kafka_batch_is_written_only_into_the_transaction_that_the_request_names()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "producer");
-        await cluster.AsAdminAsync("POST", "/v1/transactions/add-partition", Request.Expand(
-            """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic"}""", name => scene[name]));
+        await cluster.AsAdminAsync(
+            "POST",
+            "/v1/transactions/add-partition",
+            Request.Expand("""{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic"}""", name =>
+                scene[name]
+            )
+        );
 
         Assert.Equal("UnknownProducerId", (await ProduceAsync("another")).Error);
         Assert.Null((await ProduceAsync(scene["transactionalId"])).Error);
@@ -127,7 +145,8 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
             byte[] batch = KafkaCalls.Batch(KafkaCalls.Number(scene["producer"]), (short)KafkaCalls.Number(scene["epoch"]));
             ProduceRequest request = new()
             {
-                TransactionalId = transactionalId, Acks = -1,
+                TransactionalId = transactionalId,
+                Acks = -1,
                 Topics = [new() { Name = scene["topic"], Partitions = [new() { Records = new(batch) }] }],
             };
             return KafkaCall.Of<ProduceRequest, ProduceResponse>(request, version: 11).SendAsync(Node, cluster.Outsider);
@@ -140,8 +159,9 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         BrokerPorts broker = Node.Node.Host.Services.GetRequiredService<BrokerPorts>();
         TransactionReference guessed = new("beta/guess", new ProducerIdentity(broker.Image.NextProducerId, 0));
 
-        Task<Core.Result<TransactionImage>> begin = broker.Api.Transactions.BeginAsync(
-            new BeginRequest("acme/new", null, ""), default).AsTask();
+        Task<Core.Result<TransactionImage>> begin = broker
+            .Api.Transactions.BeginAsync(new BeginRequest("acme/new", null, ""), default)
+            .AsTask();
         Core.Result<ProducerIdentity> abort = await broker.Api.Transactions.EndAsync(guessed, isCommit: false, default);
 
         Assert.Equal(guessed.Producer.Id, (await begin).Value.ProducerId);
@@ -159,7 +179,9 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         Assert.Null((await describe.SendAsync(Node, Node.AdminKey)).Error);
         Assert.Equal(Reply.Denied, (await describe.SendAsync(Node, cluster.Outsider)).Error);
         Assert.Equal(
-            Reply.Denied, (await (describe with { Method = "/goqueue.v1.Transactions/Cancel" }).SendAsync(Node, cluster.Outsider)).Error);
+            Reply.Denied,
+            (await (describe with { Method = "/goqueue.v1.Transactions/Cancel" }).SendAsync(Node, cluster.Outsider)).Error
+        );
     }
 
     [Fact]
@@ -199,7 +221,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         string alias = $"~{scene["topicId"]}";
 
         List<string?> seen = [];
-        for (string? token = string.Empty; token is not null;)
+        for (string? token = string.Empty; token is not null; )
         {
             string query = token.Length == 0 ? string.Empty : $"&pageToken={token}";
             JsonElement page = await new RestRequest("GET", $"/v1/admin/partitions?pageSize=1{query}").RunAsync(Node, key);
@@ -212,7 +234,10 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         JsonElement one = await new RestRequest("GET", $"/v1/admin/partitions?topic={alias}").RunAsync(Node, key);
         Assert.Equal(alias, Assert.Single(one.GetProperty("partitions").EnumerateArray()).GetProperty("topic").GetString());
         Assert.Contains(
-            scene.Qualified("topic"), (await cluster.AsAdminAsync("GET", "/v1/admin/partitions")).ToString(), StringComparison.Ordinal);
+            scene.Qualified("topic"),
+            (await cluster.AsAdminAsync("GET", "/v1/admin/partitions")).ToString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -220,9 +245,13 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     {
         await using Scene foreign = await cluster.AcmeScene().WithAsync("topic");
         await using Scene own = await cluster.DefaultScene().WithAsync("producer");
-        await cluster.AsAdminAsync("POST", "/v1/transactions/add-partition", Request.Expand(
-            """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic"}""",
-            name => name == "topic" ? foreign.Qualified(name) : own[name]));
+        await cluster.AsAdminAsync(
+            "POST",
+            "/v1/transactions/add-partition",
+            Request.Expand("""{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic"}""", name =>
+                name == "topic" ? foreign.Qualified(name) : own[name]
+            )
+        );
 
         RestRequest dryRun = new("POST", $"/v1/transactions/{own["transactionalId"]}/abort?dryRun=true", "{}");
         string plan = (await dryRun.RunAsync(Node, cluster.Keys[Roles.Operator])).ToString();
@@ -237,12 +266,17 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         using KafkaWire wire = await KafkaCall.ConnectAsync(Node, cluster.BetaAdmin);
         RestRequest list = new("GET", "/v1/admin/connections");
         await Eventually.TrueAsync(
-            async () => (await list.SendAsync(Node, Node.AdminKey)).Text.Contains("beta-admin", StringComparison.Ordinal), "beta connects");
+            async () => (await list.SendAsync(Node, Node.AdminKey)).Text.Contains("beta-admin", StringComparison.Ordinal),
+            "beta connects"
+        );
 
         Assert.DoesNotContain("beta-admin", (await list.RunAsync(Node, cluster.Keys[Roles.Operator])).ToString(), StringComparison.Ordinal);
     }
 
-    private Task<JsonElement> DenyConsumeAsync(string user, string topic) => cluster.AsAdminAsync(
-        "POST", "/v1/admin/acls",
-            $$"""{"rules":[{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"topic","name":"{{topic}}"}]}""");
+    private Task<JsonElement> DenyConsumeAsync(string user, string topic) =>
+        cluster.AsAdminAsync(
+            "POST",
+            "/v1/admin/acls",
+            $$"""{"rules":[{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"topic","name":"{{topic}}"}]}"""
+        );
 }

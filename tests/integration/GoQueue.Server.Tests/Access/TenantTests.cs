@@ -32,21 +32,41 @@ public sealed class TenantTests
 
         foreach ((string key, string who) in new[] { (acme, "acme"), (beta, "beta"), (node.AdminKey, "default") })
         {
-            JsonElement message = Assert.Single((await node.SendAsync(key, "POST", "/v1/groups/billing/poll", """{"topic":"orders"}""")).Json.GetProperty("messages").EnumerateArray());
+            JsonElement message = Assert.Single(
+                (await node.SendAsync(key, "POST", "/v1/groups/billing/poll", """{"topic":"orders"}"""))
+                    .Json.GetProperty("messages")
+                    .EnumerateArray()
+            );
             Assert.Equal(("orders", who), (message.GetProperty("topic").GetString(), message.GetProperty("value").GetString()));
-            Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(key, "POST", "/v1/groups/billing/ack", $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}""")).Status);
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (
+                    await node.SendAsync(
+                        key,
+                        "POST",
+                        "/v1/groups/billing/ack",
+                        $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}"""
+                    )
+                ).Status
+            );
         }
 
         Assert.Equal("""["orders"]""", Names(await node.SendAsync(acme, "GET", "/v1/topics"), "topics", "name"));
         Assert.Equal("""["billing"]""", Names(await node.SendAsync(beta, "GET", "/v1/groups"), "groups", "group"));
-        Assert.Equal("""["acme/orders","beta/orders","orders"]""", Names(await node.SendAsync(node.AdminKey, "GET", "/v1/topics"), "topics", "name"));
+        Assert.Equal(
+            """["acme/orders","beta/orders","orders"]""",
+            Names(await node.SendAsync(node.AdminKey, "GET", "/v1/topics"), "topics", "name")
+        );
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "GET", "/v1/topics/acme%2Forders")).Status);
 
         await node.SendAsync(acme, "DELETE", "/v1/topics/orders");
         Assert.Equal("""["orders"]""", Names(await node.SendAsync(acme, "GET", "/v1/deleted-topics"), "topics", "name"));
         Assert.Equal("[]", Names(await node.SendAsync(beta, "GET", "/v1/deleted-topics"), "topics", "name"));
         await node.SendAsync(acme, "POST", "/v1/deleted-topics/orders/restore", """{"newTopic":"old"}""");
-        Assert.Equal("""["acme/old","beta/orders","orders"]""", Names(await node.SendAsync(node.AdminKey, "GET", "/v1/topics"), "topics", "name"));
+        Assert.Equal(
+            """["acme/old","beta/orders","orders"]""",
+            Names(await node.SendAsync(node.AdminKey, "GET", "/v1/topics"), "topics", "name")
+        );
     }
 
     [Fact]
@@ -58,7 +78,9 @@ public sealed class TenantTests
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         await using GoQueueClient client = node.Connect(acme);
 
-        ListTopicStatsResponse answer = await client.Admin.ListTopicStatsAsync(new ListTopicStatsRequest { Prefix = "orders", Order = TopicOrder.Idle });
+        ListTopicStatsResponse answer = await client.Admin.ListTopicStatsAsync(
+            new ListTopicStatsRequest { Prefix = "orders", Order = TopicOrder.Idle }
+        );
 
         Assert.Equal(("orders", 1), (Assert.Single(answer.Topics).Topic, answer.Total));
         Assert.Equal("""["orders"]""", Names(await node.SendAsync(acme, "GET", "/v1/topic/stats?sort=busy"), "topics", "name"));
@@ -71,17 +93,36 @@ public sealed class TenantTests
         (string acme, string beta) = (await KeyAsync(node, "acme"), await KeyAsync(node, "beta"));
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", """{"value":"one"}""");
-        JsonElement message = Assert.Single((await node.SendAsync(acme, "POST", "/v1/groups/billing/poll", """{"topic":"orders","waitMs":5000}""")).Json.GetProperty("messages").EnumerateArray());
-        await node.SendAsync(acme, "POST", "/v1/groups/billing/reject", $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}""");
+        JsonElement message = Assert.Single(
+            (await node.SendAsync(acme, "POST", "/v1/groups/billing/poll", """{"topic":"orders","waitMs":5000}"""))
+                .Json.GetProperty("messages")
+                .EnumerateArray()
+        );
+        await node.SendAsync(
+            acme,
+            "POST",
+            "/v1/groups/billing/reject",
+            $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}"""
+        );
 
         JsonElement plan = default;
-        await Eventually.TrueAsync(async () => (plan = (await node.SendAsync(acme, "POST", "/v1/redrives", """{"topic":"orders.dlq","givenUpBy":"billing"}""")).Json).TryGetProperty("letters", out JsonElement letters) && letters.GetInt64() == 1, "the dead letter");
+        await Eventually.TrueAsync(
+            async () =>
+                (
+                    plan = (await node.SendAsync(acme, "POST", "/v1/redrives", """{"topic":"orders.dlq","givenUpBy":"billing"}""")).Json
+                ).TryGetProperty("letters", out JsonElement letters)
+                && letters.GetInt64() == 1,
+            "the dead letter"
+        );
         Assert.Equal("""[{"topic":"orders","letters":1}]""", plan.GetProperty("targets").GetRawText());
         string path = $"/v1/redrives/{plan.GetProperty("id")}";
         (await node.SendAsync(beta, "POST", path + "/start", "{}")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_JOB");
         Assert.Empty((await node.SendAsync(beta, "GET", "/v1/redrives")).Json.GetProperty("redrives").EnumerateArray());
         Assert.Equal(HttpStatusCode.Accepted, (await node.SendAsync(acme, "POST", path + "/start", "{}")).Status);
-        await Eventually.TrueAsync(async () => (await node.SendAsync(acme, "GET", path)).Json.GetProperty("state").GetString() == "done", "it is sent again");
+        await Eventually.TrueAsync(
+            async () => (await node.SendAsync(acme, "GET", path)).Json.GetProperty("state").GetString() == "done",
+            "it is sent again"
+        );
     }
 
     [Fact]
@@ -120,10 +161,16 @@ public sealed class TenantTests
         foreach (string topic in new[] { "acme%2Forders", "acme%2Fnothing" })
         {
             (await node.SendAsync(other, "GET", $"/v1/topics/{topic}")).IsRefused(HttpStatusCode.Forbidden, "PERMISSION_DENIED");
-            (await node.SendAsync(other, "POST", $"/v1/topics/{topic}/publish", """{"value":"x"}""")).IsRefused(HttpStatusCode.Forbidden, "PERMISSION_DENIED");
+            (await node.SendAsync(other, "POST", $"/v1/topics/{topic}/publish", """{"value":"x"}""")).IsRefused(
+                HttpStatusCode.Forbidden,
+                "PERMISSION_DENIED"
+            );
         }
 
-        (await node.SendAsync(other, "POST", "/v1/groups/g/poll", """{"topic":"acme/orders"}""")).IsRefused(HttpStatusCode.Forbidden, "PERMISSION_DENIED");
+        (await node.SendAsync(other, "POST", "/v1/groups/g/poll", """{"topic":"acme/orders"}""")).IsRefused(
+            HttpStatusCode.Forbidden,
+            "PERMISSION_DENIED"
+        );
         Assert.DoesNotContain("acme", (await node.SendAsync(other, "GET", "/v1/topics")).Json.ToString(), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(other, "POST", "/v1/groups/all/poll", """{"topics":["*"]}""")).Status);
 
@@ -137,7 +184,10 @@ public sealed class TenantTests
     public async Task A_tenant_goes_when_nothing_is_left_of_it()
     {
         await using SecureNode node = await SecureNode.StartAsync();
-        (await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","tenant":"acme"}""")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TENANT");
+        (await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", """{"user":"billing","tenant":"acme"}""")).IsRefused(
+            HttpStatusCode.NotFound,
+            "UNKNOWN_TENANT"
+        );
         string acme = await KeyAsync(node, "acme");
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":2}""");
         await using GoQueueClient admin = node.Connect(node.AdminKey);
@@ -151,7 +201,10 @@ public sealed class TenantTests
         await node.SendAsync(acme, "DELETE", "/v1/topics/orders");
         await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/keys/{acme[4..16]}");
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync(node.AdminKey, "DELETE", "/v1/tenants/acme")).Status);
-        (await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"acme/orders"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_TOPIC_NAME");
+        (await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"acme/orders"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_TOPIC_NAME"
+        );
     }
 
     [Fact]
@@ -161,12 +214,24 @@ public sealed class TenantTests
         string acme = await KeyAsync(node, "acme");
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", """{"value":"a"}""");
-        JsonElement message = (await node.SendAsync(acme, "POST", "/v1/groups/billing/poll", """{"topic":"orders"}""")).Json.GetProperty("messages")[0];
-        await node.SendAsync(acme, "POST", "/v1/groups/billing/reject", $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}""");
+        JsonElement message = (await node.SendAsync(acme, "POST", "/v1/groups/billing/poll", """{"topic":"orders"}""")).Json.GetProperty(
+            "messages"
+        )[0];
+        await node.SendAsync(
+            acme,
+            "POST",
+            "/v1/groups/billing/reject",
+            $$"""{"receipts":["{{message.GetProperty("receipt").GetString()}}"]}"""
+        );
 
         string letters = string.Empty;
         await Eventually.TrueAsync(
-            async () => (letters = (await node.SendAsync(acme, "GET", "/v1/topics/orders.dlq/partitions/0/messages?offset=0")).Json.ToString()).Contains("goqueue-dlq-source", StringComparison.Ordinal), "there is a dead letter");
+            async () =>
+                (
+                    letters = (await node.SendAsync(acme, "GET", "/v1/topics/orders.dlq/partitions/0/messages?offset=0")).Json.ToString()
+                ).Contains("goqueue-dlq-source", StringComparison.Ordinal),
+            "there is a dead letter"
+        );
 
         Assert.Contains("orders/0/0", letters, StringComparison.Ordinal);
         Assert.DoesNotContain("acme", letters, StringComparison.Ordinal);
@@ -178,7 +243,10 @@ public sealed class TenantTests
         await using SecureNode node = await SecureNode.StartAsync();
         string acme = await KeyAsync(node, "acme");
         await node.SendAsync(acme, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", """{"tenant":"acme","publishBytesPerSecond":100000}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", """{"tenant":"acme","publishBytesPerSecond":100000}""")).Status
+        );
         string message = $$"""{"value":"{{new string('x', 150_000)}}"}""";
 
         int sent = 1;
@@ -189,7 +257,9 @@ public sealed class TenantTests
             Assert.True(waited is null ? sent < 100 : int.Parse(waited) is > 0 and < 10_000, $"after {sent}: {waited}");
         }
 
-        (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", """{"user":"billing","publishBytesPerSecond":10}""")).Json.GetProperty("user");
+        (await node.SendAsync(node.AdminKey, "PATCH", "/v1/quotas", """{"user":"billing","publishBytesPerSecond":10}""")).Json.GetProperty(
+            "user"
+        );
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", message)).Status);
         RestAnswer refused = await node.SendAsync(acme, "POST", "/v1/topics/orders/publish", message);
         refused.IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
@@ -200,7 +270,10 @@ public sealed class TenantTests
 
         async Task<string?> WaitedAsync(string key)
         {
-            using HttpRequestMessage request = new(HttpMethod.Post, "/v1/topics/orders/publish") { Content = new StringContent(message, System.Text.Encoding.UTF8, "application/json") };
+            using HttpRequestMessage request = new(HttpMethod.Post, "/v1/topics/orders/publish")
+            {
+                Content = new StringContent(message, System.Text.Encoding.UTF8, "application/json"),
+            };
             request.Headers.Authorization = new("Bearer", key);
             using HttpResponseMessage answer = await node.Node.Http.SendAsync(request);
             Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
@@ -211,8 +284,16 @@ public sealed class TenantTests
     /// <summary>Of a tenant that is made, with the role that may do everything in it.</summary>
     private static async Task<string> KeyAsync(SecureNode node, string tenant)
     {
-        Assert.Equal(HttpStatusCode.Created, (await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", $$"""{"name":"{{tenant}}"}""")).Status);
-        RestAnswer made = await node.SendAsync(node.AdminKey, "POST", "/v1/admin/keys", $$"""{"user":"billing","roles":["admin"],"tenant":"{{tenant}}"}""");
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", $$"""{"name":"{{tenant}}"}""")).Status
+        );
+        RestAnswer made = await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/admin/keys",
+            $$"""{"user":"billing","roles":["admin"],"tenant":"{{tenant}}"}"""
+        );
         return made.Json.GetProperty("secret").GetString()!;
     }
 

@@ -33,8 +33,14 @@ internal sealed class TestIssuer : IDisposable
     public void Publish()
     {
         ECPoint point = key.ExportParameters(includePrivateParameters: false).Q;
-        object jwk =
-            new { kty = "EC", crv = "P-256", kid = keyId, x = Base64Url.EncodeToString(point.X), y = Base64Url.EncodeToString(point.Y) };
+        object jwk = new
+        {
+            kty = "EC",
+            crv = "P-256",
+            kid = keyId,
+            x = Base64Url.EncodeToString(point.X),
+            y = Base64Url.EncodeToString(point.Y),
+        };
         File.WriteAllText(KeysFile + ".tmp", JsonSerializer.Serialize(new { keys = new[] { jwk } }), Encoding.UTF8); // with a BOM
         File.Move(KeysFile + ".tmp", KeysFile, overwrite: true);
     }

@@ -13,64 +13,83 @@ public sealed class TokenClaimTests : IDisposable
     public void Dispose() => issuer.Dispose();
 
     [Fact]
-    public Task A_role_name_is_not_split_at_spaces() => AssertIdentitiesAsync(
-        ["auth.jwt-roles=Queue Viewers = viewer"],
-        ("""{"sub":"ada","roles":["wiki admin"]}""", "ada@default:wiki admin"),
-        ("""{"sub":"ada","roles":"wiki admin"}""", "ada@default:wiki admin"),
-        ("""{"sub":"ada","roles":["Queue Viewers","producer"]}""", "ada@default:viewer,producer"),
-        ("""{"sub":"ada"}""", "ada@default:"),
-        ("""{"sub":"ada","roles":{"admin":true}}""", Rejected),
-        ("""{"sub":"ada","roles":[["admin"]]}""", Rejected));
+    public Task A_role_name_is_not_split_at_spaces() =>
+        AssertIdentitiesAsync(
+            ["auth.jwt-roles=Queue Viewers = viewer"],
+            ("""{"sub":"ada","roles":["wiki admin"]}""", "ada@default:wiki admin"),
+            ("""{"sub":"ada","roles":"wiki admin"}""", "ada@default:wiki admin"),
+            ("""{"sub":"ada","roles":["Queue Viewers","producer"]}""", "ada@default:viewer,producer"),
+            ("""{"sub":"ada"}""", "ada@default:"),
+            ("""{"sub":"ada","roles":{"admin":true}}""", Rejected),
+            ("""{"sub":"ada","roles":[["admin"]]}""", Rejected)
+        );
 
     [Fact]
-    public Task A_scope_string_is_a_space_separated_list() => AssertIdentitiesAsync(
-        ["auth.jwt-roles-claim=scope"],
-        ("""{"sub":"ada","scope":"producer  consumer"}""", "ada@default:producer,consumer"),
-        ("""{"sub":"ada","scope":["wiki admin"]}""", "ada@default:wiki admin"));
+    public Task A_scope_string_is_a_space_separated_list() =>
+        AssertIdentitiesAsync(
+            ["auth.jwt-roles-claim=scope"],
+            ("""{"sub":"ada","scope":"producer  consumer"}""", "ada@default:producer,consumer"),
+            ("""{"sub":"ada","scope":["wiki admin"]}""", "ada@default:wiki admin")
+        );
 
     [Fact]
-    public Task A_missing_or_unreadable_claim_rejects_the_token() => AssertIdentitiesAsync(
-        ["auth.jwt-roles-claim=groups", "auth.jwt-tenant-claim=org"],
-        ("""{"sub":"ada","org":"acme","groups":[]}""", "ada@acme:"),
-        ("""{"sub":"ada","org":["acme"],"groups":[]}""", "ada@acme:"),
-        ("""{"sub":"ada","groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":null,"groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":"","groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":[],"groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":["default","acme"],"groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":{"name":"acme"},"groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":"unknown","groups":["admin"]}""", Rejected),
-        ("""{"sub":"ada","org":"acme"}""", Rejected),
-        ("""{"org":"acme","groups":[]}""", Rejected));
+    public Task A_missing_or_unreadable_claim_rejects_the_token() =>
+        AssertIdentitiesAsync(
+            ["auth.jwt-roles-claim=groups", "auth.jwt-tenant-claim=org"],
+            ("""{"sub":"ada","org":"acme","groups":[]}""", "ada@acme:"),
+            ("""{"sub":"ada","org":["acme"],"groups":[]}""", "ada@acme:"),
+            ("""{"sub":"ada","groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":null,"groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":"","groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":[],"groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":["default","acme"],"groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":{"name":"acme"},"groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":"unknown","groups":["admin"]}""", Rejected),
+            ("""{"sub":"ada","org":"acme"}""", Rejected),
+            ("""{"org":"acme","groups":[]}""", Rejected)
+        );
 
     [Fact]
-    public Task Every_claim_can_be_nested_and_names_can_contain_dots() => AssertIdentitiesAsync(
-        ["auth.jwt-user-claim=user.name", "auth.jwt-tenant-claim=https://a.example/app.org.id",
-            "auth.jwt-roles-claim=access.my.client.roles"],
-        ("""{"user":{"name":"ada"},"https://a.example/app":{"org":{"id":"acme"}},"access":{"my.client":{"roles":["a b"]}}}""",
-            "ada@acme:a b"),
-        ("""{"user.name":42,"https://a.example/app.org.id":"acme","access.my.client.roles":"viewer"}""", "42@acme:viewer"),
-        ("""{"user":"{\"name\":\"ada\"}","https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", "ada@acme:"),
-        ("""{"user":{"name":["ada","bob"]},"https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", Rejected),
-        ("""{"user":"{","https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", Rejected),
-        ("""{"user.name":"ada","https://a.example/app":"acme","access.my.client.roles":[]}""", Rejected));
+    public Task Every_claim_can_be_nested_and_names_can_contain_dots() =>
+        AssertIdentitiesAsync(
+            [
+                "auth.jwt-user-claim=user.name",
+                "auth.jwt-tenant-claim=https://a.example/app.org.id",
+                "auth.jwt-roles-claim=access.my.client.roles",
+            ],
+            (
+                """{"user":{"name":"ada"},"https://a.example/app":{"org":{"id":"acme"}},"access":{"my.client":{"roles":["a b"]}}}""",
+                "ada@acme:a b"
+            ),
+            ("""{"user.name":42,"https://a.example/app.org.id":"acme","access.my.client.roles":"viewer"}""", "42@acme:viewer"),
+            ("""{"user":"{\"name\":\"ada\"}","https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", "ada@acme:"),
+            ("""{"user":{"name":["ada","bob"]},"https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", Rejected),
+            ("""{"user":"{","https://a.example/app.org.id":"acme","access.my.client.roles":[]}""", Rejected),
+            ("""{"user.name":"ada","https://a.example/app":"acme","access.my.client.roles":[]}""", Rejected)
+        );
 
     [Fact]
-    public Task Claim_values_are_mapped_to_exactly_one_tenant() => AssertIdentitiesAsync(
-        ["auth.jwt-tenant-claim=tid", "auth.jwt-tenants=6F9619FF-8B86-D011-B42D-00C04FC964FF=acme, Acme Inc = acme, staff=default"],
-        ("""{"sub":"ada","tid":"6f9619ff-8b86-d011-b42d-00c04fc964ff"}""", "ada@acme:"),
-        ("""{"sub":"ada","tid":["other","Acme Inc","6F9619FF-8B86-D011-B42D-00C04FC964FF"]}""", "ada@acme:"),
-        ("""{"sub":"ada","tid":"staff"}""", "ada@default:"),
-        ("""{"sub":"ada","tid":["staff","Acme Inc"]}""", Rejected),
-        ("""{"sub":"ada","tid":"default"}""", Rejected),
-        ("""{"sub":"ada","tid":"acme"}""", Rejected));
+    public Task Claim_values_are_mapped_to_exactly_one_tenant() =>
+        AssertIdentitiesAsync(
+            ["auth.jwt-tenant-claim=tid", "auth.jwt-tenants=6F9619FF-8B86-D011-B42D-00C04FC964FF=acme, Acme Inc = acme, staff=default"],
+            ("""{"sub":"ada","tid":"6f9619ff-8b86-d011-b42d-00c04fc964ff"}""", "ada@acme:"),
+            ("""{"sub":"ada","tid":["other","Acme Inc","6F9619FF-8B86-D011-B42D-00C04FC964FF"]}""", "ada@acme:"),
+            ("""{"sub":"ada","tid":"staff"}""", "ada@default:"),
+            ("""{"sub":"ada","tid":["staff","Acme Inc"]}""", Rejected),
+            ("""{"sub":"ada","tid":"default"}""", Rejected),
+            ("""{"sub":"ada","tid":"acme"}""", Rejected)
+        );
 
     [Theory]
     [InlineData("auth.jwt-tenants=a=acme", "set auth.jwt-tenant-claim")]
     [InlineData("auth.jwt-tenants=a=Not Valid", "value=tenant")]
     [InlineData("auth.jwt-tenants=a=acme,a=beta", "value=tenant")]
-    public void An_invalid_tenant_mapping_is_a_configuration_error(string setting, string expected) => Assert.Contains(
-        expected, Assert.Throws<InvalidOperationException>(() => TestNode.Options("unused", [setting])).Message, StringComparison.Ordinal);
+    public void An_invalid_tenant_mapping_is_a_configuration_error(string setting, string expected) =>
+        Assert.Contains(
+            expected,
+            Assert.Throws<InvalidOperationException>(() => TestNode.Options("unused", [setting])).Message,
+            StringComparison.Ordinal
+        );
 
     private async Task AssertIdentitiesAsync(string[] settings, params (string Claims, string Identity)[] cases)
     {

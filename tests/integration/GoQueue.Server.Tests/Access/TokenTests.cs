@@ -24,11 +24,37 @@ public sealed class TokenTests : IDisposable
     public async Task A_token_counts_when_its_issuer_meant_it_for_the_cluster_and_now()
     {
         RsaSecurityKey key = new(rsa) { KeyId = "k1" };
-        JsonWebKey published = JsonWebKeyConverter.ConvertFromRSASecurityKey(new RsaSecurityKey(rsa.ExportParameters(false)) { KeyId = "k1" });
+        JsonWebKey published = JsonWebKeyConverter.ConvertFromRSASecurityKey(
+            new RsaSecurityKey(rsa.ExportParameters(false)) { KeyId = "k1" }
+        );
         string keys = Path.Combine(folder.Path, "keys.json");
-        await File.WriteAllTextAsync(keys, JsonSerializer.Serialize(new { keys = new[] { new { kty = "RSA", use = "sig", kid = "k1", n = published.N, e = published.E } } }));
+        await File.WriteAllTextAsync(
+            keys,
+            JsonSerializer.Serialize(
+                new
+                {
+                    keys = new[]
+                    {
+                        new
+                        {
+                            kty = "RSA",
+                            use = "sig",
+                            kid = "k1",
+                            n = published.N,
+                            e = published.E,
+                        },
+                    },
+                }
+            )
+        );
         await using SecureNode node = await SecureNode.StartAsync(
-            "kafka-port=0", $"auth.jwt-issuer={Issuer}", $"auth.jwt-keys={keys}", "auth.jwt-roles-claim=realm_access.roles", "auth.jwt-roles=broker-admins=admin", "auth.jwt-clock-skew=30s");
+            "kafka-port=0",
+            $"auth.jwt-issuer={Issuer}",
+            $"auth.jwt-keys={keys}",
+            "auth.jwt-roles-claim=realm_access.roles",
+            "auth.jwt-roles=broker-admins=admin",
+            "auth.jwt-clock-skew=30s"
+        );
         using RSA other = RSA.Create(2048);
         SigningCredentials right = new(key, SecurityAlgorithms.RsaSha256);
 
@@ -41,8 +67,16 @@ public sealed class TokenTests : IDisposable
         await RefusedAsync("not valid before", Token(right, from: 60, to: 3600));
         await RefusedAsync("not issued by", Token(right, issuer: "https://other.example"));
         await RefusedAsync("audience does not include goqueue", Token(right, audience: "payroll"));
-        await RefusedAsync("does not publish", Token(new SigningCredentials(new RsaSecurityKey(other) { KeyId = "k2" }, SecurityAlgorithms.RsaSha256)));
-        await RefusedAsync("token", Token(new SigningCredentials(new SymmetricSecurityKey(rsa.ExportRSAPublicKey()) { KeyId = "k1" }, SecurityAlgorithms.HmacSha256)));
+        await RefusedAsync(
+            "does not publish",
+            Token(new SigningCredentials(new RsaSecurityKey(other) { KeyId = "k2" }, SecurityAlgorithms.RsaSha256))
+        );
+        await RefusedAsync(
+            "token",
+            Token(
+                new SigningCredentials(new SymmetricSecurityKey(rsa.ExportRSAPublicKey()) { KeyId = "k1" }, SecurityAlgorithms.HmacSha256)
+            )
+        );
         await RefusedAsync("token", Token(null));
 
         Assert.Equal(0, await KafkaLoginAsync(node, Token(right)));
@@ -66,27 +100,43 @@ public sealed class TokenTests : IDisposable
     private static async Task<int> KafkaLoginAsync(SecureNode node, string token)
     {
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Node.Host.Addresses.Kafka!);
-        Assert.Equal(0, BinaryPrimitives.ReadInt16BigEndian(await client.AskAsync(17, 1, static body => KafkaWire.Text(body, "OAUTHBEARER"))));
+        Assert.Equal(
+            0,
+            BinaryPrimitives.ReadInt16BigEndian(await client.AskAsync(17, 1, static body => KafkaWire.Text(body, "OAUTHBEARER")))
+        );
         return BinaryPrimitives.ReadInt16BigEndian(await client.AskAsync(36, 0, body =>
-        {
-            byte[] credential = Encoding.ASCII.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
-            KafkaWire.Int32(body, credential.Length);
-            body.Write(credential);
-        }));
+            {
+                byte[] credential = Encoding.ASCII.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
+                KafkaWire.Int32(body, credential.Length);
+                body.Write(credential);
+            }));
     }
 
-    private static string Token(SigningCredentials? signing, string issuer = Issuer, string audience = "goqueue", string role = "broker-admins", int from = -60, int to = 3600)
+    private static string Token(
+        SigningCredentials? signing,
+        string issuer = Issuer,
+        string audience = "goqueue",
+        string role = "broker-admins",
+        int from = -60,
+        int to = 3600
+    )
     {
         DateTime now = DateTime.UtcNow;
-        return new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
-        {
-            Issuer = issuer,
-            Audience = audience,
-            IssuedAt = now.AddSeconds(Math.Min(from, 0)),
-            NotBefore = now.AddSeconds(from),
-            Expires = now.AddSeconds(to),
-            SigningCredentials = signing,
-            Claims = new Dictionary<string, object> { ["sub"] = "ada", ["realm_access"] = new Dictionary<string, object> { ["roles"] = new[] { role } } },
-        });
+        return new JsonWebTokenHandler().CreateToken(
+            new SecurityTokenDescriptor
+            {
+                Issuer = issuer,
+                Audience = audience,
+                IssuedAt = now.AddSeconds(Math.Min(from, 0)),
+                NotBefore = now.AddSeconds(from),
+                Expires = now.AddSeconds(to),
+                SigningCredentials = signing,
+                Claims = new Dictionary<string, object>
+                {
+                    ["sub"] = "ada",
+                    ["realm_access"] = new Dictionary<string, object> { ["roles"] = new[] { role } },
+                },
+            }
+        );
     }
 }

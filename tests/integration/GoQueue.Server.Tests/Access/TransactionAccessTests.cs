@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Google.Protobuf;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Server.Tests.Grpc;
-using Google.Protobuf;
 using Grpc.Core;
 using ErrorCode = GoQueue.Core.ErrorCode;
 using V1 = GoQueue.Contracts.V1;
@@ -26,15 +26,31 @@ public sealed class TransactionAccessTests
         (long producer, int epoch) = (begun.GetProperty("producerId").GetInt64(), begun.GetProperty("epoch").GetInt32());
         using GrpcWireClient client = new(new Uri($"http://{node.Node.Host.Addresses.Grpc}"));
 
-        V1.PublishRequest publish = new() { Topic = "orders", Transaction = new V1.Transaction { TransactionalId = "billing-1", ProducerId = producer, Epoch = epoch }, Messages = { new V1.Message { Value = ByteString.CopyFromUtf8("a") } } };
+        V1.PublishRequest publish = new()
+        {
+            Topic = "orders",
+            Transaction = new V1.Transaction
+            {
+                TransactionalId = "billing-1",
+                ProducerId = producer,
+                Epoch = epoch,
+            },
+            Messages = { new V1.Message { Value = ByteString.CopyFromUtf8("a") } },
+        };
         GrpcAnswer refused = await client.CallAsync(GrpcWireClient.Service + "Publish", publish, Key(other));
-        Assert.Equal((StatusCode.PermissionDenied, $"user guest may not write in the transaction of producer {producer}"), (refused.Status, refused.Message));
+        Assert.Equal(
+            (StatusCode.PermissionDenied, $"user guest may not write in the transaction of producer {producer}"),
+            (refused.Status, refused.Message)
+        );
         Assert.Equal(StatusCode.OK, (await client.CallAsync(GrpcWireClient.Service + "Publish", publish, Key(owner))).Status);
 
         V1.PublishStreamRequest batch = new() { Topic = "orders", Batch = Batch(producer, epoch) };
         Assert.Equal((V1.ErrorCode)ErrorCode.PermissionDenied, await StreamedAsync(client, batch, other));
         Assert.Equal(V1.ErrorCode.Unspecified, await StreamedAsync(client, batch, owner));
-        Assert.Equal(V1.ErrorCode.Unspecified, await StreamedAsync(client, new V1.PublishStreamRequest { Topic = "orders", Batch = Batch(-1, -1) }, other));
+        Assert.Equal(
+            V1.ErrorCode.Unspecified,
+            await StreamedAsync(client, new V1.PublishStreamRequest { Topic = "orders", Batch = Batch(-1, -1) }, other)
+        );
     }
 
     private static async Task<V1.ErrorCode> StreamedAsync(GrpcWireClient client, V1.PublishStreamRequest batch, string key)

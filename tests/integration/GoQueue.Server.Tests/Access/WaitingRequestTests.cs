@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
+using Google.Protobuf;
 using GoQueue.Client;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
@@ -10,7 +11,6 @@ using GoQueue.Kafka.Shares;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Kafka;
-using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using V1 = GoQueue.Contracts.V1;
 
@@ -27,25 +27,26 @@ public sealed class WaitingRequestTests
 
     private readonly TaskCompletionSource reachedBroker = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public static TheoryData<string, string, string> Cases => new()
-    {
-        { "REST fetch", "key", "Unauthorized" },
-        { "REST fetch", "topic", "Forbidden" },
-        { "REST poll", "key", "Unauthorized" },
-        { "REST poll", "topic", "Forbidden" },
-        { "REST poll", "group", "Forbidden" },
-        { "gRPC fetch", "key", "16" },
-        { "gRPC fetch", "topic", "7" },
-        { "gRPC subscribe", "key", "16" },
-        { "gRPC subscribe", "topic", "7" },
-        { "gRPC poll", "key", "16" },
-        { "gRPC poll", "group", "7" },
-        { "Kafka fetch", "key", "None, then closed" },
-        { "Kafka fetch", "topic", nameof(KafkaError.TopicAuthorizationFailed) },
-        { "Kafka share fetch", "key", "None, then closed" },
-        { "Kafka share fetch", "topic", nameof(KafkaError.UnknownTopicId) },
-        { "Kafka share fetch", "group", nameof(KafkaError.GroupAuthorizationFailed) },
-    };
+    public static TheoryData<string, string, string> Cases =>
+        new()
+        {
+            { "REST fetch", "key", "Unauthorized" },
+            { "REST fetch", "topic", "Forbidden" },
+            { "REST poll", "key", "Unauthorized" },
+            { "REST poll", "topic", "Forbidden" },
+            { "REST poll", "group", "Forbidden" },
+            { "gRPC fetch", "key", "16" },
+            { "gRPC fetch", "topic", "7" },
+            { "gRPC subscribe", "key", "16" },
+            { "gRPC subscribe", "topic", "7" },
+            { "gRPC poll", "key", "16" },
+            { "gRPC poll", "group", "7" },
+            { "Kafka fetch", "key", "None, then closed" },
+            { "Kafka fetch", "topic", nameof(KafkaError.TopicAuthorizationFailed) },
+            { "Kafka share fetch", "key", "None, then closed" },
+            { "Kafka share fetch", "topic", nameof(KafkaError.UnknownTopicId) },
+            { "Kafka share fetch", "group", nameof(KafkaError.GroupAuthorizationFailed) },
+        };
 
     [Theory]
     [MemberData(nameof(Cases))]
@@ -79,9 +80,14 @@ public sealed class WaitingRequestTests
         using TcpClient connection = new();
         await connection.ConnectAsync(node.Node.Host.Addresses.Http);
         using StreamReader response = new(connection.GetStream());
-        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-            $"POST /v1/topics/orders/publish HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {key}\r\n"
-            + $"Content-Type: application/json\r\nContent-Length: {Body.Length}\r\nExpect: 100-continue\r\n\r\n"));
+        await connection
+            .GetStream()
+            .WriteAsync(
+                Encoding.ASCII.GetBytes(
+                    $"POST /v1/topics/orders/publish HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {key}\r\n"
+                        + $"Content-Type: application/json\r\nContent-Length: {Body.Length}\r\nExpect: 100-continue\r\n\r\n"
+                )
+            );
         Assert.Equal(("HTTP/1.1 100 Continue", string.Empty), (await response.ReadLineAsync(), await response.ReadLineAsync()));
 
         await node.SendAsync(node.AdminKey, "DELETE", $"/v1/admin/keys/{key[4..16]}");
@@ -96,11 +102,13 @@ public sealed class WaitingRequestTests
         await using SecureNode node = await StartAsync();
         string old = await node.CreateKeyAsync("ada", "producer", "consumer");
         string current = old;
-        await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions
-        {
-            Address = node.Node.Host.Addresses.Grpc.ToString(),
-            Credential = GoQueueCredential.From(() => Volatile.Read(ref current)),
-        });
+        await using GoQueueClient client = GoQueueClient.Connect(
+            new GoQueueClientOptions
+            {
+                Address = node.Node.Host.Addresses.Grpc.ToString(),
+                Credential = GoQueueCredential.From(() => Volatile.Read(ref current)),
+            }
+        );
         await using GoQueueProducer producer = client.CreateProducer();
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = "orders" });
         await using IAsyncEnumerator<ConsumedMessage> messages = consumer.ReadAsync().GetAsyncEnumerator();
@@ -118,8 +126,10 @@ public sealed class WaitingRequestTests
     private async Task<SecureNode> StartAsync()
     {
         SecureNode node = await SecureNode.StartAsync(
-            broker => TestNode.WithoutForwarding(broker with { Partitions = Observed(broker.Partitions), Groups = Observed(broker.Groups) }),
-                "kafka-port=0");
+            broker =>
+                TestNode.WithoutForwarding(broker with { Partitions = Observed(broker.Partitions), Groups = Observed(broker.Groups) }),
+            "kafka-port=0"
+        );
         await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
         return node;
     }
@@ -134,33 +144,65 @@ public sealed class WaitingRequestTests
     }
 
     /// <returns>The status of the response, or "delivered" if the response contains the message.</returns>
-    private static Task<string> SendAsync(SecureNode node, string key, string request) => request switch
-    {
-        "REST fetch" => RestAsync(node, key, $"/v1/topics/orders/partitions/0/messages?offset=0&waitMs={WaitMillis}", null),
-        "REST poll" => RestAsync(node, key, "/v1/groups/workers/poll", $$"""{"topic":"orders","waitMs":{{WaitMillis}}}"""),
-        "gRPC fetch" => GrpcAsync(node, key, "GoQueue/Fetch", new V1.FetchRequest { Topic = "orders", Offset = 0, WaitMs = WaitMillis }),
-        "gRPC subscribe" =>
-            GrpcAsync(node, key, "GoQueue/Subscribe", new V1.SubscribeRequest { Topic = "orders", Offset = 0, MaxMessages = 1 }),
-        "gRPC poll" =>
-            GrpcAsync(node, key, "Groups/Poll", new V1.GroupsPollRequest { Group = "workers", Topics = { "orders" }, WaitMs = WaitMillis }),
-        "Kafka fetch" => KafkaFetchAsync(node, key),
-        _ => ShareFetchAsync(node, key),
-    };
+    private static Task<string> SendAsync(SecureNode node, string key, string request) =>
+        request switch
+        {
+            "REST fetch" => RestAsync(node, key, $"/v1/topics/orders/partitions/0/messages?offset=0&waitMs={WaitMillis}", null),
+            "REST poll" => RestAsync(node, key, "/v1/groups/workers/poll", $$"""{"topic":"orders","waitMs":{{WaitMillis}}}"""),
+            "gRPC fetch" => GrpcAsync(
+                node,
+                key,
+                "GoQueue/Fetch",
+                new V1.FetchRequest
+                {
+                    Topic = "orders",
+                    Offset = 0,
+                    WaitMs = WaitMillis,
+                }
+            ),
+            "gRPC subscribe" => GrpcAsync(
+                node,
+                key,
+                "GoQueue/Subscribe",
+                new V1.SubscribeRequest
+                {
+                    Topic = "orders",
+                    Offset = 0,
+                    MaxMessages = 1,
+                }
+            ),
+            "gRPC poll" => GrpcAsync(
+                node,
+                key,
+                "Groups/Poll",
+                new V1.GroupsPollRequest
+                {
+                    Group = "workers",
+                    Topics = { "orders" },
+                    WaitMs = WaitMillis,
+                }
+            ),
+            "Kafka fetch" => KafkaFetchAsync(node, key),
+            _ => ShareFetchAsync(node, key),
+        };
 
     private static async Task<string> RestAsync(SecureNode node, string key, string path, string? body)
     {
         using HttpClient http = new() { BaseAddress = node.Node.Http.BaseAddress };
         http.DefaultRequestHeaders.Add("Authorization", $"Bearer {key}");
-        using HttpResponseMessage response = await (body is null
-            ? http.GetAsync(path)
-            : http.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json")));
+        using HttpResponseMessage response = await (
+            body is null ? http.GetAsync(path) : http.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json"))
+        );
         return Delivered(await response.Content.ReadAsByteArrayAsync()) ?? response.StatusCode.ToString();
     }
 
     private static async Task<string> GrpcAsync(SecureNode node, string key, string method, IMessage request)
     {
-        using HttpClient http =
-            new() { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        using HttpClient http = new()
+        {
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
         http.DefaultRequestHeaders.Add("Authorization", $"Bearer {key}");
         byte[] frame = [0, 0, 0, 0, 0, .. request.ToByteArray()];
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), request.CalculateSize());
@@ -173,30 +215,39 @@ public sealed class WaitingRequestTests
     private static async Task<string> KafkaFetchAsync(SecureNode node, string key)
     {
         using KafkaWire client = await node.ConnectKafkaAsync("PLAIN", key);
-        byte[]? response = await client.TryAskAsync(ApiKey.Fetch, 12, new FetchRequest
-        {
-            WaitMillis = WaitMillis,
-            MinBytes = 1,
-            MaxBytes = 1 << 20,
-            Topics = [new() { Name = "orders", Partitions = [new() { KnownEpoch = -1, MaxBytes = 1 << 20 }] }],
-        });
+        byte[]? response = await client.TryAskAsync(
+            ApiKey.Fetch,
+            12,
+            new FetchRequest
+            {
+                WaitMillis = WaitMillis,
+                MinBytes = 1,
+                MaxBytes = 1 << 20,
+                Topics = [new() { Name = "orders", Partitions = [new() { KnownEpoch = -1, MaxBytes = 1 << 20 }] }],
+            }
+        );
         return await OutcomeAsync(client, response!, KafkaWire.Read<FetchResponse>(response!, 12).Topics[0].Partitions[0].Error);
     }
 
     private static async Task<string> ShareFetchAsync(SecureNode node, string key)
     {
-        Assert.True(node.Node.Host.Services.GetRequiredService<BrokerPorts>().Image
-            .TryGetTopic("orders", out Metadata.Topics.TopicImage? topic));
+        Assert.True(
+            node.Node.Host.Services.GetRequiredService<BrokerPorts>().Image.TryGetTopic("orders", out Metadata.Topics.TopicImage? topic)
+        );
         using KafkaWire client = await node.ConnectKafkaAsync("PLAIN", key);
-        byte[]? response = await client.TryAskAsync(ApiKey.ShareFetch, 1, new ShareFetchRequest
-        {
-            Group = "workers",
-            MemberId = "member",
-            WaitMillis = WaitMillis,
-            MaxBytes = 1 << 20,
-            MaxMessages = 10,
-            Topics = [new() { Id = topic.Id.Value, Partitions = [new() { Index = 0 }] }],
-        });
+        byte[]? response = await client.TryAskAsync(
+            ApiKey.ShareFetch,
+            1,
+            new ShareFetchRequest
+            {
+                Group = "workers",
+                MemberId = "member",
+                WaitMillis = WaitMillis,
+                MaxBytes = 1 << 20,
+                MaxMessages = 10,
+                Topics = [new() { Id = topic.Id.Value, Partitions = [new() { Index = 0 }] }],
+            }
+        );
         return await OutcomeAsync(client, response!, KafkaWire.Read<ShareFetchResponse>(response!, 1).Topics[0].Partitions[0].Error);
     }
 

@@ -19,7 +19,8 @@ public sealed class AdminTests : IAsyncLifetime
 
     private TestNode Node => started ?? throw new InvalidOperationException("not started");
 
-    public async Task InitializeAsync() => started = await TestNode.StartAsync(wrap: broker => broker with { Cluster = cluster, CatchUps = cluster });
+    public async Task InitializeAsync() =>
+        started = await TestNode.StartAsync(wrap: broker => broker with { Cluster = cluster, CatchUps = cluster });
 
     public async Task DisposeAsync() => await Node.DisposeAsync();
 
@@ -27,10 +28,23 @@ public sealed class AdminTests : IAsyncLifetime
     public async Task The_cluster_and_its_quorum()
     {
         JsonElement answer = await GetAsync("/v1/admin/cluster");
-        Assert.Equal(("shop", "n2", "n1", 120, 3, 1, 25), (
-            Text(answer, "clusterId"), Text(answer, "node"), Text(answer, "controller"), Number(answer, "metadataVersion"), Number(answer, "brokers"), Number(answer, "topics"), Number(answer, "partitions")));
+        Assert.Equal(
+            ("shop", "n2", "n1", 120, 3, 1, 25),
+            (
+                Text(answer, "clusterId"),
+                Text(answer, "node"),
+                Text(answer, "controller"),
+                Number(answer, "metadataVersion"),
+                Number(answer, "brokers"),
+                Number(answer, "topics"),
+                Number(answer, "partitions")
+            )
+        );
         JsonElement quorum = answer.GetProperty("quorum");
-        Assert.Equal((7, "n1", 121, 120), (Number(quorum, "term"), Text(quorum, "leader"), Number(quorum, "commitIndex"), Number(quorum, "appliedIndex")));
+        Assert.Equal(
+            (7, "n1", 121, 120),
+            (Number(quorum, "term"), Text(quorum, "leader"), Number(quorum, "commitIndex"), Number(quorum, "appliedIndex"))
+        );
         JsonElement learner = quorum.GetProperty("members")[1];
         Assert.Equal(("n4", "learner", "10.0.0.4:7000"), (Text(learner, "node"), Text(learner, "role"), Text(learner, "endpoint")));
         Assert.Equal(JsonValueKind.Null, learner.GetProperty("matchIndex").ValueKind);
@@ -44,24 +58,56 @@ public sealed class AdminTests : IAsyncLifetime
         Assert.True(well.GetProperty("healthy").GetBoolean());
         Assert.Equal(0, well.GetProperty("problems").GetArrayLength());
 
-        cluster.State = cluster.State with { HasController = false, FencedBrokers = [new NodeId("n3")], OfflinePartitions = 1, UnderMinInSyncPartitions = 2, UnderReplicatedPartitions = 5 };
+        cluster.State = cluster.State with
+        {
+            HasController = false,
+            FencedBrokers = [new NodeId("n3")],
+            OfflinePartitions = 1,
+            UnderMinInSyncPartitions = 2,
+            UnderReplicatedPartitions = 5,
+        };
         JsonElement ill = await GetAsync("/v1/admin/health");
         Assert.False(ill.GetProperty("healthy").GetBoolean());
-        Assert.Equal((1, 2, 5), (Number(ill, "offlinePartitions"), Number(ill, "underMinInSyncPartitions"), Number(ill, "underReplicatedPartitions")));
-        Assert.All((string[])["noControllerSinceMs", "fencedBrokersSinceMs", "offlineSinceMs", "underMinInSyncSinceMs", "underReplicatedSinceMs"], name => Assert.Equal((JsonValueKind.Null, JsonValueKind.Number), (well.GetProperty(name).ValueKind, ill.GetProperty(name).ValueKind)));
+        Assert.Equal(
+            (1, 2, 5),
+            (Number(ill, "offlinePartitions"), Number(ill, "underMinInSyncPartitions"), Number(ill, "underReplicatedPartitions"))
+        );
+        Assert.All(
+            (string[])["noControllerSinceMs", "fencedBrokersSinceMs", "offlineSinceMs", "underMinInSyncSinceMs", "underReplicatedSinceMs"],
+            name =>
+                Assert.Equal(
+                    (JsonValueKind.Null, JsonValueKind.Number),
+                    (well.GetProperty(name).ValueKind, ill.GetProperty(name).ValueKind)
+                )
+        );
         Assert.Equal(Number(ill, "offlineSinceMs"), Number(await GetAsync("/v1/admin/health"), "offlineSinceMs")); // it began then, not now
         string problems = ill.GetProperty("problems").ToString();
-        Assert.All((string[])["quorum", "node n3", "1 partition without a leader", "acks=all is rejected", "5 partitions with a replica out of sync"], part => Assert.Contains(part, problems, StringComparison.Ordinal));
+        Assert.All(
+            (string[])
+                ["quorum", "node n3", "1 partition without a leader", "acks=all is rejected", "5 partitions with a replica out of sync"],
+            part => Assert.Contains(part, problems, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Brokers_with_their_state_and_addresses()
     {
         JsonElement brokers = (await GetAsync("/v1/admin/brokers")).GetProperty("brokers");
-        Assert.Equal(("n1", "online", "voter", "r1", "10.0.0.1:9000"), (
-            Text(brokers[0], "node"), Text(brokers[0], "state"), Text(brokers[0], "quorumRole"), Text(brokers[0], "rack"), Text(brokers[0], "grpcEndpoint")));
+        Assert.Equal(
+            ("n1", "online", "voter", "r1", "10.0.0.1:9000"),
+            (
+                Text(brokers[0], "node"),
+                Text(brokers[0], "state"),
+                Text(brokers[0], "quorumRole"),
+                Text(brokers[0], "rack"),
+                Text(brokers[0], "grpcEndpoint")
+            )
+        );
         Assert.Equal(("fenced", true), (Text(brokers[1], "state"), brokers[1].GetProperty("draining").GetBoolean()));
-        Assert.Equal((JsonValueKind.Null, JsonValueKind.Null), (brokers[1].GetProperty("quorumRole").ValueKind, brokers[1].GetProperty("rack").ValueKind));
+        Assert.Equal(
+            (JsonValueKind.Null, JsonValueKind.Null),
+            (brokers[1].GetProperty("quorumRole").ValueKind, brokers[1].GetProperty("rack").ValueKind)
+        );
     }
 
     [Fact]
@@ -77,8 +123,7 @@ public sealed class AdminTests : IAsyncLifetime
             seen.AddRange(page.GetProperty("partitions").EnumerateArray().Select(partition => (int)Number(partition, "partition")));
             token = Text(page, "nextPageToken");
             pages++;
-        }
-        while (token.Length > 0);
+        } while (token.Length > 0);
 
         Assert.Equal(3, pages);
         Assert.Equal(Enumerable.Range(0, 25), seen);
@@ -91,7 +136,8 @@ public sealed class AdminTests : IAsyncLifetime
     [InlineData("reassigning=true", 0)]
     [InlineData("node=n9", 0)]
     [InlineData("offline=false", 25)]
-    public async Task Partitions_are_filtered(string query, int expected) => Assert.Equal(expected, Number(await GetAsync("/v1/admin/partitions?" + query), "total"));
+    public async Task Partitions_are_filtered(string query, int expected) =>
+        Assert.Equal(expected, Number(await GetAsync("/v1/admin/partitions?" + query), "total"));
 
     [Fact]
     public async Task An_offline_partition_says_who_led_it_last()
@@ -106,8 +152,17 @@ public sealed class AdminTests : IAsyncLifetime
     public async Task Events_name_what_may_be_lost()
     {
         JsonElement happened = (await GetAsync("/v1/admin/events")).GetProperty("events")[0];
-        Assert.Equal(("forced-election", 3, "n2", "n1", 10, 12), (
-            Text(happened, "kind"), Number(happened, "partition"), Text(happened, "leader"), Text(happened, "before"), Number(happened, "firstOffsetAtRisk"), Number(happened, "endOffsetAtRisk")));
+        Assert.Equal(
+            ("forced-election", 3, "n2", "n1", 10, 12),
+            (
+                Text(happened, "kind"),
+                Number(happened, "partition"),
+                Text(happened, "leader"),
+                Text(happened, "before"),
+                Number(happened, "firstOffsetAtRisk"),
+                Number(happened, "endOffsetAtRisk")
+            )
+        );
     }
 
     [Fact]
@@ -128,22 +183,40 @@ public sealed class AdminTests : IAsyncLifetime
     [Fact]
     public async Task Reassignments_begin_are_bounded_and_turned_back()
     {
-        await ExpectAsync(HttpStatusCode.Accepted, "POST", "/v1/admin/reassignments", """{"moves":[{"topic":"orders","partition":2,"to":["n3","n1"]}],"bytesPerSecond":52428800}""");
+        await ExpectAsync(
+            HttpStatusCode.Accepted,
+            "POST",
+            "/v1/admin/reassignments",
+            """{"moves":[{"topic":"orders","partition":2,"to":["n3","n1"]}],"bytesPerSecond":52428800}"""
+        );
         await ExpectAsync(HttpStatusCode.Accepted, "POST", "/v1/admin/reassignments", "{}");
         await ExpectAsync(HttpStatusCode.OK, "PATCH", "/v1/admin/reassignments", """{"bytesPerSecond":5}""");
         cluster.LeadersAnswer = false;
         JsonElement progress = await GetAsync("/v1/admin/reassignments");
-        Assert.Equal((JsonValueKind.Null, JsonValueKind.Null, 0), (
-            progress.GetProperty("bytesLeft").ValueKind, progress.GetProperty("secondsLeft").ValueKind, progress.GetProperty("moving")[0].GetProperty("arriving").GetArrayLength()));
+        Assert.Equal(
+            (JsonValueKind.Null, JsonValueKind.Null, 0),
+            (
+                progress.GetProperty("bytesLeft").ValueKind,
+                progress.GetProperty("secondsLeft").ValueKind,
+                progress.GetProperty("moving")[0].GetProperty("arriving").GetArrayLength()
+            )
+        );
         await ExpectAsync(HttpStatusCode.OK, "DELETE", "/v1/admin/reassignments?topic=orders");
         await ExpectAsync(HttpStatusCode.OK, "DELETE", "/v1/admin/reassignments");
-        Assert.Equal(["start orders:2=n3,n1 at 52428800", "start orders:0=n1,n2,n4 at the same", "rate 5", "cancel orders", "cancel all"], cluster.Asked);
+        Assert.Equal(
+            ["start orders:2=n3,n1 at 52428800", "start orders:0=n1,n2,n4 at the same", "rate 5", "cancel orders", "cancel all"],
+            cluster.Asked
+        );
     }
 
     [Fact]
     public async Task Leaders_are_transferred_and_balanced()
     {
-        RestAnswer moved = await Node.SendAsync("POST", "/v1/admin/transfer-leader", """{"topic":"orders","partition":1,"to":"n2","forced":true}""");
+        RestAnswer moved = await Node.SendAsync(
+            "POST",
+            "/v1/admin/transfer-leader",
+            """{"topic":"orders","partition":1,"to":"n2","forced":true}"""
+        );
         Assert.Equal((HttpStatusCode.OK, 1), (moved.Status, Number(moved.Json, "partition")));
         await ExpectAsync(HttpStatusCode.OK, "POST", "/v1/admin/transfer-leader", """{"topic":"orders","partition":1}""");
         RestAnswer balanced = await Node.SendAsync("POST", "/v1/admin/balance-leaders", "{}");
@@ -169,10 +242,28 @@ public sealed class AdminTests : IAsyncLifetime
     [InlineData("GET", "/v1/admin/partitions?pageToken=nonsense", null, 400, "INVALID_ARGUMENT")]
     [InlineData("DELETE", "/v1/admin/reassignments?topics=orders", null, 400, "INVALID_ARGUMENT")]
     [InlineData("POST", "/v1/admin/reassignments/plan", """{"topics":["missing"]}""", 404, "UNKNOWN_TOPIC")]
-    [InlineData("POST", "/v1/admin/reassignments", """{"moves":[{"topic":"orders","partition":0,"to":["n1","n1"]}]}""", 400, "INVALID_ARGUMENT")]
-    [InlineData("POST", "/v1/admin/reassignments", """{"moves":[{"topic":"orders","partition":0,"to":["n1"]}],"topics":["orders"]}""", 400, "INVALID_ARGUMENT")]
+    [InlineData(
+        "POST",
+        "/v1/admin/reassignments",
+        """{"moves":[{"topic":"orders","partition":0,"to":["n1","n1"]}]}""",
+        400,
+        "INVALID_ARGUMENT"
+    )]
+    [InlineData(
+        "POST",
+        "/v1/admin/reassignments",
+        """{"moves":[{"topic":"orders","partition":0,"to":["n1"]}],"topics":["orders"]}""",
+        400,
+        "INVALID_ARGUMENT"
+    )]
     [InlineData("POST", "/v1/admin/reassignments", """{"move":[]}""", 400, "MALFORMED_REQUEST")]
-    [InlineData("POST", "/v1/admin/reassignments", """{"moves":[{"topic":"orders","partition":"0","to":["n1"]}]}""", 400, "MALFORMED_REQUEST")]
+    [InlineData(
+        "POST",
+        "/v1/admin/reassignments",
+        """{"moves":[{"topic":"orders","partition":"0","to":["n1"]}]}""",
+        400,
+        "MALFORMED_REQUEST"
+    )]
     [InlineData("POST", "/v1/admin/reassignments", """{"bytesPerSecond":1,"bytesPerSecond":2}""", 400, "MALFORMED_REQUEST")]
     [InlineData("POST", "/v1/admin/reassignments", """[]""", 400, "MALFORMED_REQUEST")]
     [InlineData("POST", "/v1/admin/reassignments", """{"moves":""", 400, "MALFORMED_REQUEST")]
@@ -196,7 +287,24 @@ public sealed class AdminTests : IAsyncLifetime
     {
         JsonElement document = await GetAsync("/openapi/v1.json");
         JsonElement paths = document.GetProperty("paths");
-        foreach (string path in (string[])["cluster", "quorum", "health", "brokers", "partitions", "events", "reassignments", "reassignments/plan", "transfer-leader", "balance-leaders", "transfer-controller", "brokers/{node}", "brokers/{node}/drain"])
+        foreach (
+            string path in (string[])
+                [
+                    "cluster",
+                    "quorum",
+                    "health",
+                    "brokers",
+                    "partitions",
+                    "events",
+                    "reassignments",
+                    "reassignments/plan",
+                    "transfer-leader",
+                    "balance-leaders",
+                    "transfer-controller",
+                    "brokers/{node}",
+                    "brokers/{node}/drain",
+                ]
+        )
         {
             Assert.True(paths.TryGetProperty("/v1/admin/" + path, out _), path);
         }
@@ -210,8 +318,15 @@ public sealed class AdminTests : IAsyncLifetime
         Assert.Contains("Topics", tags);
         Assert.DoesNotContain(tags, static tag => tag.EndsWith("Extensions", StringComparison.Ordinal));
         // relative to where the description is
-        Assert.Equal(["..", $"http://{Node.Host.Addresses.Http}/"], document.GetProperty("servers").EnumerateArray().Select(static server => server.GetProperty("url").GetString()));
-        Assert.Contains("voter", schemas.GetProperty("QuorumMember").GetProperty("properties").GetProperty("role").GetProperty("enum").ToString(), StringComparison.Ordinal);
+        Assert.Equal(
+            ["..", $"http://{Node.Host.Addresses.Http}/"],
+            document.GetProperty("servers").EnumerateArray().Select(static server => server.GetProperty("url").GetString())
+        );
+        Assert.Contains(
+            "voter",
+            schemas.GetProperty("QuorumMember").GetProperty("properties").GetProperty("role").GetProperty("enum").ToString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

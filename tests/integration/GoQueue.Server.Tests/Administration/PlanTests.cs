@@ -12,25 +12,95 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private readonly TestNode node = fixture.Node;
 
     /// <summary>What is there before, the act, and where to see that it was done: an answer, or one field of it.</summary>
-    public static TheoryData<string[], string, string?, string> Acts => new()
-    {
-        { [], "PATCH /v1/quotas", """{"user":"ann","publishBytesPerSecond":5}""", "/v1/quotas" },
-        { [], "PATCH /v1/admin/config", """{"set":[{"key":"http.idle-timeout","value":"77s"}]}""", "/v1/admin/config?key=http.idle-timeout" },
-        { [], "POST /v1/admin/acls", """{"rules":[{"user":"ann","actions":["consume"],"resource":"topic","name":"plans"}]}""", "/v1/admin/acls" },
-        { ["""POST /v1/tenants {"name":"gone"}"""], "DELETE /v1/tenants/gone", null, "/v1/tenants" },
-        { ["""POST /v1/topics {"name":"of-group","partitions":1}""", """POST /v1/groups/gone/poll {"topic":"of-group"}"""], "DELETE /v1/groups/gone", null, "/v1/groups" },
-        { ["""POST /v1/transactions/begin {"transactionalId":"stuck"}"""], "POST /v1/transactions/stuck/abort", "{}", "/v1/transactions/stuck#state" },
-        { ["""POST /v1/topics {"name":"reports","partitions":1}""", """POST /v1/schedules {"topic":"reports","name":"daily","every":"1h","message":{"value":1}}"""], "DELETE /v1/schedules/reports/daily", null, "/v1/schedules" },
-        { ["""POST /v1/topics {"name":"settled","partitions":1}"""], "PATCH /v1/topics/settled", """{"settings":{"maxAttempts":9}}""", "/v1/topics/settled#settings" },
-        { ["""POST /v1/topics {"name":"grown","partitions":1}"""], "POST /v1/topics/grown/partitions", """{"total":3}""", "/v1/topics/grown#partitions" },
-        { ["""POST /v1/topics {"name":"emptied","partitions":1}""", """POST /v1/topics/emptied/publish {"value":1}"""], "DELETE /v1/topics/emptied/partitions/0/messages?before=latest", null, "/v1/topics/emptied/partitions/0/offsets#logStartOffset" },
-        { ["""POST /v1/topics {"name":"of-halted","partitions":1}""", """POST /v1/groups/halted/poll {"topic":"of-halted"}"""], "POST /v1/groups/halted/pause", "{}", "/v1/groups/halted#state" },
-        { ["""POST /v1/topics {"name":"later","partitions":1}""", """POST /v1/topics/later/publish {"value":1,"delay":"1h","scheduleKey":"k"}"""], "DELETE /v1/topics/later/delayed/k", null, "/v1/topics/later/delayed#count" },
-        { ["""POST /v1/topics {"name":"sooner","partitions":1}""", """POST /v1/topics/sooner/publish {"value":1,"delay":"1h","scheduleKey":"k"}"""], "PATCH /v1/topics/sooner/delayed/k", """{"deliverAt":"2100-01-01T00:00:00Z"}""", "/v1/topics/sooner/delayed" },
-        { [], "PATCH /v1/admin/reassignments", """{"bytesPerSecond":1048576}""", "/v1/admin/reassignments#bytesPerSecond" },
-        { [], "PUT /schemas/config/plans-value", """{"compatibility":"FULL"}""", "/schemas/config/plans-value?defaultToGlobal=true" },
-        { ["""POST /schemas/subjects/gone/versions {"schema":"\"int\""}"""], "DELETE /schemas/subjects/gone", null, "/schemas/subjects" },
-    };
+    public static TheoryData<string[], string, string?, string> Acts =>
+        new()
+        {
+            { [], "PATCH /v1/quotas", """{"user":"ann","publishBytesPerSecond":5}""", "/v1/quotas" },
+            {
+                [],
+                "PATCH /v1/admin/config",
+                """{"set":[{"key":"http.idle-timeout","value":"77s"}]}""",
+                "/v1/admin/config?key=http.idle-timeout"
+            },
+            {
+                [],
+                "POST /v1/admin/acls",
+                """{"rules":[{"user":"ann","actions":["consume"],"resource":"topic","name":"plans"}]}""",
+                "/v1/admin/acls"
+            },
+            { ["""POST /v1/tenants {"name":"gone"}"""], "DELETE /v1/tenants/gone", null, "/v1/tenants" },
+            {
+                ["""POST /v1/topics {"name":"of-group","partitions":1}""", """POST /v1/groups/gone/poll {"topic":"of-group"}"""],
+                "DELETE /v1/groups/gone",
+                null,
+                "/v1/groups"
+            },
+            {
+                ["""POST /v1/transactions/begin {"transactionalId":"stuck"}"""],
+                "POST /v1/transactions/stuck/abort",
+                "{}",
+                "/v1/transactions/stuck#state"
+            },
+            {
+                [
+                    """POST /v1/topics {"name":"reports","partitions":1}""",
+                    """POST /v1/schedules {"topic":"reports","name":"daily","every":"1h","message":{"value":1}}""",
+                ],
+                "DELETE /v1/schedules/reports/daily",
+                null,
+                "/v1/schedules"
+            },
+            {
+                ["""POST /v1/topics {"name":"settled","partitions":1}"""],
+                "PATCH /v1/topics/settled",
+                """{"settings":{"maxAttempts":9}}""",
+                "/v1/topics/settled#settings"
+            },
+            {
+                ["""POST /v1/topics {"name":"grown","partitions":1}"""],
+                "POST /v1/topics/grown/partitions",
+                """{"total":3}""",
+                "/v1/topics/grown#partitions"
+            },
+            {
+                ["""POST /v1/topics {"name":"emptied","partitions":1}""", """POST /v1/topics/emptied/publish {"value":1}"""],
+                "DELETE /v1/topics/emptied/partitions/0/messages?before=latest",
+                null,
+                "/v1/topics/emptied/partitions/0/offsets#logStartOffset"
+            },
+            {
+                ["""POST /v1/topics {"name":"of-halted","partitions":1}""", """POST /v1/groups/halted/poll {"topic":"of-halted"}"""],
+                "POST /v1/groups/halted/pause",
+                "{}",
+                "/v1/groups/halted#state"
+            },
+            {
+                [
+                    """POST /v1/topics {"name":"later","partitions":1}""",
+                    """POST /v1/topics/later/publish {"value":1,"delay":"1h","scheduleKey":"k"}""",
+                ],
+                "DELETE /v1/topics/later/delayed/k",
+                null,
+                "/v1/topics/later/delayed#count"
+            },
+            {
+                [
+                    """POST /v1/topics {"name":"sooner","partitions":1}""",
+                    """POST /v1/topics/sooner/publish {"value":1,"delay":"1h","scheduleKey":"k"}""",
+                ],
+                "PATCH /v1/topics/sooner/delayed/k",
+                """{"deliverAt":"2100-01-01T00:00:00Z"}""",
+                "/v1/topics/sooner/delayed"
+            },
+            { [], "PATCH /v1/admin/reassignments", """{"bytesPerSecond":1048576}""", "/v1/admin/reassignments#bytesPerSecond" },
+            { [], "PUT /schemas/config/plans-value", """{"compatibility":"FULL"}""", "/schemas/config/plans-value?defaultToGlobal=true" },
+            {
+                ["""POST /schemas/subjects/gone/versions {"schema":"\"int\""}"""],
+                "DELETE /schemas/subjects/gone",
+                null,
+                "/schemas/subjects"
+            },
+        };
 
     [Theory]
     [MemberData(nameof(Acts))]
@@ -72,9 +142,14 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         string plan = (await node.SendAsync("PATCH", "/v1/quotas?dryRun=true", Mine)).Json.GetProperty("id").GetString()!;
         await node.SendAsync("PATCH", "/v1/quotas", """{"user":"bob","publishBytesPerSecond":2}""");
 
-        (await node.SendAsync("PATCH", $"/v1/quotas?plan={plan}", Mine)).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync("PATCH", $"/v1/quotas?plan={plan}", Mine)).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
 
-        JsonElement change = Assert.Single((await node.SendAsync("PATCH", "/v1/quotas?dryRun=true", Mine)).Json.GetProperty("changes").EnumerateArray());
+        JsonElement change = Assert.Single(
+            (await node.SendAsync("PATCH", "/v1/quotas?dryRun=true", Mine)).Json.GetProperty("changes").EnumerateArray()
+        );
         Assert.Equal(("2", "1"), (change.GetProperty("from").GetString(), change.GetProperty("to").GetString()));
     }
 
@@ -84,7 +159,10 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         string[] limits = ["publishBytesPerSecond", "readBytesPerSecond", "requestsPerSecond"];
         await Task.WhenAll(limits.Select(limit => node.SendAsync("PATCH", "/v1/quotas", $$"""{"user":"cat","{{limit}}":9}""")));
 
-        JsonElement cat = (await node.SendAsync("GET", "/v1/quotas")).Json.GetProperty("quotas").EnumerateArray().Single(static quota => quota.GetProperty("user").GetString() == "cat");
+        JsonElement cat = (await node.SendAsync("GET", "/v1/quotas"))
+            .Json.GetProperty("quotas")
+            .EnumerateArray()
+            .Single(static quota => quota.GetProperty("user").GetString() == "cat");
         Assert.All(limits, limit => Assert.Equal(9, cat.GetProperty(limit).GetInt64()));
     }
 
@@ -110,15 +188,39 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         Assert.Equal(
             ["maxAttempts of told: 3 > 9", "priorityUnit of told: bytes > messages"],
-            Told(await node.SendAsync("PATCH", "/v1/topics/told?dryRun=true", """{"settings":{"priorityUnit":"messages","maxAttempts":9,"visibilityMs":30000}}""")));
+            Told(
+                await node.SendAsync(
+                    "PATCH",
+                    "/v1/topics/told?dryRun=true",
+                    """{"settings":{"priorityUnit":"messages","maxAttempts":9,"visibilityMs":30000}}"""
+                )
+            )
+        );
         Assert.Equal(
-            ["key share of told/0: 100 % > 50 %", "replicas of told/1:  > node-1", "leader of told/1:  > node-1", "key share of told/1:  > 50 %"],
-            Told(await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":2}""")));
-        (await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":1}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_PARTITION_COUNT");
-        (await node.SendAsync("PATCH", "/v1/topics/told?dryRun=true", """{"settings":{"maxAttempts":0}}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_CONFIGURATION");
+            [
+                "key share of told/0: 100 % > 50 %",
+                "replicas of told/1:  > node-1",
+                "leader of told/1:  > node-1",
+                "key share of told/1:  > 50 %",
+            ],
+            Told(await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":2}"""))
+        );
+        (await node.SendAsync("POST", "/v1/topics/told/partitions?dryRun=true", """{"total":1}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_PARTITION_COUNT"
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/told?dryRun=true", """{"settings":{"maxAttempts":0}}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_CONFIGURATION"
+        );
 
-        static IEnumerable<string> Told(RestAnswer plan) => plan.Json.GetProperty("changes").EnumerateArray().Select(static change => $"{change.GetProperty("what")}: {Text(change, "from")} > {Text(change, "to")}");
-        static string? Text(JsonElement change, string name) => change.TryGetProperty(name, out JsonElement value) ? value.GetString() : null;
+        static IEnumerable<string> Told(RestAnswer plan) =>
+            plan
+                .Json.GetProperty("changes")
+                .EnumerateArray()
+                .Select(static change => $"{change.GetProperty("what")}: {Text(change, "from")} > {Text(change, "to")}");
+        static string? Text(JsonElement change, string name) =>
+            change.TryGetProperty(name, out JsonElement value) ? value.GetString() : null;
     }
 
     [Fact]
@@ -132,9 +234,19 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         (await node.SendAsync("DELETE", $"{Everything}plan={plan}")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
 
-        JsonElement one = Assert.Single((await node.SendAsync("DELETE", "/v1/topics/busy/partitions/0/messages?before=1&dryRun=true")).Json.GetProperty("changes").EnumerateArray());
-        Assert.Equal(("messages of busy/0 before offset 1", "1"), (one.GetProperty("what").GetString(), one.GetProperty("from").GetString()));
-        (await node.SendAsync("DELETE", "/v1/topics/busy/partitions/0/messages?before=9&dryRun=true")).IsRefused(HttpStatusCode.RequestedRangeNotSatisfiable, "OFFSET_OUT_OF_RANGE");
+        JsonElement one = Assert.Single(
+            (await node.SendAsync("DELETE", "/v1/topics/busy/partitions/0/messages?before=1&dryRun=true"))
+                .Json.GetProperty("changes")
+                .EnumerateArray()
+        );
+        Assert.Equal(
+            ("messages of busy/0 before offset 1", "1"),
+            (one.GetProperty("what").GetString(), one.GetProperty("from").GetString())
+        );
+        (await node.SendAsync("DELETE", "/v1/topics/busy/partitions/0/messages?before=9&dryRun=true")).IsRefused(
+            HttpStatusCode.RequestedRangeNotSatisfiable,
+            "OFFSET_OUT_OF_RANGE"
+        );
     }
 
     [Theory]
@@ -147,21 +259,34 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         RestAnswer plan = await node.SendAsync("POST", $"/v1/admin/{act}?dryRun=true", body);
         Assert.True(plan.Status == HttpStatusCode.OK, plan.Json.ToString());
         Assert.Empty(plan.Json.GetProperty("changes").EnumerateArray());
-        (await node.SendAsync("POST", "/v1/admin/transfer-controller?dryRun=true", """{"node":"n9"}""")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_NODE");
+        (await node.SendAsync("POST", "/v1/admin/transfer-controller?dryRun=true", """{"node":"n9"}""")).IsRefused(
+            HttpStatusCode.NotFound,
+            "UNKNOWN_NODE"
+        );
     }
 
     [Fact]
     public async Task A_key_that_somebody_has_rotated_is_not_rotated_again_by_an_old_plan()
     {
-        string id = (await node.SendAsync("POST", "/v1/admin/keys", """{"user":"rob","roles":["viewer"]}""")).Json.GetProperty("key").GetProperty("id").GetString()!;
+        string id = (await node.SendAsync("POST", "/v1/admin/keys", """{"user":"rob","roles":["viewer"]}"""))
+            .Json.GetProperty("key")
+            .GetProperty("id")
+            .GetString()!;
         string plan = (await node.SendAsync("POST", $"/v1/admin/keys/{id}/rotate?dryRun=true", "{}")).Json.GetProperty("id").GetString()!;
         Assert.Equal(1, await CountAsync());
 
         Assert.Equal(HttpStatusCode.Created, (await node.SendAsync("POST", $"/v1/admin/keys/{id}/rotate?plan={plan}", "{}")).Status);
-        (await node.SendAsync("POST", $"/v1/admin/keys/{id}/rotate?plan={plan}", "{}")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync("POST", $"/v1/admin/keys/{id}/rotate?plan={plan}", "{}")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
         Assert.Equal(2, await CountAsync());
 
-        async Task<int> CountAsync() => (await node.SendAsync("GET", "/v1/admin/keys")).Json.GetProperty("keys").EnumerateArray().Count(static key => key.GetProperty("user").GetString() == "rob");
+        async Task<int> CountAsync() =>
+            (await node.SendAsync("GET", "/v1/admin/keys"))
+                .Json.GetProperty("keys")
+                .EnumerateArray()
+                .Count(static key => key.GetProperty("user").GetString() == "rob");
     }
 
     [Theory]
@@ -184,8 +309,14 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         string version = (await node.SendAsync("DELETE", "/v1/topics/changed?dryRun=true")).Json.GetProperty("version").ToString();
         await node.SendAsync("PATCH", "/v1/topics/changed", """{"settings":{"maxAttempts":4}}""");
 
-        (await node.SendAsync("DELETE", $"/v1/topics/changed?expectedVersion={version}")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        (await node.SendAsync("DELETE", "/v1/topics/changed", ifMatch: $"\"{version}\"")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync("DELETE", $"/v1/topics/changed?expectedVersion={version}")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
+        (await node.SendAsync("DELETE", "/v1/topics/changed", ifMatch: $"\"{version}\"")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
 
         version = (await node.SendAsync("GET", "/v1/topics/changed")).Json.GetProperty("version").ToString();
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", "/v1/topics/changed", ifMatch: $"\"{version}\"")).Status);
@@ -195,13 +326,22 @@ public sealed class PlanTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task Over_grpc_it_is_the_same_plan()
     {
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
-        TenantsSetQuotaRequest request = new() { Quota = new Quota { User = "dan", PublishBytesPerSecond = 3 }, DryRun = true };
-        TenantsSetQuotaResponse shown = TenantsSetQuotaResponse.Parser.ParseFrom(Assert.Single((await client.CallAsync("/goqueue.v1.Tenants/SetQuota", request)).Messages));
+        TenantsSetQuotaRequest request = new()
+        {
+            Quota = new Quota { User = "dan", PublishBytesPerSecond = 3 },
+            DryRun = true,
+        };
+        TenantsSetQuotaResponse shown = TenantsSetQuotaResponse.Parser.ParseFrom(
+            Assert.Single((await client.CallAsync("/goqueue.v1.Tenants/SetQuota", request)).Messages)
+        );
         Assert.Equal((null, "3"), (shown.Quota, Assert.Single(shown.Plan.Changes).To));
 
         RestAnswer done = await node.SendAsync("PATCH", $"/v1/quotas?plan={shown.Plan.Id}", """{"user":"dan","publishBytesPerSecond":3}""");
         Assert.Equal((HttpStatusCode.OK, 3), (done.Status, done.Json.GetProperty("publishBytesPerSecond").GetInt32()));
-        GrpcAnswer stale = await client.CallAsync("/goqueue.v1.Tenants/SetQuota", new TenantsSetQuotaRequest { Quota = request.Quota, Plan = shown.Plan.Id });
+        GrpcAnswer stale = await client.CallAsync(
+            "/goqueue.v1.Tenants/SetQuota",
+            new TenantsSetQuotaRequest { Quota = request.Quota, Plan = shown.Plan.Id }
+        );
         Assert.Equal("PRECONDITION_FAILED", stale.ErrorName);
     }
 }

@@ -48,24 +48,28 @@ public sealed class EndpointContractTests(NodeFixture fixture) : IClassFixture<N
     private static string PermissionsOf(RouteEndpoint endpoint) =>
         string.Join(" and ", endpoint.Metadata.Select(PermissionOf).OfType<string>().Distinct().Order(StringComparer.Ordinal));
 
-    private static string? PermissionOf(object metadata) => metadata switch
-    {
-        NeedsAttribute { Names: NeedsAttribute.Handler } need => $"{need.Action} on {need.Resource}",
-        NeedsAttribute need => $"{need.Action} on {need.Resource} [{need.Names}]",
-        NeedsAdminAttribute => "admin",
-        NeedsNoRightAttribute => "authenticated",
-        IAllowAnonymous => "anonymous",
-        _ => null,
-    };
+    private static string? PermissionOf(object metadata) =>
+        metadata switch
+        {
+            NeedsAttribute { Names: NeedsAttribute.Handler } need => $"{need.Action} on {need.Resource}",
+            NeedsAttribute need => $"{need.Action} on {need.Resource} [{need.Names}]",
+            NeedsAdminAttribute => "admin",
+            NeedsNoRightAttribute => "authenticated",
+            IAllowAnonymous => "anonymous",
+            _ => null,
+        };
 
     private static string AuditOf(string method, RouteEndpoint endpoint) => AccessMiddleware.IsAudited(method, endpoint) ? "; audited" : "";
 
-    private static JsonNode? Sorted(JsonNode? node) => node switch
-    {
-        JsonObject members => new JsonObject(members
-            .OrderBy(static member => member.Key, StringComparer.Ordinal)
-            .Select(static member => KeyValuePair.Create(member.Key, Sorted(member.Value)))),
-        JsonArray items => new JsonArray([.. items.Select(Sorted)]),
-        _ => node?.DeepClone(),
-    };
+    private static JsonNode? Sorted(JsonNode? node) =>
+        node switch
+        {
+            JsonObject members => new JsonObject(
+                members
+                    .OrderBy(static member => member.Key, StringComparer.Ordinal)
+                    .Select(static member => KeyValuePair.Create(member.Key, Sorted(member.Value)))
+            ),
+            JsonArray items => new JsonArray([.. items.Select(Sorted)]),
+            _ => node?.DeepClone(),
+        };
 }

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
 using GoQueue.Server.Tests.Access.Matrix;
 using GoQueue.Server.Tests.Grpc;
 using GoQueue.Testing;
-using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 
 namespace GoQueue.Server.Tests.Compatibility;
@@ -101,10 +101,17 @@ public sealed class TranscriptContractTests : IAsyncLifetime
         yield return Fill("negative numbers", -7, FieldType.Int32, FieldType.Int64);
         yield return new Variant("empty request", static request => (GrpcRequest)request with { Json = "{}" });
 
-        Variant Fill(string name, JsonNode value, params FieldType[] kinds) => new(name, request =>
-            type.Fields.InFieldNumberOrder()
-                .Where(field => kinds.Contains(field.FieldType) && !field.IsRepeated && field.RealContainingOneof is null)
-                .Aggregate((GrpcRequest)request, (filled, field) => filled with { Json = WithField(filled.Json, field.JsonName, value) }));
+        Variant Fill(string name, JsonNode value, params FieldType[] kinds) =>
+            new(name, request =>
+                type.Fields.InFieldNumberOrder()
+                    .Where(field => kinds.Contains(field.FieldType) && !field.IsRepeated && field.RealContainingOneof is null)
+                    .Aggregate((GrpcRequest)request, (filled, field) =>
+                        filled with
+                        {
+                            Json = WithField(filled.Json, field.JsonName, value),
+                        }
+                    )
+            );
     }
 
     private static string WithField(string json, string name, JsonNode value)
@@ -147,13 +154,14 @@ public sealed class TranscriptContractTests : IAsyncLifetime
         Request Valid() => call.Build(name => scene[name]);
 
         // Keeps the names of resources that the call creates, and values that are not resources.
-        string Missing(string name) => name switch
-        {
-            "redrive" or "runningRedrive" or "rule" or "schemaId" or "producer" => "999999",
-            "node" or "key" or "tenant" or "guid" or "traceId" => "missing",
-            _ when scene.Names.Contains(scene[name]) && !name.StartsWith("new", StringComparison.Ordinal) => "missing-" + scene[name],
-            _ => scene[name],
-        };
+        string Missing(string name) =>
+            name switch
+            {
+                "redrive" or "runningRedrive" or "rule" or "schemaId" or "producer" => "999999",
+                "node" or "key" or "tenant" or "guid" or "traceId" => "missing",
+                _ when scene.Names.Contains(scene[name]) && !name.StartsWith("new", StringComparison.Ordinal) => "missing-" + scene[name],
+                _ => scene[name],
+            };
 
         async Task AddAsync(string name, Request request, string key)
         {
@@ -166,7 +174,9 @@ public sealed class TranscriptContractTests : IAsyncLifetime
         }
 
         void Add(string name, Response response) =>
-            lines.Add($"  {name}: {(firstWith.TryAdd(response.Text, name) ? response.Text : $"same as {firstWith[response.Text]}")}".TrimEnd());
+            lines.Add(
+                $"  {name}: {(firstWith.TryAdd(response.Text, name) ? response.Text : $"same as {firstWith[response.Text]}")}".TrimEnd()
+            );
 
         async Task ReplaceSceneAsync(Scene next)
         {
@@ -181,8 +191,12 @@ public sealed class TranscriptContractTests : IAsyncLifetime
         string body = await response.Content.ReadAsStringAsync();
         bool isJson = response.Content.Headers.ContentType?.MediaType?.EndsWith("json", StringComparison.Ordinal) == true;
         string headers = ResponseMask.Headers(
-            response.Headers.Concat(response.Content.Headers).Select(static header => (header.Key, string.Join(',', header.Value))));
-        string shown = body.Length == 0 ? string.Empty : isJson ? mask.Json(body, response.IsSuccessStatusCode) : "(not JSON)";
+            response.Headers.Concat(response.Content.Headers).Select(static header => (header.Key, string.Join(',', header.Value)))
+        );
+        string shown =
+            body.Length == 0 ? string.Empty
+            : isJson ? mask.Json(body, response.IsSuccessStatusCode)
+            : "(not JSON)";
         return new Response(response.IsSuccessStatusCode, $"{(int)response.StatusCode} {headers} {shown}");
     }
 

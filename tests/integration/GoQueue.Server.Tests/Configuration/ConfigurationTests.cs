@@ -19,7 +19,10 @@ public sealed class ConfigurationTests : IDisposable
     {
         ServerOptions options = Load([]).Options!;
         Assert.Equal(IPAddress.Loopback, options.Listeners.Bind);
-        Assert.Equal((8080, 9000, 9090, 7000), (options.Listeners.HttpPort, options.Listeners.GrpcPort, options.Listeners.MetricsPort, options.Listeners.PeerPort));
+        Assert.Equal(
+            (8080, 9000, 9090, 7000),
+            (options.Listeners.HttpPort, options.Listeners.GrpcPort, options.Listeners.MetricsPort, options.Listeners.PeerPort)
+        );
         Assert.Equal("node-1", options.NodeId.Value);
         Assert.Equal(LogFormat.Text, options.Logging.Format);
         Assert.Equal(LogLevel.Information, options.Logging.Level);
@@ -30,21 +33,50 @@ public sealed class ConfigurationTests : IDisposable
     public void Defaults_of_the_broker_are_those_that_it_has_without_a_configuration()
     {
         ServerOptions options = Load([]).Options!;
-        Assert.Equal(new BrokerOptions { Node = options.NodeId, Tracing = new TraceOptions { MaxBytes = 128 << 20 } }, options.Broker);
+        Assert.Equal(
+            new BrokerOptions
+            {
+                Node = options.NodeId,
+                Tracing = new TraceOptions { MaxBytes = 128 << 20 },
+            },
+            options.Broker
+        );
     }
 
     [Fact]
     public void Replication_is_configured_where_an_owner_has_a_reason_to()
     {
-        BrokerOptions broker = Load(
-            [
-                "--set", "replication.max-lag=3s", "--set", "replication.ship-behind-segments=5", "--set", "replication.max-shipments=7",
-                "--set", "replication.stray-delay=1d",
-            ]).Options!.Broker;
-        Assert.Equal((TimeSpan.FromSeconds(3), 5, 7, TimeSpan.FromDays(1)),
-            (broker.Replication.Replica.MaxLag, broker.Replication.Replica.ShipBehindSegments, broker.Replication.MaxShipments, broker.StrayReplicaDelay));
+        BrokerOptions broker = Load([
+            "--set",
+            "replication.max-lag=3s",
+            "--set",
+            "replication.ship-behind-segments=5",
+            "--set",
+            "replication.max-shipments=7",
+            "--set",
+            "replication.stray-delay=1d",
+        ]).Options!.Broker;
+        Assert.Equal(
+            (TimeSpan.FromSeconds(3), 5, 7, TimeSpan.FromDays(1)),
+            (
+                broker.Replication.Replica.MaxLag,
+                broker.Replication.Replica.ShipBehindSegments,
+                broker.Replication.MaxShipments,
+                broker.StrayReplicaDelay
+            )
+        );
         Assert.Null(Load(["--set", "replication.ship-behind-segments=0"]).Options!.Broker.Replication.Replica.ShipBehindSegments);
-        Assert.Equal(3, Load(["--set", "replication.max-shipments=33", "--set", "replication.max-lag=999ms", "--set", "replication.stray-delay=0s"]).Problems.Count);
+        Assert.Equal(
+            3,
+            Load([
+                "--set",
+                "replication.max-shipments=33",
+                "--set",
+                "replication.max-lag=999ms",
+                "--set",
+                "replication.stray-delay=0s",
+            ]).Problems.Count
+        );
     }
 
     [Fact]
@@ -64,8 +96,13 @@ public sealed class ConfigurationTests : IDisposable
         string file = Write("http-port: 1001\ngrpc-port: 1002\nmetrics-port: 1003\n");
         ServerOptions options = Load(
             ["--config", file, "--http-port", "3001"],
-            ("GOQUEUE_HTTP_PORT", "2001"), ("GOQUEUE_GRPC_PORT", "2002")).Options!;
-        Assert.Equal((3001, 2002, 1003, 7000), (options.Listeners.HttpPort, options.Listeners.GrpcPort, options.Listeners.MetricsPort, options.Listeners.PeerPort));
+            ("GOQUEUE_HTTP_PORT", "2001"),
+            ("GOQUEUE_GRPC_PORT", "2002")
+        ).Options!;
+        Assert.Equal(
+            (3001, 2002, 1003, 7000),
+            (options.Listeners.HttpPort, options.Listeners.GrpcPort, options.Listeners.MetricsPort, options.Listeners.PeerPort)
+        );
     }
 
     [Fact]
@@ -76,18 +113,27 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Null(outcome.Options);
         Assert.Equal(3, outcome.Problems.Count);
         Assert.Contains($"http-prot ({file}:1): there is no such option; did you mean http-port?", outcome.Problems);
-        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"log-level = 'loud' ({file}:2): expected trace, debug", StringComparison.Ordinal));
-        Assert.Contains(outcome.Problems, problem => problem.StartsWith($"storage.tail-cache = '8 parsecs' ({file}:4): expected 0 to 4GiB", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem =>
+            problem.StartsWith($"log-level = 'loud' ({file}:2): expected trace, debug", StringComparison.Ordinal)
+        );
+        Assert.Contains(outcome.Problems, problem =>
+            problem.StartsWith($"storage.tail-cache = '8 parsecs' ({file}:4): expected 0 to 4GiB", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public void Mistakes_of_every_source_are_reported_together()
     {
         string file = Write("log-format: xml\n");
-        ConfigurationOutcome outcome = Load(["--config", file, "--http-prot", "1", "--set", "grpc.max-calls=5"], ("GOQUEUE_GRPC_PORT", "-1"));
+        ConfigurationOutcome outcome = Load(
+            ["--config", file, "--http-prot", "1", "--set", "grpc.max-calls=5"],
+            ("GOQUEUE_GRPC_PORT", "-1")
+        );
         Assert.Equal(4, outcome.Problems.Count);
         Assert.Contains(outcome.Problems, problem => problem.Contains("did you mean --http-port?", StringComparison.Ordinal));
-        Assert.Contains(outcome.Problems, problem => problem.Contains("did you mean grpc.max-calls-per-connection?", StringComparison.Ordinal));
+        Assert.Contains(outcome.Problems, problem =>
+            problem.Contains("did you mean grpc.max-calls-per-connection?", StringComparison.Ordinal)
+        );
         Assert.Contains(outcome.Problems, problem => problem.Contains("environment GOQUEUE_GRPC_PORT", StringComparison.Ordinal));
     }
 
@@ -106,7 +152,9 @@ public sealed class ConfigurationTests : IDisposable
 
     [Fact]
     public void A_missing_file_is_refused() =>
-        Assert.Contains(Load(["--config", Path.Combine(folder.Path, "none.yaml")]).Problems, problem => problem.Contains("no such file", StringComparison.Ordinal));
+        Assert.Contains(Load(["--config", Path.Combine(folder.Path, "none.yaml")]).Problems, problem =>
+            problem.Contains("no such file", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void An_empty_file_changes_nothing() => Assert.NotNull(Load(["--config", Write("# nothing yet\n")]).Options);
@@ -187,10 +235,18 @@ public sealed class ConfigurationTests : IDisposable
         // What Kubernetes sets in every container beside services called goqueue-http and goqueue.
         ConfigurationOutcome outcome = Load(
             [],
-            ("GOQUEUE_HTTP_PORT", "tcp://10.96.0.7:8080"), ("GOQUEUE_HTTP_SERVICE_HOST", "10.96.0.7"), ("GOQUEUE_HTTP_SERVICE_PORT", "8080"), ("GOQUEUE_HTTP_SERVICE_PORT_REST", "8080"),
-            ("GOQUEUE_HTTP_PORT_8080_TCP", "tcp://10.96.0.7:8080"), ("GOQUEUE_HTTP_PORT_8080_TCP_ADDR", "10.96.0.7"), ("GOQUEUE_HTTP_PORT_8080_TCP_PORT", "8080"),
-            ("GOQUEUE_HTTP_PORT_8080_TCP_PROTO", "tcp"), ("GOQUEUE_PEER_PORT", "tcp://[fd00::7]:7000"), ("GOQUEUE_PORT", "udp://10.96.0.8:53"),
-            ("GOQUEUE_CLI_CONFIG", "goqueue.yaml"));
+            ("GOQUEUE_HTTP_PORT", "tcp://10.96.0.7:8080"),
+            ("GOQUEUE_HTTP_SERVICE_HOST", "10.96.0.7"),
+            ("GOQUEUE_HTTP_SERVICE_PORT", "8080"),
+            ("GOQUEUE_HTTP_SERVICE_PORT_REST", "8080"),
+            ("GOQUEUE_HTTP_PORT_8080_TCP", "tcp://10.96.0.7:8080"),
+            ("GOQUEUE_HTTP_PORT_8080_TCP_ADDR", "10.96.0.7"),
+            ("GOQUEUE_HTTP_PORT_8080_TCP_PORT", "8080"),
+            ("GOQUEUE_HTTP_PORT_8080_TCP_PROTO", "tcp"),
+            ("GOQUEUE_PEER_PORT", "tcp://[fd00::7]:7000"),
+            ("GOQUEUE_PORT", "udp://10.96.0.8:53"),
+            ("GOQUEUE_CLI_CONFIG", "goqueue.yaml")
+        );
         Assert.Empty(outcome.Problems);
         Assert.Empty(outcome.Warnings);
         Assert.Equal((8080, 7000), (outcome.Options!.Listeners.HttpPort, outcome.Options.Listeners.PeerPort));
@@ -210,8 +266,16 @@ public sealed class ConfigurationTests : IDisposable
     public void The_reference_page_has_the_line_of_every_option()
     {
         string[] page = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "configuration.md"));
-        string[] lines = [.. OptionCatalog.All.Select(option => $"| `{option.Key}` | `{option.Default}` | {option.Allowed} | {(option.ChangesWhileRunning ? "now" : "restart")} | {option.Summary} |")];
-        Assert.True(!lines.Except(page).Any(), $"these lines are missing in docs/configuration.md:\n{string.Join('\n', lines.Except(page))}");
+        string[] lines =
+        [
+            .. OptionCatalog.All.Select(option =>
+                $"| `{option.Key}` | `{option.Default}` | {option.Allowed} | {(option.ChangesWhileRunning ? "now" : "restart")} | {option.Summary} |"
+            ),
+        ];
+        Assert.True(
+            !lines.Except(page).Any(),
+            $"these lines are missing in docs/configuration.md:\n{string.Join('\n', lines.Except(page))}"
+        );
     }
 
     /// <summary>
@@ -227,7 +291,8 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Help_names_every_option() => Assert.All(OptionCatalog.All, option => Assert.Contains(option.Key, HelpText.Render(), StringComparison.Ordinal));
+    public void Help_names_every_option() =>
+        Assert.All(OptionCatalog.All, option => Assert.Contains(option.Key, HelpText.Render(), StringComparison.Ordinal));
 
     [Theory]
     [InlineData("storage:\n\ttail-cache: 1MiB", 5)]

@@ -21,7 +21,10 @@ public sealed class OpenConnectionTests
         using (GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}")))
         {
             await using GrpcDuplex subscription = await SubscribeAsync(client);
-            await Eventually.TrueAsync(async () => (await ListAsync(node)).Exists(each => Text(each, "listener") == "grpc" && Number(each, "subscriptions") == 1), "the subscription is counted");
+            await Eventually.TrueAsync(
+                async () => (await ListAsync(node)).Exists(each => Text(each, "listener") == "grpc" && Number(each, "subscriptions") == 1),
+                "the subscription is counted"
+            );
 
             List<JsonElement> all = await ListAsync(node);
             JsonElement own = Assert.Single(all, each => Text(each, "listener") == "http");
@@ -45,7 +48,11 @@ public sealed class OpenConnectionTests
             byte[] said = new byte[2000];
             int length = await third.ReceiveAsync(said);
             Assert.StartsWith("HTTP/1.1 503", Encoding.ASCII.GetString(said, 0, length), StringComparison.Ordinal);
-            Assert.Contains("127.0.0.1 has 2 open connections to this node, the limit set by http.max-connections-per-address", Encoding.ASCII.GetString(said, 0, length), StringComparison.Ordinal);
+            Assert.Contains(
+                "127.0.0.1 has 2 open connections to this node, the limit set by http.max-connections-per-address",
+                Encoding.ASCII.GetString(said, 0, length),
+                StringComparison.Ordinal
+            );
         }
 
         await Eventually.TrueAsync(async () => (await ListAsync(node)).Count == 1, "the place is free again");
@@ -64,7 +71,10 @@ public sealed class OpenConnectionTests
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
         await using (GrpcDuplex first = await SubscribeAsync(client))
         {
-            await Eventually.TrueAsync(async () => (await ListAsync(node)).Exists(each => Number(each, "subscriptions") == 1), "the first one reads");
+            await Eventually.TrueAsync(
+                async () => (await ListAsync(node)).Exists(each => Number(each, "subscriptions") == 1),
+                "the first one reads"
+            );
 
             await using GrpcDuplex second = await SubscribeAsync(client);
             GrpcAnswer refused = await second.EndAsync();
@@ -74,9 +84,15 @@ public sealed class OpenConnectionTests
             await first.CancelAsync();
         }
 
-        await Eventually.TrueAsync(async () => (await ListAsync(node)).TrueForAll(each => Number(each, "subscriptions") == 0), "the place is free again");
+        await Eventually.TrueAsync(
+            async () => (await ListAsync(node)).TrueForAll(each => Number(each, "subscriptions") == 0),
+            "the place is free again"
+        );
         await using GrpcDuplex third = await SubscribeAsync(client);
-        await Eventually.TrueAsync(async () => (await ListAsync(node)).Exists(each => Number(each, "subscriptions") == 1), "the next one reads");
+        await Eventually.TrueAsync(
+            async () => (await ListAsync(node)).Exists(each => Number(each, "subscriptions") == 1),
+            "the next one reads"
+        );
     }
 
     [Fact]
@@ -103,7 +119,12 @@ public sealed class OpenConnectionTests
     }
 
     private static async Task<List<JsonElement>> ListAsync(TestNode node) =>
-        [.. JsonDocument.Parse(await node.Http.GetStringAsync(new Uri("/v1/admin/connections", UriKind.Relative))).RootElement.GetProperty("connections").EnumerateArray()];
+        [
+            .. JsonDocument
+                .Parse(await node.Http.GetStringAsync(new Uri("/v1/admin/connections", UriKind.Relative)))
+                .RootElement.GetProperty("connections")
+                .EnumerateArray(),
+        ];
 
     private static string Text(JsonElement element, string name) => element.GetProperty(name).GetString()!;
 

@@ -10,7 +10,11 @@ namespace GoQueue.Server.Tests.DataDirectory;
 public sealed class DataDirectoryTests : IDisposable
 {
     private static readonly DataDirectoryIdentity Identity = new(
-        DataDirectoryIdentity.CurrentLayout, new NodeId("node-1"), new Guid("00112233-4455-6677-8899-aabbccddeeff"), new UnixMillis(1_767_225_600_000));
+        DataDirectoryIdentity.CurrentLayout,
+        new NodeId("node-1"),
+        new Guid("00112233-4455-6677-8899-aabbccddeeff"),
+        new UnixMillis(1_767_225_600_000)
+    );
 
     private readonly TempFolder folder = new();
 
@@ -24,7 +28,8 @@ public sealed class DataDirectoryTests : IDisposable
         // docs/internals/formats/data-directory.md has these bytes field by field.
         Assert.Equal(
             "4751014E" + "1D3B6707" + "00000001" + "0000019B76DAA800" + "00112233445566778899AABBCCDDEEFF" + "06" + "6E6F64652D31",
-            Convert.ToHexString(Identity.Encode()));
+            Convert.ToHexString(Identity.Encode())
+        );
     }
 
     [Fact]

@@ -59,8 +59,12 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
         }
     }
 
-    public ValueTask<Result<TopicImage>> DescribeAsync(string name, TopicId known, CancellationToken cancellationToken) => new(
-        Describe(name) is { IsOk: true } other && other.Value.Id != known ? new Error(ErrorCode.LogTruncated, $"topic {name} is another one") : Describe(name));
+    public ValueTask<Result<TopicImage>> DescribeAsync(string name, TopicId known, CancellationToken cancellationToken) =>
+        new(
+            Describe(name) is { IsOk: true } other && other.Value.Id != known
+                ? new Error(ErrorCode.LogTruncated, $"topic {name} is another one")
+                : Describe(name)
+        );
 
     public IReadOnlyList<TopicImage> List()
     {
@@ -72,7 +76,12 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
 
     public TopicSettings Defaults => TopicSettings.Default;
 
-    public ValueTask<Result<TopicImage>> AlterAsync(string name, TopicSettingsPatch patch, long? expectedVersion, CancellationToken cancellationToken)
+    public ValueTask<Result<TopicImage>> AlterAsync(
+        string name,
+        TopicSettingsPatch patch,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    )
     {
         if (!Describe(name).TryGet(out TopicImage? topic, out Error error))
         {
@@ -93,7 +102,12 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
         return new(Put(topic.Id, name, settings, topic.Partitions));
     }
 
-    public ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken)
+    public ValueTask<Result<TopicImage>> AddPartitionsAsync(
+        string name,
+        int total,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    )
     {
         if (!Describe(name).TryGet(out TopicImage? topic, out Error error))
         {
@@ -174,7 +188,12 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
     {
         if (!partitions.TryGetValue(request.Partition, out InMemoryPartition? partition))
         {
-            return InMemoryPartition.Nothing(new Error(ErrorCode.UnknownPartition, "no such partition"), request.From, Offset.None, Offset.None);
+            return InMemoryPartition.Nothing(
+                new Error(ErrorCode.UnknownPartition, "no such partition"),
+                request.From,
+                Offset.None,
+                Offset.None
+            );
         }
 
         Interlocked.Increment(ref fetches);
@@ -184,7 +203,12 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
             FetchResult result = await partition.FetchAsync(request, cancellationToken);
             return partitions.ContainsKey(request.Partition)
                 ? result
-                : InMemoryPartition.Nothing(new Error(ErrorCode.UnknownPartition, "the topic was deleted"), request.From, Offset.None, Offset.None);
+                : InMemoryPartition.Nothing(
+                    new Error(ErrorCode.UnknownPartition, "the topic was deleted"),
+                    request.From,
+                    Offset.None,
+                    Offset.None
+                );
         }
         finally
         {
@@ -193,22 +217,31 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
     }
 
     public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
-        new(partitions.TryGetValue(partition, out InMemoryPartition? found)
-            ? found.Offsets.LogStart
-            : (Result<Offset>)new Error(ErrorCode.UnknownPartition, "no such partition"));
+        new(
+            partitions.TryGetValue(partition, out InMemoryPartition? found)
+                ? found.Offsets.LogStart
+                : (Result<Offset>)new Error(ErrorCode.UnknownPartition, "no such partition")
+        );
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
-        new(partitions.TryGetValue(partition, out InMemoryPartition? found)
-            ? found.Offsets
-            : (Result<PartitionOffsets>)new Error(ErrorCode.UnknownPartition, "no such partition"));
+        new(
+            partitions.TryGetValue(partition, out InMemoryPartition? found)
+                ? found.Offsets
+                : (Result<PartitionOffsets>)new Error(ErrorCode.UnknownPartition, "no such partition")
+        );
 
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
-        new(partitions.TryGetValue(partition, out InMemoryPartition? found)
-            ? found.OffsetForTime(time)
-            : (Result<Offset>)new Error(ErrorCode.UnknownPartition, "no such partition"));
+        new(
+            partitions.TryGetValue(partition, out InMemoryPartition? found)
+                ? found.OffsetForTime(time)
+                : (Result<Offset>)new Error(ErrorCode.UnknownPartition, "no such partition")
+        );
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        new(OperationReply.Refused(ErrorCode.InvalidArgument, "lists in memory know no operations"));
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => new(OperationReply.Refused(ErrorCode.InvalidArgument, "lists in memory know no operations"));
 
     public ValueTask<Result<ProducerIdentity>> InitProducerAsync(CancellationToken cancellationToken) =>
         new(new ProducerIdentity(new ProducerId(Interlocked.Increment(ref nextProducer)), 0));

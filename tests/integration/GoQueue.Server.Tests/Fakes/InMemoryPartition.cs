@@ -32,7 +32,13 @@ internal sealed class InMemoryPartition
     public PublishReceipt Append(SharedBuffer batch)
     {
         using SharedBuffer owned = batch;
-        if ((RecordBatchValidator.Validate(batch.Span, MaxBatchBytes) ?? RecordBatchValidator.ValidateRecords(batch.Span, RecordReadLimits.Default)) is { } refused)
+        if (
+            (
+                RecordBatchValidator.Validate(batch.Span, MaxBatchBytes)
+                ?? RecordBatchValidator.ValidateRecords(batch.Span, RecordReadLimits.Default)
+            ) is
+            { } refused
+        )
         {
             return new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, false);
         }
@@ -133,15 +139,16 @@ internal sealed class InMemoryPartition
         }
     }
 
-    public static FetchResult Nothing(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) => new()
-    {
-        Error = error,
-        Slices = [],
-        NextOffset = from,
-        LastEpoch = last ?? LeaderEpoch.None,
-        HighWatermark = end,
-        LogStartOffset = start,
-    };
+    public static FetchResult Nothing(Error error, Offset from, Offset start, Offset end, LeaderEpoch? last = null) =>
+        new()
+        {
+            Error = error,
+            Slices = [],
+            NextOffset = from,
+            LastEpoch = last ?? LeaderEpoch.None,
+            HighWatermark = end,
+            LogStartOffset = start,
+        };
 
     private FetchResult Read(FetchRequest request)
     {
@@ -149,7 +156,12 @@ internal sealed class InMemoryPartition
         {
             if (request.KnownEpoch is { } known && known != Epoch)
             {
-                return Nothing(new Error(known < Epoch ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch, $"this is epoch {Epoch}"), request.From, start, end);
+                return Nothing(
+                    new Error(known < Epoch ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch, $"this is epoch {Epoch}"),
+                    request.From,
+                    start,
+                    end
+                );
             }
 
             if (request.LastEpoch is { } last && EndOf(last) is var (epoch, ends) && (epoch != last || ends < request.From))
@@ -183,12 +195,22 @@ internal sealed class InMemoryPartition
                 next = header.NextOffset;
             }
 
-            return new FetchResult { Error = default, Slices = slices, NextOffset = next, LastEpoch = EpochBefore(next), HighWatermark = end, LogStartOffset = start };
+            return new FetchResult
+            {
+                Error = default,
+                Slices = slices,
+                NextOffset = next,
+                LastEpoch = EpochBefore(next),
+                HighWatermark = end,
+                LogStartOffset = start,
+            };
         }
     }
 
     private LeaderEpoch EpochBefore(Offset offset) =>
-        batches.FindLast(batch => new RecordBatchHeader(batch).BaseOffset < offset) is { } before ? new RecordBatchHeader(before).LeaderEpoch : LeaderEpoch.None;
+        batches.FindLast(batch => new RecordBatchHeader(batch).BaseOffset < offset) is { } before
+            ? new RecordBatchHeader(before).LeaderEpoch
+            : LeaderEpoch.None;
 
     private (LeaderEpoch Epoch, Offset End) EndOf(LeaderEpoch epoch) =>
         batches.FindLast(batch => new RecordBatchHeader(batch).LeaderEpoch <= epoch) is { } newest

@@ -2,8 +2,8 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
-using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
@@ -23,55 +23,88 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
     /// <summary>Changes that were asked for, in words.</summary>
     public IReadOnlyList<string> Asked => asked;
 
-    public ClusterHealth State { get; set; } = new()
-    {
-        HasController = true,
-        FencedBrokers = [],
-        OfflinePartitions = 0,
-        UnderMinInSyncPartitions = 0,
-        UnderReplicatedPartitions = 0,
-        NotPreferredPartitions = 0,
-        ReassigningPartitions = 0,
-        UncleanEvents = 0,
-    };
+    public ClusterHealth State { get; set; } =
+        new()
+        {
+            HasController = true,
+            FencedBrokers = [],
+            OfflinePartitions = 0,
+            UnderMinInSyncPartitions = 0,
+            UnderReplicatedPartitions = 0,
+            NotPreferredPartitions = 0,
+            ReassigningPartitions = 0,
+            UncleanEvents = 0,
+        };
 
     private static NodeList All => NodeList.Of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
 
-    public ClusterInfo Info() => new()
-    {
-        ClusterId = "shop",
-        Self = new NodeId("n2"),
-        Controller = new NodeId("n1"),
-        Version = 120,
-        BrokerCount = 3,
-        TopicCount = 1,
-        PartitionCount = 25,
-        Quorum = new QuorumStatus
+    public ClusterInfo Info() =>
+        new()
         {
-            Sequence = 1,
-            Leader = new NodeId("n1"),
-            IsLeader = false,
-            Term = 7,
-            CommitIndex = 121,
-            AppliedIndex = 120,
-            Members =
-            [
-                new QuorumMemberStatus(new QuorumMember(new NodeId("n1"), Incarnation, "10.0.0.1", 7000), QuorumRole.Voter, 121, TimeSpan.Zero, true),
-                new QuorumMemberStatus(new QuorumMember(new NodeId("n4"), Incarnation, "10.0.0.4", 7000), QuorumRole.Learner, null, null, false),
-            ],
-        },
-    };
+            ClusterId = "shop",
+            Self = new NodeId("n2"),
+            Controller = new NodeId("n1"),
+            Version = 120,
+            BrokerCount = 3,
+            TopicCount = 1,
+            PartitionCount = 25,
+            Quorum = new QuorumStatus
+            {
+                Sequence = 1,
+                Leader = new NodeId("n1"),
+                IsLeader = false,
+                Term = 7,
+                CommitIndex = 121,
+                AppliedIndex = 120,
+                Members =
+                [
+                    new QuorumMemberStatus(
+                        new QuorumMember(new NodeId("n1"), Incarnation, "10.0.0.1", 7000),
+                        QuorumRole.Voter,
+                        121,
+                        TimeSpan.Zero,
+                        true
+                    ),
+                    new QuorumMemberStatus(
+                        new QuorumMember(new NodeId("n4"), Incarnation, "10.0.0.4", 7000),
+                        QuorumRole.Learner,
+                        null,
+                        null,
+                        false
+                    ),
+                ],
+            },
+        };
 
     public ClusterHealth Health() => State;
 
     public IReadOnlyList<BrokerInfo> Brokers()
     {
         BrokerEndpoints endpoints = new(new Endpoint("10.0.0.1", 7000), new Endpoint("10.0.0.1", 8080), new Endpoint("10.0.0.1", 9000));
-        BrokerImage one = new() { Node = new NodeId("n1"), Incarnation = Incarnation, Epoch = new BrokerEpoch(3), Endpoints = endpoints, Rack = "r1" };
+        BrokerImage one = new()
+        {
+            Node = new NodeId("n1"),
+            Incarnation = Incarnation,
+            Epoch = new BrokerEpoch(3),
+            Endpoints = endpoints,
+            Rack = "r1",
+        };
         return
         [
             new BrokerInfo(one, IsController: true, QuorumRole.Voter, 12, 4),
-            new BrokerInfo(one with { Node = new NodeId("n4"), Rack = null, IsFenced = true, IsDraining = true }, IsController: false, null, 0, 0),
+            new BrokerInfo(
+                one with
+                {
+                    Node = new NodeId("n4"),
+                    Rack = null,
+                    IsFenced = true,
+                    IsDraining = true,
+                },
+                IsController: false,
+                null,
+                0,
+                0
+            ),
         ];
     }
 
@@ -96,7 +129,12 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
                 LastKnownLeader = isOffline ? All[0] : null,
             };
             PartitionInfo info = new(new TopicPartition(Topic, image.Index), "orders", 2, partition);
-            if ((!filter.IsOffline || isOffline) && (!filter.IsUnderReplicated || info.IsUnderReplicated) && !filter.IsReassigning && filter.Node?.Value != "n9")
+            if (
+                (!filter.IsOffline || isOffline)
+                && (!filter.IsUnderReplicated || info.IsUnderReplicated)
+                && !filter.IsReassigning
+                && filter.Node?.Value != "n9"
+            )
             {
                 all.Add(info);
             }
@@ -106,34 +144,79 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
     }
 
     public IReadOnlyList<ClusterEvent> Events() =>
-        [new ClusterEvent(90, ClusterEventKind.ForcedElection, new TopicPartition(Topic, new PartitionIndex(3)), All[1], All[0], new LeaderEpoch(4), new OffsetRange(new Offset(10), new Offset(12)))];
+        [
+            new ClusterEvent(
+                90,
+                ClusterEventKind.ForcedElection,
+                new TopicPartition(Topic, new PartitionIndex(3)),
+                All[1],
+                All[0],
+                new LeaderEpoch(4),
+                new OffsetRange(new Offset(10), new Offset(12))
+            ),
+        ];
 
-    public Result<IReadOnlyList<ReplicaMove>> PlanReassignment(IReadOnlyCollection<string>? topics) => topics?.Contains("missing") == true
-        ? new Error(ErrorCode.UnknownTopic, "no topic is named 'missing'")
-        : new List<ReplicaMove> { new(new TopicPartition(Topic, new PartitionIndex(0)), "orders", All, NodeList.Of(All[0], All[1], new NodeId("n4"))) };
+    public Result<IReadOnlyList<ReplicaMove>> PlanReassignment(IReadOnlyCollection<string>? topics) =>
+        topics?.Contains("missing") == true
+            ? new Error(ErrorCode.UnknownTopic, "no topic is named 'missing'")
+            : new List<ReplicaMove>
+            {
+                new(new TopicPartition(Topic, new PartitionIndex(0)), "orders", All, NodeList.Of(All[0], All[1], new NodeId("n4"))),
+            };
 
-    public ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(IReadOnlyList<WantedReplicas> moves, long? bytesPerSecond, CancellationToken cancellationToken)
+    public ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(
+        IReadOnlyList<WantedReplicas> moves,
+        long? bytesPerSecond,
+        CancellationToken cancellationToken
+    )
     {
-        asked.Add($"start {string.Join(' ', moves.Select(move => $"{move.Topic}:{move.Partition}={string.Join(',', move.Replicas)}"))} at {bytesPerSecond?.ToString() ?? "the same"}");
+        asked.Add(
+            $"start {string.Join(' ', moves.Select(move => $"{move.Topic}:{move.Partition}={string.Join(',', move.Replicas)}"))} at {bytesPerSecond?.ToString() ?? "the same"}"
+        );
         return new(Reassignment());
     }
 
-    public ReassignmentProgress Reassignment() => new()
-    {
-        Total = 3,
-        BytesPerSecond = 1000,
-        Moving = [new MovingPartition(new TopicPartition(Topic, new PartitionIndex(0)), "orders", All, NodeList.Of(All[2]), NodeList.Empty, NodeList.Empty)],
-    };
+    public ReassignmentProgress Reassignment() =>
+        new()
+        {
+            Total = 3,
+            BytesPerSecond = 1000,
+            Moving =
+            [
+                new MovingPartition(
+                    new TopicPartition(Topic, new PartitionIndex(0)),
+                    "orders",
+                    All,
+                    NodeList.Of(All[2]),
+                    NodeList.Empty,
+                    NodeList.Empty
+                ),
+            ],
+        };
 
     /// <summary>Whether the leaders say how much is left.</summary>
     public bool LeadersAnswer { get; set; } = true;
 
-    public ValueTask<ReassignmentProgress> QueryLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken) => new(progress with
-    {
-        Moving = [.. progress.Moving.Select(moving => moving with { Arriving = LeadersAnswer ? [new ArrivingReplica(moving.Adding[0], 9_000, 2_000)] : null })],
-    });
+    public ValueTask<ReassignmentProgress> QueryLeadersAsync(ReassignmentProgress progress, CancellationToken cancellationToken) =>
+        new(
+            progress with
+            {
+                Moving =
+                [
+                    .. progress.Moving.Select(moving =>
+                        moving with
+                        {
+                            Arriving = LeadersAnswer ? [new ArrivingReplica(moving.Adding[0], 9_000, 2_000)] : null,
+                        }
+                    ),
+                ],
+            }
+        );
 
-    public ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(IReadOnlyCollection<string>? topics, CancellationToken cancellationToken)
+    public ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(
+        IReadOnlyCollection<string>? topics,
+        CancellationToken cancellationToken
+    )
     {
         asked.Add($"cancel {(topics is null ? "all" : string.Join(',', topics))}");
         return new(Reassignment());
@@ -151,14 +234,25 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
         return new((Error?)null);
     }
 
-    public ValueTask<Result<AccessRegistry>> AlterAccessAsync(AlterAccessCommand command, CancellationToken cancellationToken) => new(AccessRegistry.Empty);
+    public ValueTask<Result<AccessRegistry>> AlterAccessAsync(AlterAccessCommand command, CancellationToken cancellationToken) =>
+        new(AccessRegistry.Empty);
 
     public ValueTask<Error?> AlterTenantAsync(AlterTenantCommand command, CancellationToken cancellationToken) => new((Error?)null);
 
-    public ValueTask<Result<PartitionInfo>> TransferLeaderAsync(string topic, int partition, NodeId? to, bool isForced, CancellationToken cancellationToken)
+    public ValueTask<Result<PartitionInfo>> TransferLeaderAsync(
+        string topic,
+        int partition,
+        NodeId? to,
+        bool isForced,
+        CancellationToken cancellationToken
+    )
     {
         asked.Add($"transfer {topic}:{partition} to {to?.Value ?? "the preferred"}{(isForced ? ", forced" : string.Empty)}");
-        return new(to?.Value == "n9" ? new Error(ErrorCode.InvalidArgument, "n9 is no replica") : (Result<PartitionInfo>)Partitions(PartitionFilter.All).Value[partition]);
+        return new(
+            to?.Value == "n9"
+                ? new Error(ErrorCode.InvalidArgument, "n9 is no replica")
+                : (Result<PartitionInfo>)Partitions(PartitionFilter.All).Value[partition]
+        );
     }
 
     public ValueTask<Result<int>> TransferToPreferredAsync(CancellationToken cancellationToken) => new(4);
@@ -166,7 +260,11 @@ internal sealed class ScriptedCluster : IClusterRequests, ICatchUpRequests
     public ValueTask<Result<ReassignmentProgress>> DrainAsync(NodeId node, CancellationToken cancellationToken)
     {
         asked.Add($"drain {node}");
-        return new(node.Value == "n9" ? new Error(ErrorCode.UnknownNode, "the cluster has no node n9") : (Result<ReassignmentProgress>)Reassignment());
+        return new(
+            node.Value == "n9"
+                ? new Error(ErrorCode.UnknownNode, "the cluster has no node n9")
+                : (Result<ReassignmentProgress>)Reassignment()
+        );
     }
 
     public ValueTask<Error?> UndrainAsync(NodeId node, CancellationToken cancellationToken) => Changed($"undrain {node}");

@@ -41,7 +41,8 @@ internal sealed class NotingPartitions(IPartitionRequests real) : IPartitionRequ
         return result;
     }
 
-    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) => real.LogStartAsync(partition, cancellationToken);
+    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        real.LogStartAsync(partition, cancellationToken);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         real.OffsetsAsync(partition, cancellationToken);
@@ -49,6 +50,9 @@ internal sealed class NotingPartitions(IPartitionRequests real) : IPartitionRequ
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
         real.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        real.OperateAsync(partition, operation, cancellationToken);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => real.OperateAsync(partition, operation, cancellationToken);
 }

@@ -17,9 +17,11 @@ internal sealed class RefusingPartitions(IPartitionRequests real, int refused, E
         return new ValueTask<PublishReceipt>(PublishReceipt.Refused(code, "a test refuses"));
     }
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => real.FetchAsync(request, cancellationToken);
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        real.FetchAsync(request, cancellationToken);
 
-    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) => real.LogStartAsync(partition, cancellationToken);
+    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        real.LogStartAsync(partition, cancellationToken);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         real.OffsetsAsync(partition, cancellationToken);
@@ -27,6 +29,9 @@ internal sealed class RefusingPartitions(IPartitionRequests real, int refused, E
     public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
         real.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) =>
-        real.OperateAsync(partition, operation, cancellationToken);
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) => real.OperateAsync(partition, operation, cancellationToken);
 }

@@ -7,7 +7,15 @@ namespace GoQueue.Server.Tests.Fixtures;
 /// <summary>Sends exactly the JSON a test writes and hands the answer over as status and JSON.</summary>
 internal static class RestClient
 {
-    public static async Task<RestAnswer> SendAsync(this TestNode node, string method, string path, string? body = null, string contentType = "application/json", string? ifMatch = null, string? idempotencyKey = null)
+    public static async Task<RestAnswer> SendAsync(
+        this TestNode node,
+        string method,
+        string path,
+        string? body = null,
+        string contentType = "application/json",
+        string? ifMatch = null,
+        string? idempotencyKey = null
+    )
     {
         using HttpRequestMessage request = new(new HttpMethod(method), new Uri(path, UriKind.Relative));
         if (body is not null)
@@ -32,12 +40,17 @@ internal static class RestClient
             response.StatusCode,
             response.Content.Headers.ContentType?.MediaType,
             text.Length == 0 ? default : JsonSerializer.Deserialize<JsonElement>(text),
-            response.Headers.ToDictionary(header => header.Key, header => string.Join(',', header.Value), StringComparer.OrdinalIgnoreCase));
+            response.Headers.ToDictionary(header => header.Key, header => string.Join(',', header.Value), StringComparer.OrdinalIgnoreCase)
+        );
     }
 
     public static async Task CreateTopicAsync(this TestNode node, string name, int partitions = 1, string settings = "{}")
     {
-        RestAnswer answer = await node.SendAsync("POST", "/v1/topics", $$"""{"name":"{{name}}","partitions":{{partitions}},"settings":{{settings}}}""");
+        RestAnswer answer = await node.SendAsync(
+            "POST",
+            "/v1/topics",
+            $$"""{"name":"{{name}}","partitions":{{partitions}},"settings":{{settings}}}"""
+        );
         Assert.Equal(HttpStatusCode.Created, answer.Status);
     }
 

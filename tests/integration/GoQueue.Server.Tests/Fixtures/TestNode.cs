@@ -45,7 +45,12 @@ internal sealed class TestNode : IAsyncDisposable
     /// <param name="wrap">Stands between the endpoints and the real broker.</param>
     /// <param name="folder">A folder that outlives the node; its own when null.</param>
     /// <param name="directory">Stands in for the folder: a virtual disk, to break it.</param>
-    public static async Task<TestNode> StartAsync(IReadOnlyList<string>? settings = null, Func<RunningBroker, RunningBroker>? wrap = null, string? folder = null, ILogDirectory? directory = null)
+    public static async Task<TestNode> StartAsync(
+        IReadOnlyList<string>? settings = null,
+        Func<RunningBroker, RunningBroker>? wrap = null,
+        string? folder = null,
+        ILogDirectory? directory = null
+    )
     {
         TempFolder? own = folder is null ? new TempFolder() : null;
         ServerOptions options = Options(folder ?? own!.Path, settings ?? []);
@@ -57,19 +62,31 @@ internal sealed class TestNode : IAsyncDisposable
         ServerHost host = ServerHost.Build(
             options,
             async (services, token) => wrap is null ? await open(services, token) : wrap(await open(services, token)),
-            LoggerFactory.Create(logging => logging.AddProvider(log)));
+            LoggerFactory.Create(logging => logging.AddProvider(log))
+        );
         await host.StartAsync(default);
         return new TestNode(own, claim, host, log);
     }
 
     /// <summary>Routes every request to the broker's own partitions, for a test that has replaced them.</summary>
-    public static RunningBroker WithoutForwarding(RunningBroker broker) => broker with { Routes = new LocalPartitionRoutes(broker.Partitions) };
+    public static RunningBroker WithoutForwarding(RunningBroker broker) =>
+        broker with
+        {
+            Routes = new LocalPartitionRoutes(broker.Partitions),
+        };
 
     public static ServerOptions Options(string folder, IReadOnlyList<string> settings)
     {
         string[] arguments =
         [
-            "--data", folder, "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0",
+            "--data",
+            folder,
+            "--http-port",
+            "0",
+            "--grpc-port",
+            "0",
+            "--metrics-port",
+            "0",
             .. settings.Any(static setting => setting.StartsWith("peer-port=", StringComparison.Ordinal))
                 ? []
                 : (string[])["--peer-port", "0"],

@@ -15,11 +15,41 @@ public sealed class DnsTests
 {
     // An answer with two SRV records whose targets are compressed, as dnsmasq sends it, and an address record between them.
     private const string Answer =
-        "1234" + "8580" + "0001" + "0003" + "0000" + "0000" +
-        "055F70656572045F746370026771076578616D706C6500" + "0021" + "0001" +
-        "C00C" + "0021" + "0001" + "0000001E" + "000B" + "0000" + "0000" + "1B58" + "026E31" + "C017" +
-        "C00C" + "0001" + "0001" + "0000001E" + "0004" + "7F000001" +
-        "C00C" + "0021" + "0001" + "0000001E" + "000B" + "0000" + "0000" + "1B59" + "026E32" + "C017";
+        "1234"
+        + "8580"
+        + "0001"
+        + "0003"
+        + "0000"
+        + "0000"
+        + "055F70656572045F746370026771076578616D706C6500"
+        + "0021"
+        + "0001"
+        + "C00C"
+        + "0021"
+        + "0001"
+        + "0000001E"
+        + "000B"
+        + "0000"
+        + "0000"
+        + "1B58"
+        + "026E31"
+        + "C017"
+        + "C00C"
+        + "0001"
+        + "0001"
+        + "0000001E"
+        + "0004"
+        + "7F000001"
+        + "C00C"
+        + "0021"
+        + "0001"
+        + "0000001E"
+        + "000B"
+        + "0000"
+        + "0000"
+        + "1B59"
+        + "026E32"
+        + "C017";
 
     private const string Name = "_peer._tcp.gq.example";
 
@@ -62,7 +92,13 @@ public sealed class DnsTests
     [Fact]
     public void Names_are_tried_with_the_search_list_as_resolvers_do()
     {
-        ResolverConfiguration cluster = ResolverConfiguration.Parse(["# comment", "search ns.svc.cluster.local svc.cluster.local", "nameserver 10.0.0.10", "nameserver fd00::a", "options ndots:5 edns0"]);
+        ResolverConfiguration cluster = ResolverConfiguration.Parse([
+            "# comment",
+            "search ns.svc.cluster.local svc.cluster.local",
+            "nameserver 10.0.0.10",
+            "nameserver fd00::a",
+            "options ndots:5 edns0",
+        ]);
         Assert.Equal([new IPEndPoint(IPAddress.Parse("10.0.0.10"), 53), new IPEndPoint(IPAddress.Parse("fd00::a"), 53)], cluster.Servers);
         Assert.Equal(["peers.ns.svc.cluster.local", "peers.svc.cluster.local", "peers"], cluster.Candidates("peers"));
         Assert.Equal(["peers.example.com"], cluster.Candidates("peers.example.com."));
@@ -112,7 +148,10 @@ public sealed class DnsTests
             }
         });
         NameServerResolver resolver = new((IPEndPoint)server.LocalEndPoint!);
-        Assert.Equal(["127.0.0.1:7000", "127.0.0.1:7001"], (await resolver.ServicesAsync(Name, CancellationToken.None)).Select(service => $"{service.Host}:{service.Port}"));
+        Assert.Equal(
+            ["127.0.0.1:7000", "127.0.0.1:7001"],
+            (await resolver.ServicesAsync(Name, CancellationToken.None)).Select(service => $"{service.Host}:{service.Port}")
+        );
         Assert.Equal([IPAddress.IPv6Loopback], await resolver.AddressesAsync("::1", CancellationToken.None)); // nobody is asked
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
@@ -130,7 +169,12 @@ public sealed class DnsTests
         DnsPeerFinder finder = new(new Endpoint("gq.example", 7000), resolver, self, NullLogger.Instance);
         Assert.Empty(await finder.FindAsync(CancellationToken.None)); // not there yet
 
-        resolver.Services = [new ServiceRecord("127.0.0.1", self.Endpoint.Port), new ServiceRecord("127.0.0.1", other.Endpoint.Port), new ServiceRecord("127.0.0.1", 1)];
+        resolver.Services =
+        [
+            new ServiceRecord("127.0.0.1", self.Endpoint.Port),
+            new ServiceRecord("127.0.0.1", other.Endpoint.Port),
+            new ServiceRecord("127.0.0.1", 1),
+        ];
         IReadOnlyList<PeerAddress> found = await finder.FindAsync(CancellationToken.None);
         Assert.Equal([PeerNodes.AddressOf(self), PeerNodes.AddressOf(other)], found.OrderBy(peer => peer.Node));
 
@@ -162,8 +206,10 @@ public sealed class DnsTests
 
         public IReadOnlyList<IPAddress> Addresses { get; set; } = [];
 
-        public Task<IReadOnlyList<IPAddress>> AddressesAsync(string name, CancellationToken cancellationToken) => Task.FromResult(Addresses);
+        public Task<IReadOnlyList<IPAddress>> AddressesAsync(string name, CancellationToken cancellationToken) =>
+            Task.FromResult(Addresses);
 
-        public Task<IReadOnlyList<ServiceRecord>> ServicesAsync(string name, CancellationToken cancellationToken) => Task.FromResult(Services);
+        public Task<IReadOnlyList<ServiceRecord>> ServicesAsync(string name, CancellationToken cancellationToken) =>
+            Task.FromResult(Services);
     }
 }

@@ -51,7 +51,14 @@ public sealed class FormationOverPeersTests : IDisposable
         Node[] two = [await NodeAsync(nodes, name, "n1", expected: 2), await NodeAsync(nodes, name, "n2", expected: 2)];
         Array.ForEach(two, name.Add);
         FormationRecord[] records = await Task.WhenAll(two.Select(node => node.Formation.RunAsync(CancellationToken.None)));
-        ClusterFormation again = new(two[0].Options, two[0].Environment with { Transport = await nodes.StartAsync("n1", two[0].Options.Incarnation) }, two[0].Directory);
+        ClusterFormation again = new(
+            two[0].Options,
+            two[0].Environment with
+            {
+                Transport = await nodes.StartAsync("n1", two[0].Options.Incarnation),
+            },
+            two[0].Directory
+        );
         Assert.Equal(records[0], await again.RunAsync(CancellationToken.None));
     }
 
@@ -77,7 +84,12 @@ public sealed class FormationOverPeersTests : IDisposable
     {
         Guid incarnation = Guid.NewGuid();
         PeerTransport transport = await nodes.StartAsync(id, incarnation);
-        FormationOptions options = new() { Self = transport.Self, Incarnation = incarnation, ExpectedNodes = expected };
+        FormationOptions options = new()
+        {
+            Self = transport.Self,
+            Incarnation = incarnation,
+            ExpectedNodes = expected,
+        };
         FormationEnvironment environment = new()
         {
             Transport = transport,
@@ -90,7 +102,13 @@ public sealed class FormationOverPeersTests : IDisposable
         return new Node(transport, options, environment, disk, new ClusterFormation(options, environment, disk));
     }
 
-    private sealed record Node(PeerTransport Transport, FormationOptions Options, FormationEnvironment Environment, ILogDirectory Directory, ClusterFormation Formation);
+    private sealed record Node(
+        PeerTransport Transport,
+        FormationOptions Options,
+        FormationEnvironment Environment,
+        ILogDirectory Directory,
+        ClusterFormation Formation
+    );
 
     /// <summary>Who is found under the name by now.</summary>
     private sealed class Name

@@ -12,7 +12,12 @@ namespace GoQueue.Server.Tests.Formation;
 public sealed class MetadataConversionTests : IDisposable
 {
     private static readonly QuorumMember Member = new(new NodeId("n1"), new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "localhost", 7000);
-    private static readonly FormationRecord Formed = new(FormationStage.Formed, new FormationProposal(Member.Node, Member.Incarnation, 1, Guid.Empty), new Genesis("shop", [Member], []), 1);
+    private static readonly FormationRecord Formed = new(
+        FormationStage.Formed,
+        new FormationProposal(Member.Node, Member.Incarnation, 1, Guid.Empty),
+        new Genesis("shop", [Member], []),
+        1
+    );
 
     private readonly TempFolder folder = new();
     private readonly PhysicalLogDirectory directory;
@@ -31,7 +36,13 @@ public sealed class MetadataConversionTests : IDisposable
         new FormationFile(directory).Save(Formed);
 
         Assert.Contains("from builtin to dotnext", MetadataConversion.Run(folder.Path, " DotNext "), StringComparison.Ordinal);
-        Assert.Equal(Formed with { Genesis = Formed.Genesis with { Engine = MetadataEngine.DotNext } }, new FormationFile(directory).Load());
+        Assert.Equal(
+            Formed with
+            {
+                Genesis = Formed.Genesis with { Engine = MetadataEngine.DotNext },
+            },
+            new FormationFile(directory).Load()
+        );
         Assert.Contains("already", MetadataConversion.Run(folder.Path, "dotnext"), StringComparison.Ordinal);
 
         MetadataConversion.Run(folder.Path, "builtin");
@@ -45,7 +56,11 @@ public sealed class MetadataConversionTests : IDisposable
         new FormationFile(directory).Save(Formed with { Stage = FormationStage.Accepted });
         Assert.Contains("no cluster has formed", Refused(folder.Path, "dotnext"), StringComparison.Ordinal);
         Assert.Contains("the engines are builtin, dotnext", Refused(folder.Path, "raft"), StringComparison.Ordinal);
-        Assert.Contains("not a node's data directory", Refused(Path.Combine(folder.Path, "elsewhere"), "dotnext"), StringComparison.Ordinal);
+        Assert.Contains(
+            "not a node's data directory",
+            Refused(Path.Combine(folder.Path, "elsewhere"), "dotnext"),
+            StringComparison.Ordinal
+        );
         Assert.False(Directory.Exists(Path.Combine(folder.Path, "elsewhere")));
         using (directory.Lock("node.lock"))
         {
@@ -53,5 +68,6 @@ public sealed class MetadataConversionTests : IDisposable
         }
     }
 
-    private static string Refused(string path, string engine) => Assert.Throws<StartupException>(() => MetadataConversion.Run(path, engine)).Message;
+    private static string Refused(string path, string engine) =>
+        Assert.Throws<StartupException>(() => MetadataConversion.Run(path, engine)).Message;
 }

@@ -44,14 +44,19 @@ public sealed class MetadataEngineTests
         Assert.Equal("builtin", await EngineAsync(node));
     }
 
-    private static async Task<string?> EngineAsync(TestNode node) => (await node.SendAsync("GET", "/v1/admin/quorum")).Json.GetProperty("engine").GetString();
+    private static async Task<string?> EngineAsync(TestNode node) =>
+        (await node.SendAsync("GET", "/v1/admin/quorum")).Json.GetProperty("engine").GetString();
 
     /// <summary>As far as the start of a process goes before it is refused.</summary>
     private static async Task OpenAsync(string folder, string setting)
     {
         ServerOptions options = TestNode.Options(folder, [setting]);
         using DataDirectoryClaim claim = DataDirectoryClaim.Take(options, TimeProvider.System);
-        await using ServerHost host = ServerHost.Build(options, BrokerComposition.For(claim, options), LoggerFactory.Create(static _ => { }));
+        await using ServerHost host = ServerHost.Build(
+            options,
+            BrokerComposition.For(claim, options),
+            LoggerFactory.Create(static _ => { })
+        );
         await host.StartAsync(default);
     }
 }

@@ -25,7 +25,14 @@ public sealed class PeerDirectoryTests
         Func<NodeId, PeerLinkState?> links = PeerNodes.Watch(joining);
         FoundingMembers quorum = new(new QuorumMember(joining.Self, Guid.NewGuid(), "127.0.0.1", joining.Endpoint.Port));
         PeerDirectory directory = new(
-            joining, [], new Genesis("c", quorum.Voters, []), new ShownMetadata(), quorum, () => joining.Callers, TimeProvider.System);
+            joining,
+            [],
+            new Genesis("c", quorum.Voters, []),
+            new ShownMetadata(),
+            quorum,
+            () => joining.Callers,
+            TimeProvider.System
+        );
         leader.SetPeers([PeerNodes.AddressOf(joining)]);
         await Eventually.TrueAsync(() => joining.Callers.Count == 1, "the leader has called");
         using CancellationTokenSource stop = new();
@@ -40,27 +47,33 @@ public sealed class PeerDirectoryTests
     {
         public QuorumMember[] Voters => voters;
 
-        public QuorumStatus Status { get; } = new()
-        {
-            Sequence = 1,
-            Leader = null,
-            IsLeader = false,
-            Term = 9,
-            CommitIndex = 0,
-            AppliedIndex = 0,
-            Members = [.. voters.Select(static voter => new QuorumMemberStatus(voter, QuorumRole.Voter, null, null, false))],
-        };
+        public QuorumStatus Status { get; } =
+            new()
+            {
+                Sequence = 1,
+                Leader = null,
+                IsLeader = false,
+                Term = 9,
+                CommitIndex = 0,
+                AppliedIndex = 0,
+                Members = [.. voters.Select(static voter => new QuorumMemberStatus(voter, QuorumRole.Voter, null, null, false))],
+            };
 
-        public async ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) => await Task.Delay(Timeout.Infinite, cancellationToken);
+        public async ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) =>
+            await Task.Delay(Timeout.Infinite, cancellationToken);
 
         public ValueTask<Result<long>> ReadIndexAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
-        public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
-        public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
-        public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
-        public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
     }
 }

@@ -61,8 +61,9 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
         ServerOptions options = TestNode.Options(folder.Path, [Auth, discovery]);
         PeerPortGuard guard = new(options, TimeProvider.System, strangers.Log);
 
-        StartupException refused = Assert.Throws<StartupException>(
-            () => guard.Open(new PhysicalLogDirectory(folder.Path), null, isNew: true));
+        StartupException refused = Assert.Throws<StartupException>(() =>
+            guard.Open(new PhysicalLogDirectory(folder.Path), null, isNew: true)
+        );
 
         Assert.Equal(ExitCodes.BadConfiguration, refused.ExitCode);
         Assert.Contains("peer-auth.secret-file", refused.Message, StringComparison.Ordinal);
@@ -113,8 +114,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Below the ephemeral range, so that no outgoing connection takes a port while its node restarts.</summary>
-    private static int[] FreePorts(int count) =>
-        [.. Enumerable.Range(Random.Shared.Next(12_000, 19_000), 1000).Where(IsFree).Take(count)];
+    private static int[] FreePorts(int count) => [.. Enumerable.Range(Random.Shared.Next(12_000, 19_000), 1000).Where(IsFree).Take(count)];
 
     private static bool IsFree(int port)
     {
@@ -145,7 +145,9 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
         await StopAsync(node);
         string peers = string.Join(',', ports.Select(static (port, index) => $"n{index}=127.0.0.1:{port}"));
         TestNode started = await TestNode.StartAsync(
-            [$"node-id=n{node}", $"peer-port={ports[node]}", $"peers={peers}", .. settings], folder: DataOf(node));
+            [$"node-id=n{node}", $"peer-port={ports[node]}", $"peers={peers}", .. settings],
+            folder: DataOf(node)
+        );
         nodes[node] = started;
         if (settings.Contains(Auth))
         {
@@ -155,10 +157,13 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Waits until the node is ready and sees a controller and no fenced broker.</summary>
-    private Task ServesAsync(int node) => Eventually.TrueAsync(
-        async () => (await nodes[node]!.SendAsync("GET", "/ready")).Status == HttpStatusCode.OK
-            && (await nodes[node]!.SendAsync("GET", "/v1/admin/health")).Json.GetProperty("healthy").GetBoolean(),
-        $"n{node} reports a healthy cluster");
+    private Task ServesAsync(int node) =>
+        Eventually.TrueAsync(
+            async () =>
+                (await nodes[node]!.SendAsync("GET", "/ready")).Status == HttpStatusCode.OK
+                && (await nodes[node]!.SendAsync("GET", "/v1/admin/health")).Json.GetProperty("healthy").GetBoolean(),
+            $"n{node} reports a healthy cluster"
+        );
 
     private async Task<string[]> WarningsAsync(int node) =>
         (await nodes[node]!.SendAsync("GET", "/health")).Json.TryGetProperty("warnings", out JsonElement warnings)
@@ -183,11 +188,18 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
             async () =>
             {
                 Result<SharedBuffer> response = await stranger.CallAsync(
-                    member, PeerMessageKind.FormationGenesis, PeerChannel.Request, SharedBuffer.Rent(0), TimeSpan.FromSeconds(30), default);
+                    member,
+                    PeerMessageKind.FormationGenesis,
+                    PeerChannel.Request,
+                    SharedBuffer.Rent(0),
+                    TimeSpan.FromSeconds(30),
+                    default
+                );
                 code = response.Error.Code;
                 return code is not (ErrorCode.Unreachable or ErrorCode.OutcomeUnknown);
             },
-            "the request to join gets a response");
+            "the request to join gets a response"
+        );
         return code;
     }
 }

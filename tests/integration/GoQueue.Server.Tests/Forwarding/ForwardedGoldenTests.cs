@@ -8,9 +8,13 @@ namespace GoQueue.Server.Tests.Forwarding;
 public sealed class ForwardedGoldenTests
 {
     private const string Topic = "33221100554477668899AABBCCDDEEFF";
-    private const string Fetch1 = "01" + "02" + Topic + "07000000" + "0B00000000000000" + "02" + "E803000000000000" + "00001000" + "F4010000" + "02";
+    private const string Fetch1 =
+        "01" + "02" + Topic + "07000000" + "0B00000000000000" + "02" + "E803000000000000" + "00001000" + "F4010000" + "02";
 
-    private static readonly TopicPartition Partition = new(new TopicId(new Guid("00112233-4455-6677-8899-aabbccddeeff")), new PartitionIndex(7));
+    private static readonly TopicPartition Partition = new(
+        new TopicId(new Guid("00112233-4455-6677-8899-aabbccddeeff")),
+        new PartitionIndex(7)
+    );
     private static readonly ForwardedMessage Fetch = new(ForwardedCall.Fetch, Partition, 11, "ab", Acks.All, 1000, 1 << 20, 500, 3);
 
     [Fact]
@@ -31,7 +35,10 @@ public sealed class ForwardedGoldenTests
     {
         ForwardedMessage publish = new(ForwardedCall.Publish, Partition, 11, "ab", Acks.Leader);
         using SharedBuffer bytes = publish.Write(bodyBytes: 0, out int head);
-        Assert.Equal("01" + "01" + Topic + "07000000" + "0B00000000000000" + "01" + "0000000000000000" + "00000000" + "00000000" + "02" + "6162", Convert.ToHexString(bytes.Span[..head]));
+        Assert.Equal(
+            "01" + "01" + Topic + "07000000" + "0B00000000000000" + "01" + "0000000000000000" + "00000000" + "00000000" + "02" + "6162",
+            Convert.ToHexString(bytes.Span[..head])
+        );
         Assert.Equal(publish, ForwardedMessage.Read(bytes.Span, out _).Value);
     }
 
@@ -42,8 +49,22 @@ public sealed class ForwardedGoldenTests
         ForwardedReply fetch = new(new Error(ErrorCode.NotLeader, "n2"), 5, 6, 7, 0, Flushed: false, LastEpoch: 4);
         using SharedBuffer first = publish.Write();
         using SharedBuffer second = fetch.Write(isFetch: true);
-        Assert.Equal("01" + "00000000" + "0500000000000000" + "0600000000000000" + "0000000000000000" + "03000000" + "01" + "0000", Convert.ToHexString(first.Span));
-        Assert.Equal("02" + Code(ErrorCode.NotLeader) + "0500000000000000" + "0600000000000000" + "0700000000000000" + "04000000" + "00" + "0200" + "6E32", Convert.ToHexString(second.Span));
+        Assert.Equal(
+            "01" + "00000000" + "0500000000000000" + "0600000000000000" + "0000000000000000" + "03000000" + "01" + "0000",
+            Convert.ToHexString(first.Span)
+        );
+        Assert.Equal(
+            "02"
+                + Code(ErrorCode.NotLeader)
+                + "0500000000000000"
+                + "0600000000000000"
+                + "0700000000000000"
+                + "04000000"
+                + "00"
+                + "0200"
+                + "6E32",
+            Convert.ToHexString(second.Span)
+        );
         Assert.Equal(publish, ForwardedReply.Read(first.Span, out _).Value);
         Assert.Equal(fetch, ForwardedReply.Read(second.Span, out _).Value);
     }
@@ -52,7 +73,10 @@ public sealed class ForwardedGoldenTests
     [Fact]
     public void Repeats_of_a_publish()
     {
-        PublishReceipt receipt = new(default, new Offset(9), new UnixMillis(6), 3, true) { Duplicates = [new DeduplicatedMessage(1, new Offset(5), new UnixMillis(4))] };
+        PublishReceipt receipt = new(default, new Offset(9), new UnixMillis(6), 3, true)
+        {
+            Duplicates = [new DeduplicatedMessage(1, new Offset(5), new UnixMillis(4))],
+        };
         BufferSlice written = Assert.Single(ForwardedDuplicates.Write(receipt)!);
         using SharedBuffer owned = written.Buffer;
         Assert.Equal("01000000" + "0500000000000000" + "0400000000000000", Convert.ToHexString(written.Span));

@@ -46,7 +46,8 @@ public sealed class ForwardingTests
         Assert.InRange(largest.Batch.Length, value.Length, TopicSettings.LargestMessageBytes);
         PublishReceipt receipt = await world[N2].Routes.PublishAsync(largest);
         Assert.True(receipt.IsOk, receipt.Error.ToString());
-        using FetchResult read = await world[N3].Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await world[N3]
+            .Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
         Assert.True(read.IsOk, read.Error.ToString());
         Assert.True(Values(read) is [{ } back] && back == value, "the value came back");
     }
@@ -72,14 +73,26 @@ public sealed class ForwardingTests
         await world[N1].Routes.PublishAsync(Publish("second", 2000));
         PartitionRouter routes = world[N3].Routes;
 
-        using FetchResult read = await routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await routes.FetchAsync(
+            new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
         Assert.True(read.IsOk, read.Error.ToString());
         Assert.Equal(["first", "second"], Values(read));
         Assert.Equal((new Offset(2), new Offset(2), Offset.Zero), (read.NextOffset, read.HighWatermark, read.LogStartOffset));
-        Assert.Equal(new PartitionOffsets(Offset.Zero, new Offset(2)), (await routes.OffsetsAsync(ForwardingWorld.Partition, CancellationToken.None)).Value);
+        Assert.Equal(
+            new PartitionOffsets(Offset.Zero, new Offset(2)),
+            (await routes.OffsetsAsync(ForwardingWorld.Partition, CancellationToken.None)).Value
+        );
         Assert.Equal(Offset.Zero, (await routes.LogStartAsync(ForwardingWorld.Partition, CancellationToken.None)).Value);
-        Assert.Equal(new Offset(1), (await routes.OffsetForTimeAsync(ForwardingWorld.Partition, new UnixMillis(1500), CancellationToken.None)).Value);
-        Assert.Equal(Offset.None, (await routes.OffsetForTimeAsync(ForwardingWorld.Partition, new UnixMillis(3000), CancellationToken.None)).Value);
+        Assert.Equal(
+            new Offset(1),
+            (await routes.OffsetForTimeAsync(ForwardingWorld.Partition, new UnixMillis(1500), CancellationToken.None)).Value
+        );
+        Assert.Equal(
+            Offset.None,
+            (await routes.OffsetForTimeAsync(ForwardingWorld.Partition, new UnixMillis(3000), CancellationToken.None)).Value
+        );
     }
 
     [Fact]
@@ -89,7 +102,8 @@ public sealed class ForwardingTests
         await world[N1].Routes.PublishAsync(Publish("gone"));
         await world[N1].Routes.PublishAsync(Publish("kept"));
         world[N1].Here.DeleteBelow(new Offset(1));
-        using FetchResult read = await world[N2].Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult read = await world[N2]
+            .Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
         Assert.Equal(ErrorCode.OffsetOutOfRange, read.Error.Code);
         Assert.Equal((new Offset(1), new Offset(2)), (read.LogStartOffset, read.HighWatermark));
     }
@@ -98,7 +112,12 @@ public sealed class ForwardingTests
     public async Task A_long_poll_waits_at_the_leader_and_is_woken_by_a_publish()
     {
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();
-        Task<FetchResult> poll = world[N2].Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(30)), CancellationToken.None).AsTask();
+        Task<FetchResult> poll = world[N2]
+            .Routes.FetchAsync(
+                new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(30)),
+                CancellationToken.None
+            )
+            .AsTask();
         Assert.False(poll.IsCompleted);
         await world[N3].Routes.PublishAsync(Publish("news"));
         using FetchResult read = await poll;
@@ -110,7 +129,9 @@ public sealed class ForwardingTests
     {
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();
         using CancellationTokenSource gone = new();
-        Task<FetchResult> poll = world[N2].Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(30)), gone.Token).AsTask();
+        Task<FetchResult> poll = world[N2]
+            .Routes.FetchAsync(new FetchRequest(ForwardingWorld.Partition, Offset.Zero, 1 << 20, TimeSpan.FromSeconds(30)), gone.Token)
+            .AsTask();
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => poll);
     }
@@ -129,7 +150,9 @@ public sealed class ForwardingTests
     [Fact]
     public async Task After_a_refusal_it_waits_for_the_new_leader_and_goes_there()
     {
-        await using ForwardingWorld world = await ForwardingWorld.StartAsync(new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) });
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync(
+            new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) }
+        );
         world.Elect(N3);
         world[N1].Metadata.Show(world.Image);
         Task<PublishReceipt> publish = world[N2].Routes.PublishAsync(Publish("moved")).AsTask();
@@ -143,7 +166,9 @@ public sealed class ForwardingTests
     [Fact]
     public async Task While_nobody_leads_it_waits_and_then_says_so()
     {
-        await using ForwardingWorld world = await ForwardingWorld.StartAsync(new ForwardingOptions { LeaderWait = TimeSpan.FromMilliseconds(60) });
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync(
+            new ForwardingOptions { LeaderWait = TimeSpan.FromMilliseconds(60) }
+        );
         world.Elect(null);
         world.ShowAll();
         PublishReceipt receipt = await world[N2].Routes.PublishAsync(Publish("nobody"));
@@ -155,7 +180,9 @@ public sealed class ForwardingTests
     [Fact]
     public async Task A_publish_whose_fate_is_unknown_is_not_sent_again()
     {
-        await using ForwardingWorld world = await ForwardingWorld.StartAsync(new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) });
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync(
+            new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) }
+        );
         world[N1].Here.Hold();
         Task<PublishReceipt> publish = world[N2].Routes.PublishAsync(Publish("perhaps")).AsTask();
         await Eventually.TrueAsync(() => world[N1].Here.Publishes == 1, "the leader has it");
@@ -173,7 +200,9 @@ public sealed class ForwardingTests
     [Fact]
     public async Task No_answer_in_time_leaves_a_publish_unknown()
     {
-        await using ForwardingWorld world = await ForwardingWorld.StartAsync(new ForwardingOptions { Timeout = TimeSpan.FromMilliseconds(100) });
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync(
+            new ForwardingOptions { Timeout = TimeSpan.FromMilliseconds(100) }
+        );
         world[N1].Here.Hold();
         PublishReceipt receipt = await world[N2].Routes.PublishAsync(Publish("slow"));
         Assert.Equal(ErrorCode.OutcomeUnknown, receipt.Error.Code);
@@ -183,15 +212,18 @@ public sealed class ForwardingTests
     [Fact]
     public async Task A_leader_that_is_gone_certainly_did_not_take_it_so_the_next_one_gets_it()
     {
-        await using ForwardingWorld world = await ForwardingWorld.StartAsync(new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) });
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync(
+            new ForwardingOptions { LeaderWait = TimeSpan.FromSeconds(60) }
+        );
         TaskCompletionSource isGone = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        world[N2].Peers.OnLinkChange(change =>
-        {
-            if (change.Peer == N1 && change.State != PeerLinkState.Up)
+        world[N2]
+            .Peers.OnLinkChange(change =>
             {
-                isGone.TrySetResult();
-            }
-        });
+                if (change.Peer == N1 && change.State != PeerLinkState.Up)
+                {
+                    isGone.TrySetResult();
+                }
+            });
         await world[N1].Peers.DisposeAsync();
         await isGone.Task.WaitAsync(TimeSpan.FromSeconds(30)); // what leaves before has an unknown outcome
         Task<PublishReceipt> publish = world[N2].Routes.PublishAsync(Publish("later")).AsTask();
@@ -241,7 +273,10 @@ public sealed class ForwardingTests
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();
         OrderedPublisher runs = new(world[N2].Routes);
         const int Count = 20;
-        Task<PublishReceipt>[] answers = [.. Enumerable.Range(0, Count).Select(i => runs.PublishAsync(Publish($"{i}"), isLast: i == Count - 1))];
+        Task<PublishReceipt>[] answers =
+        [
+            .. Enumerable.Range(0, Count).Select(i => runs.PublishAsync(Publish($"{i}"), isLast: i == Count - 1)),
+        ];
         PublishReceipt[] receipts = await Task.WhenAll(answers);
         Assert.Equal(Enumerable.Range(0, Count).Select(i => new Offset(i)), receipts.Select(receipt => receipt.BaseOffset));
     }
@@ -273,15 +308,31 @@ public sealed class ForwardingTests
             garbage[0] = 1;
         }
 
-        Result<SharedBuffer> answer = await world[N2].Peers.CallAsync(
-            N1, PeerMessageKind.ForwardedPublish, PeerChannel.Request, SharedBuffer.CopyOf(garbage), TimeSpan.FromSeconds(10), CancellationToken.None);
+        Result<SharedBuffer> answer = await world[N2]
+            .Peers.CallAsync(
+                N1,
+                PeerMessageKind.ForwardedPublish,
+                PeerChannel.Request,
+                SharedBuffer.CopyOf(garbage),
+                TimeSpan.FromSeconds(10),
+                CancellationToken.None
+            );
         Assert.Equal(expected, answer.Error.Code);
     }
 
     [Fact]
     public void A_message_reads_as_it_was_written()
     {
-        ForwardedMessage message = new(ForwardedCall.Fetch, ForwardingWorld.Partition, 77, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", Acks.Leader, 12, 34, 56);
+        ForwardedMessage message = new(
+            ForwardedCall.Fetch,
+            ForwardingWorld.Partition,
+            77,
+            "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
+            Acks.Leader,
+            12,
+            34,
+            56
+        );
         using SharedBuffer written = message.Write(3, out int head);
         Assert.Equal(written.Length, head + 3);
         Assert.Equal(message, ForwardedMessage.Read(written.Span, out int read).Value);
@@ -309,7 +360,17 @@ public sealed class ForwardingTests
     {
         using RecordBatchBuilder builder = new();
         builder.Reset();
-        Assert.True(builder.TryAppend(new UnixMillis(timestamp), default, true, System.Text.Encoding.UTF8.GetBytes(text), false, default, maxBatchBytes));
+        Assert.True(
+            builder.TryAppend(
+                new UnixMillis(timestamp),
+                default,
+                true,
+                System.Text.Encoding.UTF8.GetBytes(text),
+                false,
+                default,
+                maxBatchBytes
+            )
+        );
         return new PublishRequest(ForwardingWorld.Partition, builder.Build(), Acks.All);
     }
 

@@ -50,12 +50,26 @@ internal sealed class ForwardingWorld : IAsyncDisposable
 
         foreach (NodeId name in Names)
         {
-            BrokerEndpoints endpoints = new(new Endpoint("127.0.0.1", 7000), new Endpoint("127.0.0.1", 8080), new Endpoint($"{name}.test", 9000));
+            BrokerEndpoints endpoints = new(
+                new Endpoint("127.0.0.1", 7000),
+                new Endpoint("127.0.0.1", 8080),
+                new Endpoint($"{name}.test", 9000)
+            );
             MetadataOutcome registered = world.Apply(new RegisterBrokerCommand(name, Guid.NewGuid(), endpoints, null, BrokerEpoch.None));
-            world.Apply(new AlterBrokerCommand(name, Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch, BrokerChange.Unfence));
+            world.Apply(
+                new AlterBrokerCommand(name, Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch, BrokerChange.Unfence)
+            );
         }
 
-        world.Apply(new CreateTopicCommand(Partition.Topic, "orders", new TopicSettings { ReplicationFactor = 3 }, PartitionLayout.Equal([NodeList.Of(Names)]), new UnixMillis(0)));
+        world.Apply(
+            new CreateTopicCommand(
+                Partition.Topic,
+                "orders",
+                new TopicSettings { ReplicationFactor = 3 },
+                PartitionLayout.Equal([NodeList.Of(Names)]),
+                new UnixMillis(0)
+            )
+        );
         world.ShowAll();
         PeerAddress[] addresses = [.. world.Nodes.Select(node => new PeerAddress(node.Id, "127.0.0.1", node.Peers.Endpoint.Port))];
         foreach (ForwardingNode node in world.Nodes)
@@ -75,7 +89,13 @@ internal sealed class ForwardingWorld : IAsyncDisposable
     public void Elect(NodeId? leader)
     {
         state.Image.TryGetPartition(Partition, out PartitionImage? now);
-        PartitionChange change = new() { Partition = Partition, Expected = now!.PartitionEpoch, Leader = leader, InSync = now.InSync };
+        PartitionChange change = new()
+        {
+            Partition = Partition,
+            Expected = now!.PartitionEpoch,
+            Leader = leader,
+            InSync = now.InSync,
+        };
         Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Rejections);
     }
 
@@ -115,13 +135,29 @@ internal sealed class ForwardingNode
     {
         Id = id;
         Peers = new PeerTransport(
-            new PeerTransportOptions { Self = id, Incarnation = Guid.NewGuid(), Listen = new IPEndPoint(IPAddress.Loopback, 0), ClusterId = "forwarding", SilenceTimeout = TimeSpan.FromSeconds(30) /* links end here because a test ends them */ },
+            new PeerTransportOptions
+            {
+                Self = id,
+                Incarnation = Guid.NewGuid(),
+                Listen = new IPEndPoint(IPAddress.Loopback, 0),
+                ClusterId = "forwarding",
+                SilenceTimeout = TimeSpan.FromSeconds(30), /* links end here because a test ends them */
+            },
             TimeProvider.System,
-            NullLoggerFactory.Instance);
+            NullLoggerFactory.Instance
+        );
         Peers.OnLinkChange(change => Interlocked.Add(ref linksUp, change.State == PeerLinkState.Up ? 1 : 0));
         Here = new LedPartition(this);
         ForwardedRequests.Serve(Peers, Here, Metadata, options, TimeProvider.System, metrics);
-        Routes = new PartitionRouter(id, Here, Metadata, new LeaderCalls(Peers, options, TimeProvider.System, metrics), options, TimeProvider.System, metrics);
+        Routes = new PartitionRouter(
+            id,
+            Here,
+            Metadata,
+            new LeaderCalls(Peers, options, TimeProvider.System, metrics),
+            options,
+            TimeProvider.System,
+            metrics
+        );
     }
 
     public NodeId Id { get; }

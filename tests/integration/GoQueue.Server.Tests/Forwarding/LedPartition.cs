@@ -1,9 +1,9 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Tests.Fakes;
-using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace GoQueue.Server.Tests.Forwarding;
 
@@ -51,9 +51,10 @@ internal sealed class LedPartition(ForwardingNode node) : IPartitionRequests
         return receipt with { Replicas = 3 };
     }
 
-    public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => Refusal(request.Partition) is { } refusal
-        ? InMemoryPartition.Nothing(refusal, request.From, Offset.None, Offset.None)
-        : await log.FetchAsync(request, cancellationToken);
+    public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        Refusal(request.Partition) is { } refusal
+            ? InMemoryPartition.Nothing(refusal, request.From, Offset.None, Offset.None)
+            : await log.FetchAsync(request, cancellationToken);
 
     public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         new(Refusal(partition) is { } refusal ? refusal : (Result<Offset>)log.Offsets.LogStart);
@@ -65,12 +66,24 @@ internal sealed class LedPartition(ForwardingNode node) : IPartitionRequests
         new(Refusal(partition) is { } refusal ? refusal : log.OffsetForTime(time));
 
     /// <summary>Says back what was asked, after the wait was taken note of.</summary>
-    public ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken) => new(Refusal(partition) is { } refusal
-        ? OperationReply.Refused(refusal)
-        : OperationReply.Of(new byte[] { (byte)operation.Kind, (byte)operation.MaxWait.TotalSeconds }.Concat(operation.Body.ToArray()).ToArray()));
+    public ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    ) =>
+        new(
+            Refusal(partition) is { } refusal
+                ? OperationReply.Refused(refusal)
+                : OperationReply.Of(
+                    new byte[] { (byte)operation.Kind, (byte)operation.MaxWait.TotalSeconds }
+                        .Concat(operation.Body.ToArray())
+                        .ToArray()
+                )
+        );
 
     private Error? Refusal(TopicPartition partition) =>
-        !node.Metadata.Image.TryGetPartition(partition, out PartitionImage? image) ? new Error(ErrorCode.UnknownTopic, $"{node.Id} knows no such topic")
+        !node.Metadata.Image.TryGetPartition(partition, out PartitionImage? image)
+            ? new Error(ErrorCode.UnknownTopic, $"{node.Id} knows no such topic")
         : image.Leader != node.Id ? new Error(ErrorCode.NotLeader, $"{node.Id} does not lead")
         : null;
 

@@ -18,7 +18,14 @@ public sealed class AddedPartitionTests
         await using TestNode node = await TestNode.StartAsync();
         await using GoQueueClient client = GoQueueClient.Connect(node.Host.Addresses.Grpc.ToString());
         await client.Admin.CreateTopicAsync("orders", partitions: 2);
-        await using GoQueueGroupConsumer reader = client.CreateGroupConsumer(new GroupConsumerOptions { Group = "totals", Topics = ["orders"], Type = ConsumerGroupType.Exclusive });
+        await using GoQueueGroupConsumer reader = client.CreateGroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = "totals",
+                Topics = ["orders"],
+                Type = ConsumerGroupType.Exclusive,
+            }
+        );
         Task writing = how switch
         {
             "transactions" => WriteInTransactionsAsync(client, messages),
@@ -27,7 +34,12 @@ public sealed class AddedPartitionTests
         };
 
         using CancellationTokenSource failed = new();
-        _ = writing.ContinueWith(_ => failed.Cancel(), CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        _ = writing.ContinueWith(
+            _ => failed.Cancel(),
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default
+        );
         int[] next = new int[Keys];
         HashSet<int> partitions = [];
         int read = 0;
@@ -72,7 +84,10 @@ public sealed class AddedPartitionTests
         for (int i = 0; i < messages; i += 50)
         {
             await using GoQueueTransaction transaction = await client.Transactions.BeginAsync("writer");
-            Task<IReadOnlyList<DeliveryReport>> publishing = transaction.PublishAsync("orders", [.. Enumerable.Range(i, 50).Select(Message)]);
+            Task<IReadOnlyList<DeliveryReport>> publishing = transaction.PublishAsync(
+                "orders",
+                [.. Enumerable.Range(i, 50).Select(Message)]
+            );
             await GrowAsync(client, i, messages);
             await publishing;
             await transaction.CommitAsync();
@@ -85,7 +100,11 @@ public sealed class AddedPartitionTests
         for (int i = 0; i < messages; i += 3)
         {
             await node.PublishAsync("orders", $$"""{"key":"key-{{i % Keys}}","value":"{{i}}"}""");
-            RestAnswer answer = await node.SendAsync("POST", "/v1/topics/orders/batch", $$"""{"messages":[{"key":"key-{{(i + 1) % Keys}}","value":"{{i + 1}}"},{"key":"key-{{(i + 2) % Keys}}","value":"{{i + 2}}"}]}""");
+            RestAnswer answer = await node.SendAsync(
+                "POST",
+                "/v1/topics/orders/batch",
+                $$"""{"messages":[{"key":"key-{{(i + 1) % Keys}}","value":"{{i + 1}}"},{"key":"key-{{(i + 2) % Keys}}","value":"{{i + 2}}"}]}"""
+            );
             Assert.True(answer.Status == HttpStatusCode.OK, answer.Json.ToString());
             growing = ThenGrowAsync(growing, i); // beside the next messages
         }

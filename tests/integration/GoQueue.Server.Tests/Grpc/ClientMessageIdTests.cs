@@ -14,16 +14,25 @@ public sealed class ClientMessageIdTests(NodeFixture fixture) : IClassFixture<No
     {
         await using GoQueueClient client = Connect();
         await client.Admin.CreateTopicAsync("client-ids", partitions: 3);
-        ProducerMessage[] messages = [.. "abcdefgh".Select(static id => new ProducerMessage { Value = "v"u8.ToArray(), MessageId = $"{id}" })];
+        ProducerMessage[] messages =
+        [
+            .. "abcdefgh".Select(static id => new ProducerMessage { Value = "v"u8.ToArray(), MessageId = $"{id}" }),
+        ];
         await using GoQueueProducer first = client.CreateProducer();
         await using GoQueueProducer second = client.CreateProducer();
 
         IReadOnlyList<DeliveryReport> stored = await first.SendBatchAsync("client-ids", messages);
-        IReadOnlyList<DeliveryReport> repeated = await second.SendBatchAsync("client-ids", [.. messages, new ProducerMessage { MessageId = "new" }]);
+        IReadOnlyList<DeliveryReport> repeated = await second.SendBatchAsync(
+            "client-ids",
+            [.. messages, new ProducerMessage { MessageId = "new" }]
+        );
         DeliveryReport single = await second.SendAsync("client-ids", messages[3]);
 
         Assert.All(stored, static report => Assert.False(report.IsDuplicate));
-        Assert.Equal(stored.Select(static report => (report.Partition, report.Offset, true)), repeated.Take(messages.Length).Select(static report => (report.Partition, report.Offset, report.IsDuplicate)));
+        Assert.Equal(
+            stored.Select(static report => (report.Partition, report.Offset, true)),
+            repeated.Take(messages.Length).Select(static report => (report.Partition, report.Offset, report.IsDuplicate))
+        );
         Assert.False(repeated[^1].IsDuplicate);
         Assert.Equal((stored[3].Partition, stored[3].Offset, true), (single.Partition, single.Offset, single.IsDuplicate));
     }

@@ -1,7 +1,7 @@
 using System.Text;
+using Google.Protobuf;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using Google.Protobuf;
 
 namespace GoQueue.Server.Tests.Grpc;
 
@@ -19,7 +19,9 @@ internal static class GrpcBytes
         builder.Reset(codec: codec);
         for (int i = 0; i < values.Length; i++)
         {
-            Assert.True(builder.TryAppend(new UnixMillis(1_000 + i), Encoding.UTF8.GetBytes($"k{i}"), Encoding.UTF8.GetBytes(values[i]), 128 << 20));
+            Assert.True(
+                builder.TryAppend(new UnixMillis(1_000 + i), Encoding.UTF8.GetBytes($"k{i}"), Encoding.UTF8.GetBytes(values[i]), 128 << 20)
+            );
         }
 
         using SharedBuffer batch = builder.Build();

@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core.Records;
 using GoQueue.Server.Tests.Fixtures;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace GoQueue.Server.Tests.Grpc;
@@ -27,17 +27,49 @@ public sealed class GrpcGroupTests : IClassFixture<NodeFixture>, IDisposable
         await node.PublishAsync("plain", """{"key":"k","value":"v","headers":{"a":"1"},"priority":"high"}""");
         await node.PublishAsync("plain", """{"value":null}""");
 
-        GroupsPollResponse polled = await CallAsync<GroupsPollResponse>("Poll", new GroupsPollRequest { Group = "plain", Topics = { "plain" }, MaxMessages = 10 });
+        GroupsPollResponse polled = await CallAsync<GroupsPollResponse>(
+            "Poll",
+            new GroupsPollRequest
+            {
+                Group = "plain",
+                Topics = { "plain" },
+                MaxMessages = 10,
+            }
+        );
 
         Assert.Equal(["v", null], polled.Messages.Select(one => one.Message.HasValue ? one.Message.Value.ToStringUtf8() : null));
         LeasedMessage first = polled.Messages[0];
-        Assert.Equal(("plain", "k", "a", GoQueue.Contracts.V1.PriorityLane.High, 1), (first.Topic, first.Message.Key.ToStringUtf8(), Assert.Single(first.Message.Headers).Key, first.Message.Priority, first.Attempt));
-        GroupsAckResponse acked = await CallAsync<GroupsAckResponse>("Ack", new GroupsAckRequest { Group = "plain", Receipts = { first.Receipt, "forged" } });
+        Assert.Equal(
+            ("plain", "k", "a", GoQueue.Contracts.V1.PriorityLane.High, 1),
+            (first.Topic, first.Message.Key.ToStringUtf8(), Assert.Single(first.Message.Headers).Key, first.Message.Priority, first.Attempt)
+        );
+        GroupsAckResponse acked = await CallAsync<GroupsAckResponse>(
+            "Ack",
+            new GroupsAckRequest { Group = "plain", Receipts = { first.Receipt, "forged" } }
+        );
         Assert.Equal([ErrorCode.Unspecified, ErrorCode.UnknownReceipt], acked.Results.Select(result => result.Error));
-        await CallAsync<GroupsNackResponse>("Nack", new GroupsNackRequest { Group = "plain", Receipts = { polled.Messages[1].Receipt }, DelayMs = 0 });
-        Assert.Equal(2, Assert.Single((await CallAsync<GroupsPollResponse>("Poll", new GroupsPollRequest { Group = "plain", Topics = { "plain" } })).Messages).Attempt);
+        await CallAsync<GroupsNackResponse>(
+            "Nack",
+            new GroupsNackRequest
+            {
+                Group = "plain",
+                Receipts = { polled.Messages[1].Receipt },
+                DelayMs = 0,
+            }
+        );
+        Assert.Equal(
+            2,
+            Assert
+                .Single(
+                    (await CallAsync<GroupsPollResponse>("Poll", new GroupsPollRequest { Group = "plain", Topics = { "plain" } })).Messages
+                )
+                .Attempt
+        );
 
-        GrpcAnswer refused = await client.CallAsync(Path("Reject"), new GroupsRejectRequest { Group = "plain", Receipts = { "forged", first.Receipt } });
+        GrpcAnswer refused = await client.CallAsync(
+            Path("Reject"),
+            new GroupsRejectRequest { Group = "plain", Receipts = { "forged", first.Receipt } }
+        );
         Assert.Equal((StatusCode.FailedPrecondition, "UNKNOWN_RECEIPT"), (refused.Status, refused.ErrorName));
     }
 
@@ -48,14 +80,30 @@ public sealed class GrpcGroupTests : IClassFixture<NodeFixture>, IDisposable
         await node.SendAsync("POST", "/v1/topics/stored/batch", """{"messages":[{"value":"a"},{"value":"b"}]}""");
         await node.PublishAsync("stored", """{"value":"c"}""");
 
-        GroupsPollRequest request = new() { Group = "stored", Topics = { "stored" }, Format = SubscribeFormat.Batches };
+        GroupsPollRequest request = new()
+        {
+            Group = "stored",
+            Topics = { "stored" },
+            Format = SubscribeFormat.Batches,
+        };
         LeasedBatches partition = Assert.Single((await CallAsync<GroupsPollResponse>("Poll", request)).Partitions);
 
         Assert.Equal(["a", "b", "c"], partition.Batches.SelectMany(batches => ValuesOf(batches.Span)));
         Assert.Equal(3, partition.Leases.Leases.Sum(lease => lease.Count));
-        GroupsSetVisibilityResponse extended = await CallAsync<GroupsSetVisibilityResponse>("SetVisibility", new GroupsSetVisibilityRequest { Group = "stored", Leases = { partition.Leases }, VisibilityMs = 60_000 });
+        GroupsSetVisibilityResponse extended = await CallAsync<GroupsSetVisibilityResponse>(
+            "SetVisibility",
+            new GroupsSetVisibilityRequest
+            {
+                Group = "stored",
+                Leases = { partition.Leases },
+                VisibilityMs = 60_000,
+            }
+        );
         Assert.All(extended.Results, result => Assert.True(result.LeaseExpiresMs > partition.LeaseExpiresMs));
-        GroupsAckResponse acked = await CallAsync<GroupsAckResponse>("Ack", new GroupsAckRequest { Group = "stored", Leases = { partition.Leases } });
+        GroupsAckResponse acked = await CallAsync<GroupsAckResponse>(
+            "Ack",
+            new GroupsAckRequest { Group = "stored", Leases = { partition.Leases } }
+        );
         Assert.All(acked.Results, result => Assert.Equal(ErrorCode.Unspecified, result.Error));
         Assert.Empty((await CallAsync<GroupsPollResponse>("Poll", request)).Partitions);
     }
@@ -66,26 +114,94 @@ public sealed class GrpcGroupTests : IClassFixture<NodeFixture>, IDisposable
         await node.CreateTopicAsync("joined");
         await node.PublishAsync("joined", """{"value":"x"}""");
 
-        GroupsJoinResponse joined = await CallAsync<GroupsJoinResponse>("Join", new GroupsJoinRequest { Group = "joined", Topics = { "joined" } });
+        GroupsJoinResponse joined = await CallAsync<GroupsJoinResponse>(
+            "Join",
+            new GroupsJoinRequest { Group = "joined", Topics = { "joined" } }
+        );
         AssignedPartition assigned = Assert.Single(joined.Assignment);
-        GroupsHeartbeatRequest heartbeat = new() { Group = "joined", Member = joined.Member, Epoch = joined.Epoch, Owned = new OwnedPartitions { Partitions = { assigned } } };
+        GroupsHeartbeatRequest heartbeat = new()
+        {
+            Group = "joined",
+            Member = joined.Member,
+            Epoch = joined.Epoch,
+            Owned = new OwnedPartitions { Partitions = { assigned } },
+        };
         Assert.Equal(joined.Assignment, (await CallAsync<GroupsHeartbeatResponse>("Heartbeat", heartbeat)).Assignment);
-        Assert.Single((await CallAsync<GroupsPollResponse>("Poll", new GroupsPollRequest { Group = "joined", Member = joined.Member, Epoch = joined.Epoch })).Messages);
-        CommittedOffset done = new() { Topic = "joined", Partition = 0, Offset = 1 };
-        await CallAsync<GroupsCommitResponse>("Commit", new GroupsCommitRequest { Group = "joined", Member = joined.Member, Epoch = joined.Epoch, Offsets = { done } });
-        GrpcAnswer fenced = await client.CallAsync(Path("Commit"), new GroupsCommitRequest { Group = "joined", Member = joined.Member, Epoch = 7, Offsets = { done } });
+        Assert.Single(
+            (
+                await CallAsync<GroupsPollResponse>(
+                    "Poll",
+                    new GroupsPollRequest
+                    {
+                        Group = "joined",
+                        Member = joined.Member,
+                        Epoch = joined.Epoch,
+                    }
+                )
+            ).Messages
+        );
+        CommittedOffset done = new()
+        {
+            Topic = "joined",
+            Partition = 0,
+            Offset = 1,
+        };
+        await CallAsync<GroupsCommitResponse>(
+            "Commit",
+            new GroupsCommitRequest
+            {
+                Group = "joined",
+                Member = joined.Member,
+                Epoch = joined.Epoch,
+                Offsets = { done },
+            }
+        );
+        GrpcAnswer fenced = await client.CallAsync(
+            Path("Commit"),
+            new GroupsCommitRequest
+            {
+                Group = "joined",
+                Member = joined.Member,
+                Epoch = 7,
+                Offsets = { done },
+            }
+        );
         Assert.Equal((StatusCode.FailedPrecondition, "FENCED_MEMBER"), (fenced.Status, fenced.ErrorName));
 
         GroupsDescribeResponse group = await CallAsync<GroupsDescribeResponse>("Describe", new GroupsDescribeRequest { Group = "joined" });
-        Assert.Equal((GroupState.Stable, GroupType.Exclusive, 1L, 0L), (group.State, group.Type, Assert.Single(group.Partitions).Committed, group.Partitions[0].Lag));
+        Assert.Equal(
+            (GroupState.Stable, GroupType.Exclusive, 1L, 0L),
+            (group.State, group.Type, Assert.Single(group.Partitions).Committed, group.Partitions[0].Lag)
+        );
         Assert.Equal("127.0.0.1", Assert.Single(group.Members).ClientHost);
         await CallAsync<GroupsLeaveResponse>("Leave", new GroupsLeaveRequest { Group = "joined", Member = joined.Member });
 
-        GroupsResetOffsetsRequest reset = new() { Group = "joined", Topic = "joined", Start = GroupStart.Earliest, DryRun = true };
-        Assert.Equal([new PositionChange { Partition = 0, FromOffset = 1, ToOffset = 0 }], (await CallAsync<GroupsResetOffsetsResponse>("ResetOffsets", reset)).Partitions);
-        Assert.Equal("INVALID_ARGUMENT", (await client.CallAsync(Path("ResetOffsets"), new GroupsResetOffsetsRequest { Group = "joined", Topic = "joined" })).ErrorName);
+        GroupsResetOffsetsRequest reset = new()
+        {
+            Group = "joined",
+            Topic = "joined",
+            Start = GroupStart.Earliest,
+            DryRun = true,
+        };
+        Assert.Equal(
+            [
+                new PositionChange
+                {
+                    Partition = 0,
+                    FromOffset = 1,
+                    ToOffset = 0,
+                },
+            ],
+            (await CallAsync<GroupsResetOffsetsResponse>("ResetOffsets", reset)).Partitions
+        );
+        Assert.Equal(
+            "INVALID_ARGUMENT",
+            (await client.CallAsync(Path("ResetOffsets"), new GroupsResetOffsetsRequest { Group = "joined", Topic = "joined" })).ErrorName
+        );
         await CallAsync<GroupsPauseResponse>("Pause", new GroupsPauseRequest { Group = "joined" });
-        Assert.Contains((await CallAsync<GroupsListResponse>("List", new GroupsListRequest())).Groups, one => one is { Group: "joined", State: GroupState.Paused });
+        Assert.Contains((await CallAsync<GroupsListResponse>("List", new GroupsListRequest())).Groups, one =>
+            one is { Group: "joined", State: GroupState.Paused }
+        );
         await CallAsync<GroupsDeleteResponse>("Delete", new GroupsDeleteRequest { Group = "joined" });
         Assert.Equal("UNKNOWN_GROUP", (await client.CallAsync(Path("Describe"), new GroupsDescribeRequest { Group = "joined" })).ErrorName);
     }

@@ -62,11 +62,13 @@ internal sealed class GrpcHost : IAsyncDisposable
         InMemoryBroker broker = new();
         ShownMetadata metadata = new();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            limits.ApplyTo(kestrel.Limits);
-            kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                limits.ApplyTo(kestrel.Limits);
+                kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2);
+            });
         FailureLog log = new();
         builder.Services.AddLogging(logging => logging.AddProvider(log).AddFilter("Grpc", LogLevel.None)); // as ServerLogging does
         ServerServices.Add(builder.Services, TestNode.Options("unused", []) with { Grpc = limits }, NodeClocks.System);
@@ -74,14 +76,19 @@ internal sealed class GrpcHost : IAsyncDisposable
         builder.Services.AddSingleton<ITopicRequests>(broker);
         builder.Services.AddSingleton<IPartitionRoutes>(new LocalPartitionRoutes(broker));
         builder.Services.AddSingleton<IProducerRequests>(broker);
-        builder.Services.AddSingleton<Func<IDeletedTopicRequests>>(static () => throw new InvalidOperationException("nothing is kept here"));
+        builder.Services.AddSingleton<Func<IDeletedTopicRequests>>(static () =>
+            throw new InvalidOperationException("nothing is kept here")
+        );
         builder.Services.AddSingleton<Func<IGroupRequests>>(static () => throw new InvalidOperationException("there are no groups here"));
         builder.Services.AddSingleton<IMetadataView>(new ShownView(metadata));
         WebApplication app = builder.Build();
         app.UseGoQueueGrpc();
         app.Services.GetRequiredService<NodeServing>().Report(isServing);
         await app.StartAsync();
-        string address = app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
+        string address = app
+            .Services.GetRequiredService<IServer>()
+            .Features.GetRequiredFeature<IServerAddressesFeature>()
+            .Addresses.Single();
         return new GrpcHost(app, broker, new Uri(address), log) { Metadata = metadata };
     }
 
@@ -99,6 +106,7 @@ internal sealed class GrpcHost : IAsyncDisposable
 
         public MetadataImage Image => metadata.Image;
 
-        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => metadata.WaitForChangeAsync(seenVersion, cancellationToken);
+        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
+            metadata.WaitForChangeAsync(seenVersion, cancellationToken);
     }
 }

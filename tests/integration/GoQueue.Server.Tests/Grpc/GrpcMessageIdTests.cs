@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Server.Tests.Fixtures;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace GoQueue.Server.Tests.Grpc;
@@ -29,12 +29,24 @@ public sealed class GrpcMessageIdTests : IClassFixture<NodeFixture>, IDisposable
             offsets[i] = await node.PublishAsync("ids", $$"""{"value":"v","messageId":"id-{{i}}"}""");
         }
 
-        PublishRequest request = new() { Topic = "ids", Messages = { Enumerable.Range(0, 21).Select(static i => new Message { Value = ByteString.CopyFromUtf8("w"), MessageId = $"id-{i}" }) } };
+        PublishRequest request = new()
+        {
+            Topic = "ids",
+            Messages =
+            {
+                Enumerable.Range(0, 21).Select(static i => new Message { Value = ByteString.CopyFromUtf8("w"), MessageId = $"id-{i}" }),
+            },
+        };
         PublishResult[] results = [.. (await PublishAsync(request)).Results];
 
         Assert.Equal([.. Enumerable.Repeat(true, 20), false], results.Select(static result => result.Duplicate));
         Assert.Equal(offsets, results.Take(20).Select(static result => result.Offset));
-        Assert.Equal(results, (await PublishAsync(request)).Results.Select(static (result, i) => i == 20 ? new PublishResult(result) { Duplicate = false } : result));
+        Assert.Equal(
+            results,
+            (await PublishAsync(request)).Results.Select(
+                static (result, i) => i == 20 ? new PublishResult(result) { Duplicate = false } : result
+            )
+        );
     }
 
     /// <summary>
@@ -48,7 +60,13 @@ public sealed class GrpcMessageIdTests : IClassFixture<NodeFixture>, IDisposable
         List<(int, long, long)[]> first = [];
         for (int generation = 0; generation < 3; generation++)
         {
-            requests.Add(new PublishRequest { Topic = "grown-ids", Messages = { Enumerable.Range(0, 60).Select(i => MessageOf($"{generation}-{i}", hasKey: i % 2 == 0)) } });
+            requests.Add(
+                new PublishRequest
+                {
+                    Topic = "grown-ids",
+                    Messages = { Enumerable.Range(0, 60).Select(i => MessageOf($"{generation}-{i}", hasKey: i % 2 == 0)) },
+                }
+            );
             PublishResponse answer = await PublishAsync(requests[^1]);
             Assert.DoesNotContain(answer.Results, static result => result.Duplicate);
             first.Add([.. answer.Results.Select(Place)]);
@@ -79,8 +97,21 @@ public sealed class GrpcMessageIdTests : IClassFixture<NodeFixture>, IDisposable
     public async Task A_bad_id_is_refused_alone()
     {
         await node.CreateTopicAsync("bad-ids");
-        PublishResponse answer = await PublishAsync(new PublishRequest { Topic = "bad-ids", Messages = { new Message { MessageId = new string('x', 256) }, new Message { MessageId = "fine" } } });
-        Assert.Equal([Contracts.V1.ErrorCode.InvalidArgument, Contracts.V1.ErrorCode.Unspecified], answer.Results.Select(static result => result.Error));
+        PublishResponse answer = await PublishAsync(
+            new PublishRequest
+            {
+                Topic = "bad-ids",
+                Messages =
+                {
+                    new Message { MessageId = new string('x', 256) },
+                    new Message { MessageId = "fine" },
+                },
+            }
+        );
+        Assert.Equal(
+            [Contracts.V1.ErrorCode.InvalidArgument, Contracts.V1.ErrorCode.Unspecified],
+            answer.Results.Select(static result => result.Error)
+        );
     }
 
     private async Task<PublishResponse> PublishAsync(PublishRequest request)

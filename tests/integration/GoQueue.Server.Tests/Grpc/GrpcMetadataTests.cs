@@ -30,7 +30,10 @@ public sealed class GrpcMetadataTests
         Assert.Equal(["n1.test:9000", "n2.test:9000"], all.Nodes.Select(node => node.Endpoint));
         Assert.All(all.Nodes, node => Assert.True(node.Available));
         Topic topic = Assert.Single(all.Topics);
-        Assert.Equal(("orders", orders.Topic.ToString(), "n2", 0), (topic.Name, topic.Id, topic.Partitions[0].Leader, topic.Partitions[0].LeaderEpoch));
+        Assert.Equal(
+            ("orders", orders.Topic.ToString(), "n2", 0),
+            (topic.Name, topic.Id, topic.Partitions[0].Leader, topic.Partitions[0].LeaderEpoch)
+        );
         Assert.Equal(["nowhere"], all.UnknownTopics);
 
         GetMetadataResponse nothing = await AskAsync(host, all.Version, 0, "orders");
@@ -75,7 +78,10 @@ public sealed class GrpcMetadataTests
         Register("n1");
         host.Metadata.Show(state.Image);
         Assert.Equal(state.Image.Version, (await AskAsync(host, state.Image.Version, 50)).Version);
-        Task<GrpcAnswer> waiting = host.Client.CallAsync(GrpcWireClient.Service + "GetMetadata", new GetMetadataRequest { KnownVersion = state.Image.Version, WaitMs = 20_000 });
+        Task<GrpcAnswer> waiting = host.Client.CallAsync(
+            GrpcWireClient.Service + "GetMetadata",
+            new GetMetadataRequest { KnownVersion = state.Image.Version, WaitMs = 20_000 }
+        );
         await Task.Delay(TimeSpan.FromMilliseconds(50));
         Task stopping = host.StopAsync();
         Assert.Equal((StatusCode.Unavailable, "SHUTTING_DOWN"), ((await waiting).Status, (await waiting).ErrorName));
@@ -93,27 +99,59 @@ public sealed class GrpcMetadataTests
     }
 
     private static Task<GetMetadataResponse> AskAsync(GrpcHost host, long known, int waitMs, params string[] topics) =>
-        host.Client.UnaryAsync<GetMetadataResponse>("GetMetadata", new GetMetadataRequest { KnownVersion = known, WaitMs = waitMs, Topics = { topics } });
+        host.Client.UnaryAsync<GetMetadataResponse>(
+            "GetMetadata",
+            new GetMetadataRequest
+            {
+                KnownVersion = known,
+                WaitMs = waitMs,
+                Topics = { topics },
+            }
+        );
 
     private void Register(string name)
     {
-        BrokerEndpoints endpoints = new(new Endpoint("127.0.0.1", 7000), new Endpoint("127.0.0.1", 8080), new Endpoint($"{name}.test", 9000));
+        BrokerEndpoints endpoints = new(
+            new Endpoint("127.0.0.1", 7000),
+            new Endpoint("127.0.0.1", 8080),
+            new Endpoint($"{name}.test", 9000)
+        );
         MetadataOutcome registered = Apply(new RegisterBrokerCommand(new NodeId(name), Guid.NewGuid(), endpoints, null, BrokerEpoch.None));
-        Apply(new AlterBrokerCommand(new NodeId(name), Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch, BrokerChange.Unfence));
+        Apply(
+            new AlterBrokerCommand(
+                new NodeId(name),
+                Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch,
+                BrokerChange.Unfence
+            )
+        );
     }
 
     private TopicPartition Create(string name, params string[] replicas)
     {
         TopicId id = new(Guid.NewGuid());
         NodeList nodes = NodeList.Of([.. replicas.Select(node => new NodeId(node))]);
-        Apply(new CreateTopicCommand(id, name, new TopicSettings { ReplicationFactor = replicas.Length }, PartitionLayout.Equal([nodes]), new UnixMillis(0)));
+        Apply(
+            new CreateTopicCommand(
+                id,
+                name,
+                new TopicSettings { ReplicationFactor = replicas.Length },
+                PartitionLayout.Equal([nodes]),
+                new UnixMillis(0)
+            )
+        );
         return new TopicPartition(id, new PartitionIndex(0));
     }
 
     private void Elect(TopicPartition partition, string leader)
     {
         state.Image.TryGetPartition(partition, out PartitionImage? now);
-        PartitionChange change = new() { Partition = partition, Expected = now!.PartitionEpoch, Leader = new NodeId(leader), InSync = now.InSync };
+        PartitionChange change = new()
+        {
+            Partition = partition,
+            Expected = now!.PartitionEpoch,
+            Leader = new NodeId(leader),
+            InSync = now.InSync,
+        };
         Assert.Empty(Assert.IsType<MetadataOutcome.PartitionsAltered>(Apply(new AlterPartitionsCommand([change]))).Rejections);
     }
 

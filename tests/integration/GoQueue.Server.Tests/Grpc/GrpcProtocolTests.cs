@@ -20,7 +20,10 @@ public sealed class GrpcProtocolTests
     public async Task A_unary_call_answers_one_message_and_its_status_in_the_trailers()
     {
         await using GrpcHost host = await GrpcHost.StartAsync();
-        GrpcAnswer answer = await host.Client.CallAsync(GrpcWireClient.Service + "CreateTopic", new CreateTopicRequest { Name = "orders", Partitions = 2 });
+        GrpcAnswer answer = await host.Client.CallAsync(
+            GrpcWireClient.Service + "CreateTopic",
+            new CreateTopicRequest { Name = "orders", Partitions = 2 }
+        );
         Assert.Equal(HttpStatusCode.OK, answer.Http);
         Assert.Equal(StatusCode.OK, answer.Status);
         Assert.False(answer.IsTrailersOnly);
@@ -35,7 +38,12 @@ public sealed class GrpcProtocolTests
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1, maxMessageBytes: 4 << 20);
         await using GrpcDuplex call = await host.Client.OpenAsync(GrpcWireClient.Service + "PublishStream");
-        PublishStreamRequest request = new() { CorrelationId = 1, Topic = "t", Batch = GrpcBytes.Batch(new string('x', 3 << 20)) };
+        PublishStreamRequest request = new()
+        {
+            CorrelationId = 1,
+            Topic = "t",
+            Batch = GrpcBytes.Batch(new string('x', 3 << 20)),
+        };
         for (int i = 0; i < 12; i++)
         {
             await call.WriteAsync(request);
@@ -125,7 +133,11 @@ public sealed class GrpcProtocolTests
     public async Task A_message_that_is_not_gzip_though_marked_so_is_malformed()
     {
         await using GrpcHost host = await GrpcHost.StartAsync();
-        GrpcAnswer answer = await host.Client.CallRawAsync(GetTopic, GrpcWireClient.Frame([1, 2, 3, 4], flag: 1), ("grpc-encoding", "gzip"));
+        GrpcAnswer answer = await host.Client.CallRawAsync(
+            GetTopic,
+            GrpcWireClient.Frame([1, 2, 3, 4], flag: 1),
+            ("grpc-encoding", "gzip")
+        );
         Assert.Equal((StatusCode.InvalidArgument, "MALFORMED_REQUEST"), (answer.Status, answer.ErrorName));
     }
 

@@ -43,7 +43,11 @@ public sealed class GrpcPublishStreamTests
     public async Task Messages_cut_anywhere_and_messages_glued_together_are_the_same()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);
-        byte[] frames = [.. GrpcWireClient.Frame(Request(1, GrpcBytes.Batch("a"), topic: "t")), .. GrpcWireClient.Frame(Request(2, GrpcBytes.Batch("b")))];
+        byte[] frames =
+        [
+            .. GrpcWireClient.Frame(Request(1, GrpcBytes.Batch("a"), topic: "t")),
+            .. GrpcWireClient.Frame(Request(2, GrpcBytes.Batch("b"))),
+        ];
         await using GrpcDuplex pieces = await host.Client.OpenAsync(PublishStream);
         foreach (byte b in frames)
         {
@@ -198,7 +202,10 @@ public sealed class GrpcPublishStreamTests
     [Fact]
     public async Task Half_a_message_and_then_silence_ends_the_call_in_time()
     {
-        await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1, limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(200) });
+        await using GrpcHost host = await GrpcPublishTests.StartAsync(
+            partitions: 1,
+            limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(200) }
+        );
         await using GrpcDuplex call = await host.Client.OpenAsync(PublishStream);
         byte[] frame = GrpcWireClient.Frame(Request(1, GrpcBytes.Batch("v"), topic: "t"));
         await call.WriteAsync([.. frame, .. frame[..20]]);
@@ -210,7 +217,10 @@ public sealed class GrpcPublishStreamTests
     [Fact]
     public async Task Silence_between_messages_is_fine()
     {
-        await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1, limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(50) });
+        await using GrpcHost host = await GrpcPublishTests.StartAsync(
+            partitions: 1,
+            limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(50) }
+        );
         await using GrpcDuplex idle = await host.Client.OpenAsync(PublishStream);
         await idle.Response;
         await using GrpcDuplex stuck = await host.Client.OpenAsync(PublishStream);
@@ -277,7 +287,9 @@ public sealed class GrpcPublishStreamTests
         }
 
         PublishResponse next = await host.Client.UnaryAsync<PublishResponse>(
-            "Publish", new Contracts.V1.PublishRequest { Topic = "t", Messages = { new Contracts.V1.Message() } });
+            "Publish",
+            new Contracts.V1.PublishRequest { Topic = "t", Messages = { new Contracts.V1.Message() } }
+        );
         Assert.Equal(1, Assert.Single(next.Results).Offset);
     }
 
@@ -368,8 +380,21 @@ public sealed class GrpcPublishStreamTests
         Assert.Equal((StatusCode.Internal, "INTERNAL"), (answer.Status, answer.ErrorName));
     }
 
-    private static PublishStreamRequest Request(ulong id, ByteString batch, string topic = "", int partition = 0, Acks acks = Acks.Unspecified) =>
-        new() { CorrelationId = id, Topic = topic, Partition = partition, Acks = acks, Batch = batch };
+    private static PublishStreamRequest Request(
+        ulong id,
+        ByteString batch,
+        string topic = "",
+        int partition = 0,
+        Acks acks = Acks.Unspecified
+    ) =>
+        new()
+        {
+            CorrelationId = id,
+            Topic = topic,
+            Partition = partition,
+            Acks = acks,
+            Batch = batch,
+        };
 
     private static async Task<Dictionary<ulong, PublishStreamResponse>> ReadAsync(GrpcDuplex call, int count)
     {
@@ -390,7 +415,10 @@ public sealed class GrpcPublishStreamTests
         changed[at] = change(changed[at]);
         if (fixCrc)
         {
-            BinaryPrimitives.WriteUInt32BigEndian(changed.AsSpan(RecordBatchLayout.Crc), Crc32C.Compute(RecordBatchHeader.CrcCovered(changed)));
+            BinaryPrimitives.WriteUInt32BigEndian(
+                changed.AsSpan(RecordBatchLayout.Crc),
+                Crc32C.Compute(RecordBatchHeader.CrcCovered(changed))
+            );
         }
 
         return changed;

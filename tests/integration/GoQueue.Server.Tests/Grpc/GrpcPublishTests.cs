@@ -67,12 +67,28 @@ public sealed class GrpcPublishTests
             Key = ByteString.CopyFrom(0, 255),
             Value = ByteString.CopyFrom(1, 2, 3),
             Priority = PriorityLane.High,
-            Headers = { new Header { Key = "a", Value = ByteString.CopyFromUtf8("1") }, new Header { Key = "ü", Value = ByteString.Empty } },
+            Headers =
+            {
+                new Header { Key = "a", Value = ByteString.CopyFromUtf8("1") },
+                new Header { Key = "ü", Value = ByteString.Empty },
+            },
         };
         Contracts.V1.Message tombstone = new() { Key = ByteString.CopyFromUtf8("k"), TimestampMs = 5 };
-        Contracts.V1.Message empty = new() { Key = ByteString.Empty, Value = ByteString.Empty, TimestampMs = 6 };
+        Contracts.V1.Message empty = new()
+        {
+            Key = ByteString.Empty,
+            Value = ByteString.Empty,
+            TimestampMs = 6,
+        };
         PublishResponse response = await host.Client.UnaryAsync<PublishResponse>(
-            "Publish", new PublishRequest { Topic = "t", Partition = 0, Messages = { full, tombstone, empty } });
+            "Publish",
+            new PublishRequest
+            {
+                Topic = "t",
+                Partition = 0,
+                Messages = { full, tombstone, empty },
+            }
+        );
         Assert.Equal([0L, 1, 2], response.Results.Select(result => result.Offset));
         FetchResponse fetched = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t" });
         for (int i = 0; i < 3; i++)
@@ -87,8 +103,21 @@ public sealed class GrpcPublishTests
     public async Task Where_the_leader_dates_messages_its_time_is_answered()
     {
         await using GrpcHost host = await StartAsync(partitions: 1);
-        await host.Broker.AlterAsync("t", new Metadata.Topics.TopicSettingsPatch { TimestampType = Metadata.Topics.TimestampType.Append }, null, CancellationToken.None);
-        PublishRequest request = new() { Topic = "t", Messages = { new Contracts.V1.Message { TimestampMs = 5 }, new Contracts.V1.Message { TimestampMs = 7 } } };
+        await host.Broker.AlterAsync(
+            "t",
+            new Metadata.Topics.TopicSettingsPatch { TimestampType = Metadata.Topics.TimestampType.Append },
+            null,
+            CancellationToken.None
+        );
+        PublishRequest request = new()
+        {
+            Topic = "t",
+            Messages =
+            {
+                new Contracts.V1.Message { TimestampMs = 5 },
+                new Contracts.V1.Message { TimestampMs = 7 },
+            },
+        };
         PublishResponse response = await host.Client.UnaryAsync<PublishResponse>("Publish", request);
         Assert.Equal([7L, 7], response.Results.Select(result => result.TimestampMs)); // what the fake broker has for the time of the batch
     }
@@ -97,7 +126,11 @@ public sealed class GrpcPublishTests
     public async Task A_message_that_is_too_large_is_refused_alone()
     {
         await using GrpcHost host = await StartAsync(partitions: 1, maxMessageBytes: 2048);
-        PublishRequest request = new() { Topic = "t", Messages = { Message("a", "small"), Message("b", new string('x', 3000)), Message("c", "small") } };
+        PublishRequest request = new()
+        {
+            Topic = "t",
+            Messages = { Message("a", "small"), Message("b", new string('x', 3000)), Message("c", "small") },
+        };
         PublishResponse response = await host.Client.UnaryAsync<PublishResponse>("Publish", request);
         Assert.Equal([0L, -1, 1], response.Results.Select(result => result.Offset));
         Assert.Equal((int)Core.ErrorCode.MessageTooLarge, (int)response.Results[1].Error);
@@ -134,21 +167,74 @@ public sealed class GrpcPublishTests
         PublishResponse response = await host.Client.UnaryAsync<PublishResponse>("Publish", request);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => (long)i), response.Results.Select(result => result.Offset));
         FetchResponse fetched = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t", Partition = 1 });
-        Assert.Equal(request.Messages.Select(message => (message.Value, message.Priority)), fetched.Messages.Select(message => (message.Value, message.Priority)));
+        Assert.Equal(
+            request.Messages.Select(message => (message.Value, message.Priority)),
+            fetched.Messages.Select(message => (message.Value, message.Priority))
+        );
     }
 
     [Fact]
     public async Task A_request_refused_as_a_whole_fails_the_call()
     {
         await using GrpcHost host = await StartAsync(partitions: 2, maxMessageBytes: 1024);
-        await RefusedAsync(host, new PublishRequest { Topic = "none", Messages = { Message("k", "v") } }, StatusCode.NotFound, "UNKNOWN_TOPIC");
-        await RefusedAsync(host, new PublishRequest { Topic = "../x", Messages = { Message("k", "v") } }, StatusCode.InvalidArgument, "INVALID_TOPIC_NAME");
+        await RefusedAsync(
+            host,
+            new PublishRequest { Topic = "none", Messages = { Message("k", "v") } },
+            StatusCode.NotFound,
+            "UNKNOWN_TOPIC"
+        );
+        await RefusedAsync(
+            host,
+            new PublishRequest { Topic = "../x", Messages = { Message("k", "v") } },
+            StatusCode.InvalidArgument,
+            "INVALID_TOPIC_NAME"
+        );
         await RefusedAsync(host, new PublishRequest { Topic = "t" }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
-        await RefusedAsync(host, new PublishRequest { Topic = "t", Partition = 2, Messages = { Message("k", "v") } }, StatusCode.NotFound, "UNKNOWN_PARTITION");
-        await RefusedAsync(host, new PublishRequest { Topic = "t", Partition = -1, Messages = { Message("k", "v") } }, StatusCode.NotFound, "UNKNOWN_PARTITION");
-        await RefusedAsync(host, new PublishRequest { Topic = "t", Acks = (Acks)9, Messages = { Message("k", "v") } }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
-        await RefusedAsync(host, new PublishRequest { Topic = "t", Messages = { Message("k", new string('x', 2000)) } }, StatusCode.InvalidArgument, "MESSAGE_TOO_LARGE");
-        await RefusedAsync(host, new PublishRequest { Topic = "t", Messages = { new Contracts.V1.Message { TimestampMs = -5 } } }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
+        await RefusedAsync(
+            host,
+            new PublishRequest
+            {
+                Topic = "t",
+                Partition = 2,
+                Messages = { Message("k", "v") },
+            },
+            StatusCode.NotFound,
+            "UNKNOWN_PARTITION"
+        );
+        await RefusedAsync(
+            host,
+            new PublishRequest
+            {
+                Topic = "t",
+                Partition = -1,
+                Messages = { Message("k", "v") },
+            },
+            StatusCode.NotFound,
+            "UNKNOWN_PARTITION"
+        );
+        await RefusedAsync(
+            host,
+            new PublishRequest
+            {
+                Topic = "t",
+                Acks = (Acks)9,
+                Messages = { Message("k", "v") },
+            },
+            StatusCode.InvalidArgument,
+            "INVALID_ARGUMENT"
+        );
+        await RefusedAsync(
+            host,
+            new PublishRequest { Topic = "t", Messages = { Message("k", new string('x', 2000)) } },
+            StatusCode.InvalidArgument,
+            "MESSAGE_TOO_LARGE"
+        );
+        await RefusedAsync(
+            host,
+            new PublishRequest { Topic = "t", Messages = { new Contracts.V1.Message { TimestampMs = -5 } } },
+            StatusCode.InvalidArgument,
+            "INVALID_ARGUMENT"
+        );
         PublishRequest many = new() { Topic = "t" };
         many.Messages.AddRange(Enumerable.Range(0, 10_001).Select(_ => Message("k", "v")));
         await RefusedAsync(host, many, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
@@ -159,7 +245,14 @@ public sealed class GrpcPublishTests
     {
         await using GrpcHost host = await StartAsync(partitions: 1);
         PublishResponse response = await host.Client.UnaryAsync<PublishResponse>(
-            "Publish", new PublishRequest { Topic = "t", Acks = Acks.None, Messages = { Message("k", "v") } });
+            "Publish",
+            new PublishRequest
+            {
+                Topic = "t",
+                Acks = Acks.None,
+                Messages = { Message("k", "v") },
+            }
+        );
         Assert.Equal(-1, Assert.Single(response.Results).Offset);
         Assert.Equal((Acks.None, 0, false), (response.Durability.Acks, response.Durability.Replicas, response.Durability.Flushed));
     }
@@ -170,7 +263,14 @@ public sealed class GrpcPublishTests
         await using GrpcHost host = await StartAsync(partitions: 3);
         using MemoryStream bytes = new();
         bytes.Write([0x78, 0x05]); // field 15, varint: unknown
-        bytes.Write(new PublishRequest { Acks = Acks.Leader, Partition = 0, Messages = { Message("k", "v") } }.ToByteArray());
+        bytes.Write(
+            new PublishRequest
+            {
+                Acks = Acks.Leader,
+                Partition = 0,
+                Messages = { Message("k", "v") },
+            }.ToByteArray()
+        );
         bytes.Write([0xB3, 0x06, 0x08, 0x01, 0xB4, 0x06]); // field 102, a group with a field inside: unknown
         bytes.Write([0xBD, 0x06, 1, 2, 3, 4, 0xC1, 0x06, 1, 2, 3, 4, 5, 6, 7, 8]); // fields 103 fixed32, 104 fixed64: unknown
         bytes.Write(new PublishRequest { Topic = "other", Partition = 2 }.ToByteArray());
@@ -186,7 +286,18 @@ public sealed class GrpcPublishTests
     {
         await using GrpcHost host = await StartAsync(partitions: 1);
         byte[] good = new PublishRequest { Topic = "t", Messages = { Message("key", "value") } }.ToByteArray();
-        foreach (byte[] bad in (byte[][])[[0xFF], [0x0A, 0x7F], [0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x01], [0x00, 0x00], [0x0C], [0x0A, 0x01, 0xFF], good[..^1]])
+        foreach (
+            byte[] bad in (byte[][])
+                [
+                    [0xFF],
+                    [0x0A, 0x7F],
+                    [0x0A, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x01],
+                    [0x00, 0x00],
+                    [0x0C],
+                    [0x0A, 0x01, 0xFF],
+                    good[..^1],
+                ]
+        )
         {
             GrpcAnswer answer = await host.Client.CallRawAsync(Publish, GrpcWireClient.Frame(bad));
             Assert.Equal((StatusCode.InvalidArgument, "MALFORMED_REQUEST"), (answer.Status, answer.ErrorName));
@@ -219,7 +330,11 @@ public sealed class GrpcPublishTests
         await using GrpcHost host = await StartAsync(partitions: 1);
         using (host.Broker.HoldAnswers())
         {
-            GrpcAnswer answer = await host.Client.CallAsync(Publish, new PublishRequest { Topic = "t", Messages = { Message("k", "v") } }, ("grpc-timeout", "1S"));
+            GrpcAnswer answer = await host.Client.CallAsync(
+                Publish,
+                new PublishRequest { Topic = "t", Messages = { Message("k", "v") } },
+                ("grpc-timeout", "1S")
+            );
             Assert.Equal(StatusCode.DeadlineExceeded, answer.Status);
         }
 
@@ -232,7 +347,10 @@ public sealed class GrpcPublishTests
         await using GrpcHost host = await StartAsync(partitions: 1);
         host.Broker.NextPublishThrows = new InvalidOperationException("test");
         await RefusedAsync(host, new PublishRequest { Topic = "t", Messages = { Message("k", "v") } }, StatusCode.Internal, "INTERNAL");
-        PublishResponse response = await host.Client.UnaryAsync<PublishResponse>("Publish", new PublishRequest { Topic = "t", Messages = { Message("k", "v") } });
+        PublishResponse response = await host.Client.UnaryAsync<PublishResponse>(
+            "Publish",
+            new PublishRequest { Topic = "t", Messages = { Message("k", "v") } }
+        );
         Assert.Equal(0, Assert.Single(response.Results).Offset);
     }
 
@@ -250,7 +368,10 @@ public sealed class GrpcPublishTests
     [Fact]
     public async Task A_unary_call_that_sends_no_message_ends_in_time()
     {
-        await using GrpcHost host = await StartAsync(partitions: 1, limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(200) });
+        await using GrpcHost host = await StartAsync(
+            partitions: 1,
+            limits: new GrpcLimits { MessageTimeout = TimeSpan.FromMilliseconds(200) }
+        );
         await using GrpcDuplex call = await host.Client.OpenAsync(Publish);
         GrpcAnswer answer = await call.EndAsync();
         Assert.Equal((StatusCode.DeadlineExceeded, "TIMEOUT"), (answer.Status, answer.ErrorName));
@@ -275,7 +396,15 @@ public sealed class GrpcPublishTests
     private static async Task<Contracts.V1.Message> FetchOneAsync(GrpcHost host, int partition, long offset)
     {
         FetchResponse response = await host.Client.UnaryAsync<FetchResponse>(
-            "Fetch", new FetchRequest { Topic = "t", Partition = partition, Offset = offset, MaxMessages = 1 });
+            "Fetch",
+            new FetchRequest
+            {
+                Topic = "t",
+                Partition = partition,
+                Offset = offset,
+                MaxMessages = 1,
+            }
+        );
         return Assert.Single(response.Messages);
     }
 

@@ -27,7 +27,9 @@ public sealed partial class GrpcReadTests
 
     private static async Task AppendAsync(GrpcHost host, byte[] batch)
     {
-        PublishReceipt receipt = await host.Broker.PublishAsync(new Broker.Operations.PublishRequest(Partition(host), SharedBuffer.CopyOf(batch), Broker.Operations.Acks.All));
+        PublishReceipt receipt = await host.Broker.PublishAsync(
+            new Broker.Operations.PublishRequest(Partition(host), SharedBuffer.CopyOf(batch), Broker.Operations.Acks.All)
+        );
         Assert.True(receipt.IsOk, receipt.Error.ToString());
     }
 
@@ -75,7 +77,17 @@ public sealed partial class GrpcReadTests
     {
         using RecordBatchBuilder builder = new();
         RecordHeader[] headers = [RecordHeader.OfText(RecordTtl.HeaderName, ttl)];
-        Assert.True(builder.TryAppend(new UnixMillis(timestamp), Encoding.UTF8.GetBytes(key ?? ""), key is null, Encoding.UTF8.GetBytes(value), false, headers, 1 << 20));
+        Assert.True(
+            builder.TryAppend(
+                new UnixMillis(timestamp),
+                Encoding.UTF8.GetBytes(key ?? ""),
+                key is null,
+                Encoding.UTF8.GetBytes(value),
+                false,
+                headers,
+                1 << 20
+            )
+        );
         using SharedBuffer batch = builder.Build();
         return batch.Span.ToArray();
     }

@@ -19,9 +19,31 @@ public sealed partial class GrpcReadTests
     public async Task Messages_begin_at_the_offset_asked_for_also_inside_a_batch()
     {
         await using GrpcHost host = await StartAsync(Batch("a", "b", "c"), Batch("d"));
-        Assert.Equal(["b", "c", "d"], await SubscribeAsync(host, new SubscribeRequest { Topic = "t", Offset = 1, MaxMessages = 3 }));
+        Assert.Equal(
+            ["b", "c", "d"],
+            await SubscribeAsync(
+                host,
+                new SubscribeRequest
+                {
+                    Topic = "t",
+                    Offset = 1,
+                    MaxMessages = 3,
+                }
+            )
+        );
         Assert.Equal(["a"], await SubscribeAsync(host, new SubscribeRequest { Topic = "t", MaxMessages = 1 }));
-        Assert.Equal(["c", "d"], await SubscribeAsync(host, new SubscribeRequest { Topic = "t", FromTimeMs = 1002, MaxMessages = 2 }));
+        Assert.Equal(
+            ["c", "d"],
+            await SubscribeAsync(
+                host,
+                new SubscribeRequest
+                {
+                    Topic = "t",
+                    FromTimeMs = 1002,
+                    MaxMessages = 2,
+                }
+            )
+        );
     }
 
     [Fact]
@@ -36,7 +58,10 @@ public sealed partial class GrpcReadTests
         foreach (GrpcDuplex call in (GrpcDuplex[])[end, later])
         {
             SubscribeResponse? response = await call.ReadAsync<SubscribeResponse>();
-            Assert.Equal(("new", 1L, 2L), (Assert.Single(response!.Messages).Value.ToStringUtf8(), response.Messages[0].Offset, response.NextOffset));
+            Assert.Equal(
+                ("new", 1L, 2L),
+                (Assert.Single(response!.Messages).Value.ToStringUtf8(), response.Messages[0].Offset, response.NextOffset)
+            );
         }
     }
 
@@ -46,7 +71,15 @@ public sealed partial class GrpcReadTests
         byte[] first = Batch("a", "b");
         byte[] second = Batch(CompressionCodec.Gzip, "c", new string('x', 5000));
         await using GrpcHost host = await StartAsync(first, second);
-        await using GrpcDuplex call = await OpenAsync(host, new SubscribeRequest { Topic = "t", Offset = 1, Format = SubscribeFormat.Batches });
+        await using GrpcDuplex call = await OpenAsync(
+            host,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                Offset = 1,
+                Format = SubscribeFormat.Batches,
+            }
+        );
         SubscribeResponse? response = await call.ReadAsync<SubscribeResponse>();
         RecordBatchHeader.Stamp(first, Offset.Zero, LeaderEpoch.Zero);
         RecordBatchHeader.Stamp(second, new Offset(2), LeaderEpoch.Zero);
@@ -64,7 +97,15 @@ public sealed partial class GrpcReadTests
     public async Task Raw_batches_end_with_the_batch_that_holds_the_last_message_asked_for(int asked, int expectedNext)
     {
         await using GrpcHost host = await StartAsync(Batch("a", "b"), Batch("c"), Batch("d", "e", "f"), Batch("g"));
-        await using GrpcDuplex call = await OpenAsync(host, new SubscribeRequest { Topic = "t", Format = SubscribeFormat.Batches, MaxMessages = asked });
+        await using GrpcDuplex call = await OpenAsync(
+            host,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                Format = SubscribeFormat.Batches,
+                MaxMessages = asked,
+            }
+        );
         SubscribeResponse? response = await call.ReadAsync<SubscribeResponse>();
         Assert.Equal(expectedNext, response!.NextOffset);
         int records = 0;
@@ -112,7 +153,15 @@ public sealed partial class GrpcReadTests
     {
         string[] values = [.. Enumerable.Range(0, 200).Select(i => $"{i}:" + new string('x', 500))];
         await using GrpcHost host = await StartAsync(Batch(CompressionCodec.Gzip, values), Batch(values));
-        await using GrpcDuplex call = await OpenAsync(host, new SubscribeRequest { Topic = "t", MaxBytes = 10_000, MaxMessages = 400 });
+        await using GrpcDuplex call = await OpenAsync(
+            host,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                MaxBytes = 10_000,
+                MaxMessages = 400,
+            }
+        );
         List<string> read = [];
         long next = 0;
         while (await call.ReadAsync<SubscribeResponse>() is { } response)
@@ -135,7 +184,15 @@ public sealed partial class GrpcReadTests
         long next = 0;
         while (next < 5)
         {
-            FetchResponse response = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t", Offset = next, MaxMessages = 2 });
+            FetchResponse response = await host.Client.UnaryAsync<FetchResponse>(
+                "Fetch",
+                new FetchRequest
+                {
+                    Topic = "t",
+                    Offset = next,
+                    MaxMessages = 2,
+                }
+            );
             Assert.InRange(response.Messages.Count, 1, 2);
             Assert.Equal((5L, 0L), (response.HighWatermark, response.LogStartOffset));
             read.AddRange(response.Messages.Select(message => message.Value.ToStringUtf8()));
@@ -166,12 +223,22 @@ public sealed partial class GrpcReadTests
     {
         await using GrpcHost host = await StartAsync(Batch("a"), Batch("b", "c"));
         host.Broker.DeleteBelow(Partition(host), new Offset(1));
-        foreach (GrpcAnswer answer in (GrpcAnswer[])
-        [
-            await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", Offset = offset }),
-            await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", Offset = offset, Format = SubscribeFormat.Batches }),
-            await host.Client.CallAsync(GrpcWireClient.Service + "Fetch", new FetchRequest { Topic = "t", Offset = offset }),
-        ])
+        foreach (
+            GrpcAnswer answer in (GrpcAnswer[])
+                [
+                    await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", Offset = offset }),
+                    await host.Client.CallAsync(
+                        Subscribe,
+                        new SubscribeRequest
+                        {
+                            Topic = "t",
+                            Offset = offset,
+                            Format = SubscribeFormat.Batches,
+                        }
+                    ),
+                    await host.Client.CallAsync(GrpcWireClient.Service + "Fetch", new FetchRequest { Topic = "t", Offset = offset }),
+                ]
+        )
         {
             Assert.Equal((StatusCode.OutOfRange, "OFFSET_OUT_OF_RANGE"), (answer.Status, answer.ErrorName));
             Assert.Contains("[1, 3]", answer.Message);
@@ -184,31 +251,72 @@ public sealed partial class GrpcReadTests
     [Theory]
     [InlineData(SubscribeFormat.Batches)]
     [InlineData(SubscribeFormat.Messages)]
-    public async Task E7_answers_name_the_epoch_of_the_last_record_and_a_reader_of_another_history_is_told_where_they_part(SubscribeFormat format)
+    public async Task E7_answers_name_the_epoch_of_the_last_record_and_a_reader_of_another_history_is_told_where_they_part(
+        SubscribeFormat format
+    )
     {
         await using GrpcHost host = await StartAsync(Batch("a"));
         host.Broker[Partition(host)].Epoch = new LeaderEpoch(3);
         await AppendAsync(host, Batch("b", "c"));
-        SubscribeRequest all = new() { Topic = "t", Format = format, MaxMessages = 3, LeaderEpoch = 3 };
+        SubscribeRequest all = new()
+        {
+            Topic = "t",
+            Format = format,
+            MaxMessages = 3,
+            LeaderEpoch = 3,
+        };
         await using GrpcDuplex whole = await OpenAsync(host, all);
         Assert.Equal(3, (await whole.ReadAsync<SubscribeResponse>())!.LastEpoch);
-        await using GrpcDuplex one = await OpenAsync(host, new SubscribeRequest { Topic = "t", Format = format, MaxMessages = 1 });
+        await using GrpcDuplex one = await OpenAsync(
+            host,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                Format = format,
+                MaxMessages = 1,
+            }
+        );
         SubscribeResponse? first = await one.ReadAsync<SubscribeResponse>();
         Assert.Equal((true, 0), (first!.HasLastEpoch, first.LastEpoch)); // epoch 0 is not the same as none
-        await using GrpcDuplex atEnd = await OpenAsync(host, new SubscribeRequest { Topic = "t", Format = format, Offset = 3, LastEpoch = 3 });
+        await using GrpcDuplex atEnd = await OpenAsync(
+            host,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                Format = format,
+                Offset = 3,
+                LastEpoch = 3,
+            }
+        );
         Assert.Equal("3", (await atEnd.Response).Headers.GetValues("goqueue-last-epoch").Single());
 
         host.Broker[Partition(host)].LoseNewest(1);
         host.Broker[Partition(host)].Epoch = new LeaderEpoch(4);
         await AppendAsync(host, Batch("x", "y", "z"));
-        GrpcAnswer truncated = await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", Format = format, Offset = 3, LastEpoch = 3, LeaderEpoch = 4 });
+        GrpcAnswer truncated = await host.Client.CallAsync(
+            Subscribe,
+            new SubscribeRequest
+            {
+                Topic = "t",
+                Format = format,
+                Offset = 3,
+                LastEpoch = 3,
+                LeaderEpoch = 4,
+            }
+        );
         Assert.Equal((StatusCode.DataLoss, "LOG_TRUNCATED"), (truncated.Status, truncated.ErrorName));
-        Assert.Equal(("1", "0"), (truncated.Headers["goqueue-diverging-offset"].Single(), truncated.Headers["goqueue-diverging-epoch"].Single()));
+        Assert.Equal(
+            ("1", "0"),
+            (truncated.Headers["goqueue-diverging-offset"].Single(), truncated.Headers["goqueue-diverging-epoch"].Single())
+        );
         GrpcAnswer open = await atEnd.EndAsync(); // one that waited at the end is told as well, not given what stands there now
         Assert.Equal("LOG_TRUNCATED", open.ErrorName);
         Assert.Empty(open.Messages);
         Assert.Equal("FENCED_LEADER_EPOCH", (await host.Client.CallAsync(Subscribe, all)).ErrorName);
-        Assert.Equal("UNKNOWN_LEADER_EPOCH", (await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", LeaderEpoch = 5 })).ErrorName);
+        Assert.Equal(
+            "UNKNOWN_LEADER_EPOCH",
+            (await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t", LeaderEpoch = 5 })).ErrorName
+        );
     }
 
     [Fact]
@@ -217,12 +325,41 @@ public sealed partial class GrpcReadTests
         await using GrpcHost host = await StartAsync(Batch("a"), Batch("b"));
         FetchResponse fetched = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t" });
         Assert.Equal((2L, true, 0), (fetched.NextOffset, fetched.HasLastEpoch, fetched.LastEpoch));
-        FetchRequest next = new() { Topic = "t", Offset = 2, LastEpoch = 0 };
+        FetchRequest next = new()
+        {
+            Topic = "t",
+            Offset = 2,
+            LastEpoch = 0,
+        };
         Assert.Equal(0, (await host.Client.UnaryAsync<FetchResponse>("Fetch", next)).LastEpoch);
         host.Broker[Partition(host)].LoseNewest(1);
         GrpcAnswer truncated = await host.Client.CallAsync(GrpcWireClient.Service + "Fetch", next);
-        Assert.Equal(("LOG_TRUNCATED", "1", "0"), (truncated.ErrorName, truncated.Headers["goqueue-diverging-offset"].Single(), truncated.Headers["goqueue-diverging-epoch"].Single()));
-        foreach (FetchRequest wrong in (FetchRequest[])[new() { Topic = "t", LastEpoch = 0 }, new() { Topic = "t", Offset = -1, LastEpoch = 0 }, new() { Topic = "t", Offset = 1, LastEpoch = -4 }])
+        Assert.Equal(
+            ("LOG_TRUNCATED", "1", "0"),
+            (
+                truncated.ErrorName,
+                truncated.Headers["goqueue-diverging-offset"].Single(),
+                truncated.Headers["goqueue-diverging-epoch"].Single()
+            )
+        );
+        foreach (
+            FetchRequest wrong in (FetchRequest[])
+                [
+                    new() { Topic = "t", LastEpoch = 0 },
+                    new()
+                    {
+                        Topic = "t",
+                        Offset = -1,
+                        LastEpoch = 0,
+                    },
+                    new()
+                    {
+                        Topic = "t",
+                        Offset = 1,
+                        LastEpoch = -4,
+                    },
+                ]
+        )
         {
             Assert.Equal("INVALID_ARGUMENT", (await host.Client.CallAsync(GrpcWireClient.Service + "Fetch", wrong)).ErrorName);
         }
@@ -237,7 +374,11 @@ public sealed partial class GrpcReadTests
         await RefusedAsync(new SubscribeRequest { Topic = "t", Partition = -1 }, StatusCode.NotFound, "UNKNOWN_PARTITION");
         await RefusedAsync(new SubscribeRequest { Topic = "t", MaxMessages = -1 }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
         await RefusedAsync(new SubscribeRequest { Topic = "t", MaxBytes = -1 }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
-        await RefusedAsync(new SubscribeRequest { Topic = "t", Format = (SubscribeFormat)5 }, StatusCode.InvalidArgument, "INVALID_ARGUMENT");
+        await RefusedAsync(
+            new SubscribeRequest { Topic = "t", Format = (SubscribeFormat)5 },
+            StatusCode.InvalidArgument,
+            "INVALID_ARGUMENT"
+        );
 
         async Task RefusedAsync(SubscribeRequest request, StatusCode status, string error)
         {
@@ -252,8 +393,16 @@ public sealed partial class GrpcReadTests
         await using GrpcHost host = await StartAsync();
         GrpcAnswer answer = await host.Client.CallAsync(Subscribe, new SubscribeRequest { Topic = "t" }, ("grpc-timeout", "100m"));
         Assert.Equal(StatusCode.DeadlineExceeded, answer.Status);
-        Assert.Equal(StatusCode.DeadlineExceeded, (await host.Client.CallAsync(
-            GrpcWireClient.Service + "Fetch", new FetchRequest { Topic = "t", WaitMs = 20_000 }, ("grpc-timeout", "100m"))).Status);
+        Assert.Equal(
+            StatusCode.DeadlineExceeded,
+            (
+                await host.Client.CallAsync(
+                    GrpcWireClient.Service + "Fetch",
+                    new FetchRequest { Topic = "t", WaitMs = 20_000 },
+                    ("grpc-timeout", "100m")
+                )
+            ).Status
+        );
         await Eventually.TrueAsync(() => host.Broker.Waiting == 0); // the gRPC library answers first, and cancels the call afterwards
     }
 
@@ -320,17 +469,52 @@ public sealed partial class GrpcReadTests
         await using GrpcHost host = await StartAsync(Batch("a", "b"));
         FetchResponse fetched = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t" });
         Assert.Equal(Partition(host).Topic.ToString(), fetched.TopicId);
-        Assert.Single((await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t", Offset = 1, TopicId = fetched.TopicId })).Messages);
+        Assert.Single(
+            (
+                await host.Client.UnaryAsync<FetchResponse>(
+                    "Fetch",
+                    new FetchRequest
+                    {
+                        Topic = "t",
+                        Offset = 1,
+                        TopicId = fetched.TopicId,
+                    }
+                )
+            ).Messages
+        );
         string former = Guid.NewGuid().ToString("N");
-        GrpcAnswer refused = await host.Client.CallAsync(GrpcWireClient.Service + "Fetch", new FetchRequest { Topic = "t", Offset = 1, TopicId = former });
-        Assert.Equal(("LOG_TRUNCATED", "0", "-1"), (refused.ErrorName, refused.Headers["goqueue-diverging-offset"].Single(), refused.Headers["goqueue-diverging-epoch"].Single()));
+        GrpcAnswer refused = await host.Client.CallAsync(
+            GrpcWireClient.Service + "Fetch",
+            new FetchRequest
+            {
+                Topic = "t",
+                Offset = 1,
+                TopicId = former,
+            }
+        );
+        Assert.Equal(
+            ("LOG_TRUNCATED", "0", "-1"),
+            (refused.ErrorName, refused.Headers["goqueue-diverging-offset"].Single(), refused.Headers["goqueue-diverging-epoch"].Single())
+        );
     }
 
     [Fact]
     public async Task In_a_compacted_topic_an_expired_message_is_a_tombstone_of_its_key()
     {
-        await using GrpcHost host = await StartAsync(Batch("a"), WithTtl("gone", 1000, "10", key: "k"), WithTtl("gone", 1000, "10"), Batch("b"));
-        await host.Client.UnaryAsync<AlterTopicResponse>("AlterTopic", new AlterTopicRequest { Name = "t", Settings = new Contracts.V1.TopicSettings { CleanupPolicy = Contracts.V1.CleanupPolicy.Compact } });
+        await using GrpcHost host = await StartAsync(
+            Batch("a"),
+            WithTtl("gone", 1000, "10", key: "k"),
+            WithTtl("gone", 1000, "10"),
+            Batch("b")
+        );
+        await host.Client.UnaryAsync<AlterTopicResponse>(
+            "AlterTopic",
+            new AlterTopicRequest
+            {
+                Name = "t",
+                Settings = new Contracts.V1.TopicSettings { CleanupPolicy = Contracts.V1.CleanupPolicy.Compact },
+            }
+        );
         FetchResponse fetched = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t" });
         Assert.Equal([0L, 1, 3], fetched.Messages.Select(message => message.Offset));
         Assert.Equal(("k", false), (fetched.Messages[1].Key.ToStringUtf8(), fetched.Messages[1].HasValue));
@@ -343,7 +527,10 @@ public sealed partial class GrpcReadTests
         await using GrpcHost host = await StartAsync(Batch("a"));
         byte[] broken = Batch(CompressionCodec.Gzip, new string('x', 1000));
         broken.AsSpan(RecordBatchLayout.HeaderSize + 12).Fill(0xFF);
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(broken.AsSpan(RecordBatchLayout.Crc), Crc32C.Compute(RecordBatchHeader.CrcCovered(broken)));
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(
+            broken.AsSpan(RecordBatchLayout.Crc),
+            Crc32C.Compute(RecordBatchHeader.CrcCovered(broken))
+        );
         await AppendUncheckedAsync(host, broken);
         await using GrpcDuplex call = await OpenAsync(host, new SubscribeRequest { Topic = "t" });
         Assert.Equal("a", Assert.Single((await call.ReadAsync<SubscribeResponse>())!.Messages).Value.ToStringUtf8());
@@ -359,7 +546,10 @@ public sealed partial class GrpcReadTests
         byte[] batch = WithHeader("a?c");
         int name = batch.AsSpan().IndexOf("a?c"u8);
         batch[name + 1] = 0xFF;
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(RecordBatchLayout.Crc), Crc32C.Compute(RecordBatchHeader.CrcCovered(batch)));
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(
+            batch.AsSpan(RecordBatchLayout.Crc),
+            Crc32C.Compute(RecordBatchHeader.CrcCovered(batch))
+        );
         await AppendAsync(host, batch);
         FetchResponse response = await host.Client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "t" });
         Assert.Equal("a\uFFFDc", Assert.Single(Assert.Single(response.Messages).Headers).Key);

@@ -1,6 +1,6 @@
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Server.Tests.Fixtures;
-using Google.Protobuf;
 
 namespace GoQueue.Server.Tests.Grpc;
 
@@ -15,18 +15,32 @@ public sealed class GrpcSearchTests(NodeFixture fixture) : IClassFixture<NodeFix
         await node.CreateTopicAsync("found", partitions: 3);
         for (int i = 0; i < 9; i++)
         {
-            await node.PublishAsync("found", $$$"""{"partition":{{{i % 3}}},"key":"k{{{i}}}","value":"number {{{i}}} and more","headers":{"odd":"{{{i % 2 == 1}}}"}}""");
+            await node.PublishAsync(
+                "found",
+                $$$"""{"partition":{{{i % 3}}},"key":"k{{{i}}}","value":"number {{{i}}} and more","headers":{"odd":"{{{i % 2 == 1}}}"}}"""
+            );
         }
 
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
-        SearchMessagesRequest request = new() { Topic = "found", Header = "odd=True", Text = ByteString.CopyFromUtf8("and more"), OldestFirst = true, Limit = 3, ValueLimit = 8 };
+        SearchMessagesRequest request = new()
+        {
+            Topic = "found",
+            Header = "odd=True",
+            Text = ByteString.CopyFromUtf8("and more"),
+            OldestFirst = true,
+            Limit = 3,
+            ValueLimit = 8,
+        };
         SearchMessagesResponse first = await client.UnaryAsync<SearchMessagesResponse>("SearchMessages", request);
         request.Cursor = first.Cursor;
         SearchMessagesResponse second = await client.UnaryAsync<SearchMessagesResponse>("SearchMessages", request);
 
         Message[] all = [.. first.Messages, .. second.Messages];
         Assert.Equal(3, first.Messages.Count);
-        Assert.Equal(["number 1", "number 3", "number 5", "number 7"], all.Select(static message => message.Value.ToStringUtf8()).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["number 1", "number 3", "number 5", "number 7"],
+            all.Select(static message => message.Value.ToStringUtf8()).Order(StringComparer.Ordinal)
+        );
         Assert.All(all, static message => Assert.Equal(17, message.ValueSize));
         Assert.Equal((string.Empty, 0L), (second.Cursor, second.Left));
     }
@@ -38,8 +52,22 @@ public sealed class GrpcSearchTests(NodeFixture fixture) : IClassFixture<NodeFix
         await node.PublishAsync("cut", """{"value":"0123456789"}""");
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
 
-        Message part = Assert.Single((await client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "cut", MaxMessages = 1, ValueLimit = 4 })).Messages);
-        Message whole = Assert.Single((await client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "cut", MaxMessages = 1 })).Messages);
+        Message part = Assert.Single(
+            (
+                await client.UnaryAsync<FetchResponse>(
+                    "Fetch",
+                    new FetchRequest
+                    {
+                        Topic = "cut",
+                        MaxMessages = 1,
+                        ValueLimit = 4,
+                    }
+                )
+            ).Messages
+        );
+        Message whole = Assert.Single(
+            (await client.UnaryAsync<FetchResponse>("Fetch", new FetchRequest { Topic = "cut", MaxMessages = 1 })).Messages
+        );
 
         Assert.Equal(("0123", 10), (part.Value.ToStringUtf8(), part.ValueSize));
         Assert.Equal(("0123456789", false), (whole.Value.ToStringUtf8(), whole.HasValueSize));
@@ -52,12 +80,25 @@ public sealed class GrpcSearchTests(NodeFixture fixture) : IClassFixture<NodeFix
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
         SearchMessagesRequest[] wrong =
         [
-            new() { Topic = "asked", Offset = 1 }, new() { Topic = "asked", Limit = 501 }, new() { Topic = "asked", ValueLimit = -1 }, new() { Topic = "asked", BudgetMs = 10_001 },
-            new() { Topic = "asked", Cursor = "none" }, new() { Topic = "asked", Partition = 0, Offset = 0, FromTimeMs = 5 },
+            new() { Topic = "asked", Offset = 1 },
+            new() { Topic = "asked", Limit = 501 },
+            new() { Topic = "asked", ValueLimit = -1 },
+            new() { Topic = "asked", BudgetMs = 10_001 },
+            new() { Topic = "asked", Cursor = "none" },
+            new()
+            {
+                Topic = "asked",
+                Partition = 0,
+                Offset = 0,
+                FromTimeMs = 5,
+            },
         ];
         foreach (SearchMessagesRequest request in wrong)
         {
-            Assert.Equal((request, "INVALID_ARGUMENT"), (request, (await client.CallAsync(GrpcWireClient.Service + "SearchMessages", request)).ErrorName));
+            Assert.Equal(
+                (request, "INVALID_ARGUMENT"),
+                (request, (await client.CallAsync(GrpcWireClient.Service + "SearchMessages", request)).ErrorName)
+            );
         }
     }
 }

@@ -1,6 +1,6 @@
-using GoQueue.Contracts.V1;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using GoQueue.Contracts.V1;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Reflection.V1;
@@ -33,27 +33,66 @@ public sealed class GrpcServicesTests
             RetryBackoffMs = 0,
             DeadLetter = false,
             TimestampType = TimestampType.Append,
-            TimestampDifferenceMs = 5000, DeduplicationWindowMs = 60_000, PriorityWeights = "5/4/3/2/1", PriorityUnit = PriorityUnit.Messages,
-            RetryBackoffType = RetryBackoffType.Linear, DeadLetterExpired = true, SchemaValidation = SchemaValidation.Warn, Partitioner = Partitioner.Murmur2, Tracing = "flagged+1%",
+            TimestampDifferenceMs = 5000,
+            DeduplicationWindowMs = 60_000,
+            PriorityWeights = "5/4/3/2/1",
+            PriorityUnit = PriorityUnit.Messages,
+            RetryBackoffType = RetryBackoffType.Linear,
+            DeadLetterExpired = true,
+            SchemaValidation = SchemaValidation.Warn,
+            Partitioner = Partitioner.Murmur2,
+            Tracing = "flagged+1%",
             SchemaSubject = "subject:Orders",
         };
-        Topic made = (await host.Client.UnaryAsync<CreateTopicResponse>("CreateTopic", new CreateTopicRequest { Name = "b", Partitions = 2, Settings = settings })).Topic;
+        Topic made = (
+            await host.Client.UnaryAsync<CreateTopicResponse>(
+                "CreateTopic",
+                new CreateTopicRequest
+                {
+                    Name = "b",
+                    Partitions = 2,
+                    Settings = settings,
+                }
+            )
+        ).Topic;
         Assert.Equal(settings, made.Settings);
         Assert.Equal((0u, uint.MaxValue), (made.Partitions[0].FirstHash, made.Partitions[1].LastHash));
         await host.Client.UnaryAsync<CreateTopicResponse>("CreateTopic", new CreateTopicRequest { Name = "a" });
-        Topic changed = (await host.Client.UnaryAsync<AlterTopicResponse>(
-            "AlterTopic", new AlterTopicRequest { Name = "b", Settings = new TopicSettings { RetentionMs = 9000 }, ExpectedVersion = made.Version })).Topic;
+        Topic changed = (
+            await host.Client.UnaryAsync<AlterTopicResponse>(
+                "AlterTopic",
+                new AlterTopicRequest
+                {
+                    Name = "b",
+                    Settings = new TopicSettings { RetentionMs = 9000 },
+                    ExpectedVersion = made.Version,
+                }
+            )
+        ).Topic;
         settings.RetentionMs = 9000;
         Assert.Equal(settings, changed.Settings);
         GrpcAnswer stale = await host.Client.CallAsync(
-            GrpcWireClient.Service + "AlterTopic", new AlterTopicRequest { Name = "b", Settings = new TopicSettings(), ExpectedVersion = made.Version });
+            GrpcWireClient.Service + "AlterTopic",
+            new AlterTopicRequest
+            {
+                Name = "b",
+                Settings = new TopicSettings(),
+                ExpectedVersion = made.Version,
+            }
+        );
         Assert.Equal((StatusCode.FailedPrecondition, "PRECONDITION_FAILED"), (stale.Status, stale.ErrorName));
         ListTopicsResponse list = await host.Client.UnaryAsync<ListTopicsResponse>("ListTopics", new ListTopicsRequest());
         Assert.Equal([("a", 3), ("b", 2)], list.Topics.Select(topic => (topic.Name, topic.Partitions.Count)));
         await host.Client.UnaryAsync<DeleteTopicResponse>("DeleteTopic", new DeleteTopicRequest { Name = "a" });
         Assert.Equal(changed, (await host.Client.UnaryAsync<GetTopicResponse>("GetTopic", new GetTopicRequest { Name = "b" })).Topic);
         GrpcAnswer wrong = await host.Client.CallAsync(
-            GrpcWireClient.Service + "CreateTopic", new CreateTopicRequest { Name = "c", Settings = new TopicSettings { FlushMode = (FlushMode)8 } });
+            GrpcWireClient.Service + "CreateTopic",
+            new CreateTopicRequest
+            {
+                Name = "c",
+                Settings = new TopicSettings { FlushMode = (FlushMode)8 },
+            }
+        );
         Assert.Equal((StatusCode.InvalidArgument, "INVALID_CONFIGURATION"), (wrong.Status, wrong.ErrorName));
     }
 
@@ -104,14 +143,19 @@ public sealed class GrpcServicesTests
         await using GrpcDuplex call = await host.Client.OpenAsync(path);
         await call.WriteAsync(new ServerReflectionRequest { ListServices = "" });
         ServerReflectionResponse? list = await call.ReadAsync<ServerReflectionResponse>();
-        Assert.Equal(ServicesInProtoFiles(), list!.ListServicesResponse.Service.Select(service => service.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ServicesInProtoFiles(),
+            list!.ListServicesResponse.Service.Select(service => service.Name).Order(StringComparer.Ordinal)
+        );
         foreach (string service in list.ListServicesResponse.Service.Select(service => service.Name))
         {
             await call.WriteAsync(new ServerReflectionRequest { FileContainingSymbol = service });
             ServerReflectionResponse? files = await call.ReadAsync<ServerReflectionResponse>();
             // what a file imports comes after it
             IEnumerable<ByteString> inOrder = files!.FileDescriptorResponse.FileDescriptorProto.Reverse();
-            Assert.Contains(FileDescriptor.BuildFromByteStrings(inOrder).SelectMany(file => file.Services), built => built.FullName == service);
+            Assert.Contains(FileDescriptor.BuildFromByteStrings(inOrder).SelectMany(file => file.Services), built =>
+                built.FullName == service
+            );
         }
 
         foreach (string symbol in (string[])["goqueue.v1.Message", "goqueue.v1.GoQueue.Fetch", "goqueue.v1.Acks", "google.rpc.ErrorInfo"])
@@ -132,11 +176,13 @@ public sealed class GrpcServicesTests
 
     private static IEnumerable<string> ServicesInProtoFiles()
     {
-        static IEnumerable<string> Declared(string file, string keyword) => File.ReadLines(file)
-            .Where(line => line.StartsWith(keyword + " ", StringComparison.Ordinal))
-            .Select(static line => line.Split(' ', ';')[1]);
+        static IEnumerable<string> Declared(string file, string keyword) =>
+            File.ReadLines(file)
+                .Where(line => line.StartsWith(keyword + " ", StringComparison.Ordinal))
+                .Select(static line => line.Split(' ', ';')[1]);
 
-        return Directory.EnumerateFiles(Path.Combine(Fixtures.Repository.Root, "proto"), "*.proto", SearchOption.AllDirectories)
+        return Directory
+            .EnumerateFiles(Path.Combine(Fixtures.Repository.Root, "proto"), "*.proto", SearchOption.AllDirectories)
             .SelectMany(static file => Declared(file, "service").Select(service => $"{Declared(file, "package").Single()}.{service}"))
             .Order(StringComparer.Ordinal);
     }

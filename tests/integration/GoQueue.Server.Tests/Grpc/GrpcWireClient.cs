@@ -102,8 +102,10 @@ internal sealed class GrpcAnswer
         Status = source.TryGetValues("grpc-status", out IEnumerable<string>? status) ? (StatusCode)int.Parse(status.Single()) : null;
         Message = source.TryGetValues("grpc-message", out IEnumerable<string>? text) ? Uri.UnescapeDataString(text.Single()) : "";
         ErrorName = source.TryGetValues("goqueue-error", out IEnumerable<string>? name) ? name.Single() : null;
-        Details = source.TryGetValues("grpc-status-details-bin", out IEnumerable<string>? details) ? Convert.FromBase64String(details.Single()) : null;
-        for (int at = 0; at < body.Length;)
+        Details = source.TryGetValues("grpc-status-details-bin", out IEnumerable<string>? details)
+            ? Convert.FromBase64String(details.Single())
+            : null;
+        for (int at = 0; at < body.Length; )
         {
             int length = BinaryPrimitives.ReadInt32BigEndian(body.AsSpan(at + 1));
             Messages.Add(body[(at + 5)..(at + 5 + length)]);

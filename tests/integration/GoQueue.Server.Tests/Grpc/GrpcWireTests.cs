@@ -44,7 +44,10 @@ public sealed class GrpcWireTests
             bool isGood = Parses(bytes, out bool isOnlyText);
             if (!isOnlyText) // names that are not UTF-8 get an answer of their own here
             {
-                Assert.True(isGood == PublishStreamRequestParser.TryParse(Cut(bytes, random), out _), $"{isGood} by the generated parser: {Convert.ToHexString(bytes)}");
+                Assert.True(
+                    isGood == PublishStreamRequestParser.TryParse(Cut(bytes, random), out _),
+                    $"{isGood} by the generated parser: {Convert.ToHexString(bytes)}"
+                );
             }
         }
     }
@@ -57,7 +60,18 @@ public sealed class GrpcWireTests
         for (int round = 0; round < 20_000; round++)
         {
             PublishRequest request = new() { Topic = "t", Acks = Acks.All };
-            request.Messages.Add(new Message { Key = RandomBytes(random, 8), Value = RandomBytes(random, 30), TimestampMs = random.NextInt64(), Headers = { new Header { Key = "h", Value = RandomBytes(random, 4) } } });
+            request.Messages.Add(
+                new Message
+                {
+                    Key = RandomBytes(random, 8),
+                    Value = RandomBytes(random, 30),
+                    TimestampMs = random.NextInt64(),
+                    Headers =
+                    {
+                        new Header { Key = "h", Value = RandomBytes(random, 4) },
+                    },
+                }
+            );
             byte[] bytes = request.ToByteArray();
             bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
             bool parsed = parser.TryParse(new ReadOnlySequence<byte>(bytes[..random.Next(bytes.Length + 1)]), 10);
@@ -94,14 +108,15 @@ public sealed class GrpcWireTests
         }
     }
 
-    private static PublishStreamRequest RandomRequest(Random random) => new()
-    {
-        CorrelationId = (ulong)random.NextInt64() >> random.Next(64),
-        Topic = random.Next(2) == 0 ? "" : $"topic-{random.Next(100)}",
-        Partition = random.Next(3) == 0 ? -random.Next() : random.Next(1000),
-        Acks = (Acks)random.Next(5),
-        Batch = RandomBytes(random, 300),
-    };
+    private static PublishStreamRequest RandomRequest(Random random) =>
+        new()
+        {
+            CorrelationId = (ulong)random.NextInt64() >> random.Next(64),
+            Topic = random.Next(2) == 0 ? "" : $"topic-{random.Next(100)}",
+            Partition = random.Next(3) == 0 ? -random.Next() : random.Next(1000),
+            Acks = (Acks)random.Next(5),
+            Batch = RandomBytes(random, 300),
+        };
 
     private static ByteString RandomBytes(Random random, int max)
     {
@@ -110,19 +125,20 @@ public sealed class GrpcWireTests
         return ByteString.CopyFrom(bytes);
     }
 
-    private static byte[] Unknown(Random random) => random.Next(4) switch
-    {
-        0 => [0xB3, 0x06, 0x08, 0x01, 0x13, 0x12, 0x02, 0x01, 0x02, 0x14, 0xB4, 0x06], // group 102 { varint; group 2 { bytes } }
-        1 => [0xBD, 0x06, 1, 2, 3, 4],
-        2 => [0xC1, 0x06, 1, 2, 3, 4, 5, 6, 7, 8, 0xF8, 0x06, 0xFF, 0x01],
-        _ => [],
-    };
+    private static byte[] Unknown(Random random) =>
+        random.Next(4) switch
+        {
+            0 => [0xB3, 0x06, 0x08, 0x01, 0x13, 0x12, 0x02, 0x01, 0x02, 0x14, 0xB4, 0x06], // group 102 { varint; group 2 { bytes } }
+            1 => [0xBD, 0x06, 1, 2, 3, 4],
+            2 => [0xC1, 0x06, 1, 2, 3, 4, 5, 6, 7, 8, 0xF8, 0x06, 0xFF, 0x01],
+            _ => [],
+        };
 
     private static ReadOnlySequence<byte> Cut(byte[] bytes, Random random)
     {
         Segment first = new(ReadOnlyMemory<byte>.Empty, null);
         Segment last = first;
-        for (int at = 0; at < bytes.Length;)
+        for (int at = 0; at < bytes.Length; )
         {
             int length = Math.Min(bytes.Length - at, random.Next(1, 40));
             last = new Segment(bytes.AsMemory(at, length), last);

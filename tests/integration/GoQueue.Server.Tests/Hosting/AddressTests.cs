@@ -23,7 +23,8 @@ public sealed class AddressTests
         JsonElement broker = (await node.SendAsync("GET", "/v1/admin/brokers")).Json.GetProperty("brokers")[0];
         Assert.Equal(
             [bound.Http.ToString(), bound.Grpc.ToString(), bound.Peer!.ToString()],
-            new[] { "httpEndpoint", "grpcEndpoint", "peerEndpoint" }.Select(name => broker.GetProperty(name).GetString()));
+            new[] { "httpEndpoint", "grpcEndpoint", "peerEndpoint" }.Select(name => broker.GetProperty(name).GetString())
+        );
         JsonElement member = (await node.SendAsync("GET", "/v1/admin/quorum")).Json.GetProperty("members")[0];
         Assert.Equal(bound.Peer.ToString(), member.GetProperty("endpoint").GetString());
     }

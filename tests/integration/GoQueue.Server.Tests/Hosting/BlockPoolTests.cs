@@ -63,7 +63,10 @@ public sealed class BlockPoolTests
         const int Callers = 200;
         await using TestNode node = await TestNode.StartAsync(["http.header-timeout=60s"]);
         BlockPool pool = Assert.IsType<BlockPool>(node.Host.Services.GetRequiredService<IMemoryPoolFactory<byte>>());
-        Socket[] callers = [.. Enumerable.Range(0, Callers).Select(_ => new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true })];
+        Socket[] callers =
+        [
+            .. Enumerable.Range(0, Callers).Select(_ => new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }),
+        ];
         try
         {
             foreach (Socket caller in callers)

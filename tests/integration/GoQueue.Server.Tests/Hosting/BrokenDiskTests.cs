@@ -21,8 +21,13 @@ public sealed class BrokenDiskTests
             disk.FailFlush = disk.Flushes + 1;
             RestAnswer unknown = await node.SendAsync("POST", "/v1/topics/broken/publish", """{"value":"perhaps"}""");
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "OUTCOME_UNKNOWN"), (unknown.Status, unknown.Code));
-            foreach ((string method, string path, string? body) in ((string, string, string?)[])
-                [("POST", "/v1/topics/broken/publish", """{"value":"refused"}"""), ("GET", "/v1/topics/broken/partitions/0/messages", null)])
+            foreach (
+                (string method, string path, string? body) in ((string, string, string?)[])
+                    [
+                        ("POST", "/v1/topics/broken/publish", """{"value":"refused"}"""),
+                        ("GET", "/v1/topics/broken/partitions/0/messages", null),
+                    ]
+            )
             {
                 RestAnswer stopped = await node.SendAsync(method, path, body);
                 Assert.Equal((HttpStatusCode.InternalServerError, "STORAGE_FAILURE"), (stopped.Status, stopped.Code));

@@ -20,8 +20,13 @@ public sealed class BrowserGuardTests
         IPEndPoint http = node.Host.Addresses.Http;
         string[] urls =
         [
-            $"{http}/v1/topics", $"{http}/schemas/subjects", $"{http}/console/", $"{http}/console/v1/topics", $"{http}/health",
-            $"{node.Host.Addresses.Console}/v1/topics", $"{node.Host.Addresses.Metrics}/metrics",
+            $"{http}/v1/topics",
+            $"{http}/schemas/subjects",
+            $"{http}/console/",
+            $"{http}/console/v1/topics",
+            $"{http}/health",
+            $"{node.Host.Addresses.Console}/v1/topics",
+            $"{node.Host.Addresses.Metrics}/metrics",
         ];
         foreach (string url in urls)
         {
@@ -39,17 +44,34 @@ public sealed class BrowserGuardTests
     [Fact]
     public async Task Addresses_own_names_and_listed_names_are_served_and_lookalikes_are_not()
     {
-        await using TestNode node = await TestNode.StartAsync(
-            ["http.allowed-hosts=Queue.Example.org:8080, *.nodes.example,bücher.example,my_service", "advertise.grpc=grpc.example"]);
+        await using TestNode node = await TestNode.StartAsync([
+            "http.allowed-hosts=Queue.Example.org:8080, *.nodes.example,bücher.example,my_service",
+            "advertise.grpc=grpc.example",
+        ]);
         string[] served =
         [
-            "127.0.0.1:1", "10.1.2.3", "[::1]:8080", "localhost", "LOCALHOST.:80", "app.localhost", Environment.MachineName, "grpc.example",
-            "queue.example.org", "n1.nodes.example:9090", "xn--bcher-kva.example", "my_service:8080",
+            "127.0.0.1:1",
+            "10.1.2.3",
+            "[::1]:8080",
+            "localhost",
+            "LOCALHOST.:80",
+            "app.localhost",
+            Environment.MachineName,
+            "grpc.example",
+            "queue.example.org",
+            "n1.nodes.example:9090",
+            "xn--bcher-kva.example",
+            "my_service:8080",
         ];
         string[] rejected =
         [
-            "localhost.other.example", "127.0.0.1.other.example", "notlocalhost", "nodes.example", "othernodes.example",
-            "a.queue.example.org", "queue.example.org.other.example",
+            "localhost.other.example",
+            "127.0.0.1.other.example",
+            "notlocalhost",
+            "nodes.example",
+            "othernodes.example",
+            "a.queue.example.org",
+            "queue.example.org.other.example",
         ];
         foreach (string host in served.Concat(rejected))
         {
@@ -74,7 +96,9 @@ public sealed class BrowserGuardTests
     public void A_value_that_is_not_a_host_name_stops_the_start(string value)
     {
         ConfigurationOutcome outcome = ConfigurationLoader.Load(
-            ["--set", $"http.allowed-hosts={value}"], new Dictionary<string, string>(StringComparer.Ordinal));
+            ["--set", $"http.allowed-hosts={value}"],
+            new Dictionary<string, string>(StringComparer.Ordinal)
+        );
 
         Assert.Contains("without a scheme", Assert.Single(outcome.Problems), StringComparison.Ordinal);
     }
@@ -87,7 +111,10 @@ public sealed class BrowserGuardTests
         string before = (await node.SendAsync("GET", "/v1/transactions/pay")).Json.GetProperty("state").ToString();
         string[] marks =
         [
-            "Origin: https://other.example", "Origin: null", "Origin: http://127.0.0.1:1", "Sec-Fetch-Site: cross-site",
+            "Origin: https://other.example",
+            "Origin: null",
+            "Origin: http://127.0.0.1:1",
+            "Sec-Fetch-Site: cross-site",
             "Sec-Fetch-Site: same-site",
         ];
         foreach (string mark in marks)
@@ -106,7 +133,9 @@ public sealed class BrowserGuardTests
         await using TestNode node = await TestNode.StartAsync(["http.allowed-hosts=proxy.example"]);
         string[] marks =
         [
-            "User-Agent: curl/8.5.0", $"Origin: http://{node.Host.Addresses.Http}", "Sec-Fetch-Site: same-origin",
+            "User-Agent: curl/8.5.0",
+            $"Origin: http://{node.Host.Addresses.Http}",
+            "Sec-Fetch-Site: same-origin",
             "Origin: http://proxy.example",
         ];
         foreach (string mark in marks)
@@ -129,13 +158,20 @@ public sealed class BrowserGuardTests
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(node, "GET", "/v1/topics", null, "Host: other.example", bearer)).Status);
         Assert.Equal(HttpStatusCode.MisdirectedRequest, (await SendAsync(node, "GET", metrics, null, "Host: other.example")).Status);
         Assert.Equal(
-            HttpStatusCode.Forbidden, (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", basic)).Status);
+            HttpStatusCode.Forbidden,
+            (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", basic)).Status
+        );
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(node, "POST", Register, Schema, "Origin: http://other.example", bearer)).Status);
     }
 
     /// <summary>A body is sent as text/plain, which needs no preflight.</summary>
     private static async Task<(HttpStatusCode Status, string Body)> SendAsync(
-        TestNode node, string method, string url, string? body, params string[] headers)
+        TestNode node,
+        string method,
+        string url,
+        string? body,
+        params string[] headers
+    )
     {
         using HttpRequestMessage request = new(new HttpMethod(method), url) { Content = body is null ? null : new StringContent(body) };
         foreach (string[] header in headers.Select(static line => line.Split(": ", 2)))

@@ -53,7 +53,8 @@ public sealed class ConnectionPlacesTests
                 GC.WaitForPendingFinalizers();
                 return places.Taken == 0;
             },
-            "the places of connections that nobody holds are back");
+            "the places of connections that nobody holds are back"
+        );
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -67,5 +68,6 @@ public sealed class ConnectionPlacesTests
         Assert.Equal(10, places.Taken);
     }
 
-    private static ConnectionLimiter Places(int max) => new(new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, TimeProvider.System), max);
+    private static ConnectionLimiter Places(int max) =>
+        new(new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, TimeProvider.System), max);
 }

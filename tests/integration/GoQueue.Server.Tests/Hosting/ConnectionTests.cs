@@ -15,12 +15,18 @@ public sealed class ConnectionTests
     public async Task Headers_that_stop_or_drip_are_cut_after_the_header_timeout()
     {
         await using TestNode node = await TestNode.StartAsync(["http.header-timeout=1s"]);
-        await Task.WhenAll(new[] { false, true }.Select(async drips =>
-        {
-            using Socket socket = await ConnectAsync(node);
-            await SendAsync(socket, "GET /health HTTP/1.1\r\nho");
-            Assert.StartsWith("HTTP/1.1 408", await (drips ? WhileDrippingAsync(socket) : ReadToEndAsync(socket)), StringComparison.Ordinal);
-        }));
+        await Task.WhenAll(
+            new[] { false, true }.Select(async drips =>
+            {
+                using Socket socket = await ConnectAsync(node);
+                await SendAsync(socket, "GET /health HTTP/1.1\r\nho");
+                Assert.StartsWith(
+                    "HTTP/1.1 408",
+                    await (drips ? WhileDrippingAsync(socket) : ReadToEndAsync(socket)),
+                    StringComparison.Ordinal
+                );
+            })
+        );
     }
 
     /// <summary>
@@ -31,15 +37,17 @@ public sealed class ConnectionTests
     {
         await using TestNode node = await TestNode.StartAsync(["http.header-timeout=1s", "http.idle-timeout=1h"]);
         string[] beginnings = ["", "PRI * HTTP/2.0\r\n\r\n", "PRI * HTTP/1.1 and never an end of this line"];
-        await Task.WhenAll(beginnings.Select(async bytes =>
-        {
-            using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await socket.ConnectAsync(node.Host.Addresses.Grpc);
-            await SendAsync(socket, bytes);
-            Stopwatch watch = Stopwatch.StartNew();
-            await ReadToEndAsync(socket);
-            Assert.True(watch.Elapsed > TimeSpan.FromSeconds(0.5), $"cut after {watch.Elapsed}");
-        }));
+        await Task.WhenAll(
+            beginnings.Select(async bytes =>
+            {
+                using Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+                await socket.ConnectAsync(node.Host.Addresses.Grpc);
+                await SendAsync(socket, bytes);
+                Stopwatch watch = Stopwatch.StartNew();
+                await ReadToEndAsync(socket);
+                Assert.True(watch.Elapsed > TimeSpan.FromSeconds(0.5), $"cut after {watch.Elapsed}");
+            })
+        );
     }
 
     [Fact]
@@ -68,12 +76,17 @@ public sealed class ConnectionTests
     {
         await using TestNode node = await TestNode.StartAsync();
         await node.CreateTopicAsync("half");
-        await Task.WhenAll(new[] { false, true }.Select(async drips =>
-        {
-            using Socket socket = await ConnectAsync(node);
-            await SendAsync(socket, "POST /v1/topics/half/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1000000\r\n\r\n{\"value\":\"par");
-            Assert.Contains(" 408 ", await (drips ? WhileDrippingAsync(socket) : ReadToEndAsync(socket)), StringComparison.Ordinal);
-        }));
+        await Task.WhenAll(
+            new[] { false, true }.Select(async drips =>
+            {
+                using Socket socket = await ConnectAsync(node);
+                await SendAsync(
+                    socket,
+                    "POST /v1/topics/half/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1000000\r\n\r\n{\"value\":\"par"
+                );
+                Assert.Contains(" 408 ", await (drips ? WhileDrippingAsync(socket) : ReadToEndAsync(socket)), StringComparison.Ordinal);
+            })
+        );
         Assert.Equal(0, (await node.ReadAsync("half")).GetProperty("highWatermark").GetInt64());
     }
 
@@ -115,7 +128,11 @@ public sealed class ConnectionTests
         string said = await SaidAtOnceAsync(node);
         Assert.StartsWith("HTTP/1.1 503", said, StringComparison.Ordinal);
         Assert.Contains("3 open connections", said, StringComparison.Ordinal);
-        Assert.Contains("connections", (await node.SendAsync("GET", "/health")).Json.GetProperty("reasons")[0].GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "connections",
+            (await node.SendAsync("GET", "/health")).Json.GetProperty("reasons")[0].GetString(),
+            StringComparison.Ordinal
+        );
         await node.PublishAsync("few", """{"value":1}""");
     }
 
@@ -128,9 +145,15 @@ public sealed class ConnectionTests
     [InlineData("GET /v1/topics/%252e%252e HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 400)]
     [InlineData("GET /v1/topics/../../etc/passwd HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 404)]
     [InlineData("GET /v1/topics/%6Fne HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n", 200)]
-    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 2\r\ncontent-encoding: gzip\r\nconnection: close\r\n\r\n{}", 415)]
+    [InlineData(
+        "POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 2\r\ncontent-encoding: gzip\r\nconnection: close\r\n\r\n{}",
+        415
+    )]
     [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-length: -1\r\n\r\n", 400)]
-    [InlineData("POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\nconnection: close\r\n\r\n0\r\n\r\n", 415)]
+    [InlineData(
+        "POST /v1/topics HTTP/1.1\r\nhost: localhost\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\nconnection: close\r\n\r\n0\r\n\r\n",
+        415
+    )]
     [InlineData("GET / HTTP/9.9\r\n\r\n", 505)]
     [InlineData("\u0016\u0003\u0001 not http at all\r\n\r\n", 400)]
     public async Task Odd_requests_are_refused_and_the_server_stays_up(string request, int status)
@@ -157,9 +180,15 @@ public sealed class ConnectionTests
         await using TestNode node = await TestNode.StartAsync(["http.max-body-bytes=1MiB", "http.body-memory=1MiB"]);
         await node.CreateTopicAsync("tight");
         using Socket holder = await ConnectAsync(node);
-        await SendAsync(holder, "POST /v1/topics/tight/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1048576\r\n\r\n{");
+        await SendAsync(
+            holder,
+            "POST /v1/topics/tight/publish HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 1048576\r\n\r\n{"
+        );
         await GoQueue.Testing.Eventually.TrueAsync(() => node.BodyMemory.HeldBytes > 0, "the first body is held");
-        (await node.SendAsync("POST", "/v1/topics/tight/publish", """{"value":1}""")).IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
+        (await node.SendAsync("POST", "/v1/topics/tight/publish", """{"value":1}""")).IsRefused(
+            HttpStatusCode.TooManyRequests,
+            "OVERLOADED"
+        );
         holder.Dispose();
         await GoQueue.Testing.Eventually.TrueAsync(() => node.BodyMemory.HeldBytes == 0, "its memory is given back");
         await node.PublishAsync("tight", """{"value":1}""");
@@ -173,9 +202,9 @@ public sealed class ConnectionTests
     public async Task A_reader_that_takes_next_to_nothing_is_cut_and_holds_no_memory()
     {
         NotingPartitions? noting = null;
-        await using TestNode node = await TestNode.StartAsync(
-            ["http.write-timeout=2s", "storage.tail-cache=0"],
-            broker => TestNode.WithoutForwarding(broker with { Partitions = noting = new NotingPartitions(broker.Partitions) }));
+        await using TestNode node = await TestNode.StartAsync(["http.write-timeout=2s", "storage.tail-cache=0"], broker =>
+            TestNode.WithoutForwarding(broker with { Partitions = noting = new NotingPartitions(broker.Partitions) })
+        );
         await node.CreateTopicAsync("large");
         for (int i = 0; i < 16; i++)
         {
@@ -185,7 +214,10 @@ public sealed class ConnectionTests
         using Socket deaf = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };
         await deaf.ConnectAsync(node.Host.Addresses.Http);
         Stopwatch watch = Stopwatch.StartNew();
-        await SendAsync(deaf, "GET /v1/topics/large/partitions/0/messages?offset=0&limit=100&maxBytes=16777216 HTTP/1.1\r\nhost: localhost\r\n\r\n");
+        await SendAsync(
+            deaf,
+            "GET /v1/topics/large/partitions/0/messages?offset=0&limit=100&maxBytes=16777216 HTTP/1.1\r\nhost: localhost\r\n\r\n"
+        );
         await GoQueue.Testing.Eventually.TrueAsync(() => noting!.Held > 0, "the answer is read for it");
         await GoQueue.Testing.Eventually.TrueAsync(
             async () =>
@@ -197,7 +229,8 @@ public sealed class ConnectionTests
 
                 return noting!.Held == 0;
             },
-            "its memory is given back");
+            "its memory is given back"
+        );
         Assert.True(watch.Elapsed > TimeSpan.FromSeconds(1), $"cut after {watch.Elapsed}");
         Assert.InRange((await ReadToEndAsync(deaf)).Length, 1, 15_000_000); // what was under way, and then the end
     }

@@ -19,7 +19,10 @@ public sealed class ConsoleTests
         {
             Assert.Equal(HttpStatusCode.OK, await AskAsync(node, HttpMethod.Get, $"{console}/v1/topics/kept"));
             Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(node, HttpMethod.Delete, $"{console}/v1/topics/kept"));
-            Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(node, HttpMethod.Post, $"{console}/v1/topics/kept/publish", """{"value":"x"}"""));
+            Assert.Equal(
+                HttpStatusCode.Forbidden,
+                await AskAsync(node, HttpMethod.Post, $"{console}/v1/topics/kept/publish", """{"value":"x"}""")
+            );
             Assert.Equal(HttpStatusCode.OK, await AskAsync(node, HttpMethod.Post, $"{console}/v1/admin/reassignments/plan", "{}"));
         }
 
@@ -29,10 +32,17 @@ public sealed class ConsoleTests
     [Fact]
     public async Task Changes_need_their_media_type_and_a_host_that_is_known()
     {
-        await using TestNode node = await TestNode.StartAsync(["console.port=0", "console.mode=write", "console.hosts=console.example.org"]);
+        await using TestNode node = await TestNode.StartAsync([
+            "console.port=0",
+            "console.mode=write",
+            "console.hosts=console.example.org",
+        ]);
         await node.CreateTopicAsync("t");
         string own = $"http://{node.Host.Addresses.Console}/v1/topics/t";
-        Assert.Equal(HttpStatusCode.UnsupportedMediaType, await AskAsync(node, HttpMethod.Post, $"{own}/publish", """{"value":"x"}""", type: "text/plain"));
+        Assert.Equal(
+            HttpStatusCode.UnsupportedMediaType,
+            await AskAsync(node, HttpMethod.Post, $"{own}/publish", """{"value":"x"}""", type: "text/plain")
+        );
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, await AskAsync(node, HttpMethod.Delete, own));
         Assert.Equal(HttpStatusCode.MisdirectedRequest, await AskAsync(node, HttpMethod.Get, own, host: "elsewhere.example"));
         Assert.Equal(HttpStatusCode.OK, await AskAsync(node, HttpMethod.Get, own, host: "console.example.org"));
@@ -44,12 +54,19 @@ public sealed class ConsoleTests
     public async Task Its_pages_are_found_by_relative_addresses_and_run_nothing_else()
     {
         await using TestNode node = await TestNode.StartAsync();
-        using HttpClient http = new(new HttpClientHandler { AllowAutoRedirect = false, CheckCertificateRevocationList = true }) { BaseAddress = node.Http.BaseAddress };
+        using HttpClient http = new(new HttpClientHandler { AllowAutoRedirect = false, CheckCertificateRevocationList = true })
+        {
+            BaseAddress = node.Http.BaseAddress,
+        };
         using HttpResponseMessage moved = await http.GetAsync(new Uri("/console", UriKind.Relative));
         Assert.Equal((HttpStatusCode.Found, "console/"), (moved.StatusCode, moved.Headers.Location?.OriginalString));
         using HttpResponseMessage page = await http.GetAsync(new Uri("/console/", UriKind.Relative));
         Assert.Equal((HttpStatusCode.OK, "text/html"), (page.StatusCode, page.Content.Headers.ContentType?.MediaType));
-        Assert.StartsWith("default-src 'none'; script-src 'self';", page.Headers.GetValues("content-security-policy").Single(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self';",
+            page.Headers.GetValues("content-security-policy").Single(),
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain("src=\"/", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         using HttpResponseMessage missing = await http.GetAsync(new Uri("/console/assets/none.js", UriKind.Relative));
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
@@ -61,7 +78,16 @@ public sealed class ConsoleTests
     {
         await using TestNode node = await TestNode.StartAsync(["console.port=0"]);
         await node.CreateTopicAsync("kept");
-        foreach (string address in new[] { $"{node.Host.Addresses.Http}/v1/topics", $"{node.Host.Addresses.Http}/schemas/subjects", $"{node.Host.Addresses.Http}/console/", $"{node.Host.Addresses.Console}/v1/topics", $"{node.Host.Addresses.Metrics}/metrics" })
+        foreach (
+            string address in new[]
+            {
+                $"{node.Host.Addresses.Http}/v1/topics",
+                $"{node.Host.Addresses.Http}/schemas/subjects",
+                $"{node.Host.Addresses.Http}/console/",
+                $"{node.Host.Addresses.Console}/v1/topics",
+                $"{node.Host.Addresses.Metrics}/metrics",
+            }
+        )
         {
             foreach (HttpMethod method in new[] { HttpMethod.Get, HttpMethod.Post, HttpMethod.Options })
             {
@@ -71,7 +97,9 @@ public sealed class ConsoleTests
                 request.Headers.Add("Access-Control-Request-Headers", "content-type");
                 using HttpResponseMessage answer = await node.Http.SendAsync(request);
                 Assert.Equal(method == HttpMethod.Get, answer.IsSuccessStatusCode);
-                Assert.DoesNotContain(answer.Headers, static header => header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase));
+                Assert.DoesNotContain(answer.Headers, static header =>
+                    header.Key.StartsWith("Access-Control-", StringComparison.OrdinalIgnoreCase)
+                );
             }
         }
     }
@@ -84,7 +112,14 @@ public sealed class ConsoleTests
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("GET", "/v1/topics")).Status);
     }
 
-    private static async Task<HttpStatusCode> AskAsync(TestNode node, HttpMethod method, string address, string? body = null, string type = "application/json", string? host = null)
+    private static async Task<HttpStatusCode> AskAsync(
+        TestNode node,
+        HttpMethod method,
+        string address,
+        string? body = null,
+        string type = "application/json",
+        string? host = null
+    )
     {
         using HttpRequestMessage request = new(method, new Uri(address));
         request.Headers.Host = host;

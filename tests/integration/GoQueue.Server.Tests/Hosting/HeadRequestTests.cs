@@ -13,13 +13,24 @@ public sealed class HeadRequestTests
         await node.CreateTopicAsync("t");
         JsonElement paths = (await node.SendAsync("GET", "/openapi/v1.json")).Json.GetProperty("paths");
         Assert.DoesNotContain(paths.EnumerateObject(), path => path.Value.TryGetProperty("head", out _));
-        string[] routes = [.. paths.EnumerateObject().Where(path => path.Value.TryGetProperty("get", out _)).Select(path => path.Name), "/docs", "/openapi/v1.json"];
+        string[] routes =
+        [
+            .. paths.EnumerateObject().Where(path => path.Value.TryGetProperty("get", out _)).Select(path => path.Name),
+            "/docs",
+            "/openapi/v1.json",
+        ];
         Assert.True(routes.Length > 15);
         foreach (string route in routes)
         {
-            string path = route.Replace("{topic}", "t", StringComparison.Ordinal).Replace("{partition}", "0", StringComparison.Ordinal).Replace("{group}", "none", StringComparison.Ordinal);
+            string path = route
+                .Replace("{topic}", "t", StringComparison.Ordinal)
+                .Replace("{partition}", "0", StringComparison.Ordinal)
+                .Replace("{group}", "none", StringComparison.Ordinal);
             HttpResponseMessage[] answers = [await AskAsync(node, HttpMethod.Get, path), await AskAsync(node, HttpMethod.Head, path)];
-            Assert.Equal((path, answers[0].StatusCode, answers[0].Content.Headers.ContentType), (path, answers[1].StatusCode, answers[1].Content.Headers.ContentType));
+            Assert.Equal(
+                (path, answers[0].StatusCode, answers[0].Content.Headers.ContentType),
+                (path, answers[1].StatusCode, answers[1].Content.Headers.ContentType)
+            );
             Assert.Empty(await answers[1].Content.ReadAsByteArrayAsync());
         }
 

@@ -33,7 +33,8 @@ public sealed class HealthTests
                 await recovered.Task;
                 return await real(services, token);
             },
-            NullLoggerFactory.Instance);
+            NullLoggerFactory.Instance
+        );
         Task starting = host.StartAsync(default);
         await Eventually.TrueAsync(() => host.IsListening, "the listeners are open");
         using HttpClient client = new() { BaseAddress = new Uri($"http://{host.Addresses.Http}") };
@@ -59,7 +60,14 @@ public sealed class HealthTests
         Assert.Equal("ready", (await node.SendAsync("GET", "/ready")).Json.GetProperty("status").GetString());
         JsonElement cluster = (await node.SendAsync("GET", "/health")).Json.GetProperty("cluster");
         Assert.True(cluster.GetProperty("healthy").GetBoolean());
-        Assert.Equal(("node-1", 1, 0), (cluster.GetProperty("controller").GetString(), cluster.GetProperty("voters").GetInt32(), cluster.GetProperty("underReplicatedPartitions").GetInt32()));
+        Assert.Equal(
+            ("node-1", 1, 0),
+            (
+                cluster.GetProperty("controller").GetString(),
+                cluster.GetProperty("voters").GetInt32(),
+                cluster.GetProperty("underReplicatedPartitions").GetInt32()
+            )
+        );
     }
 
     [Fact]
@@ -117,7 +125,14 @@ public sealed class HealthTests
         await using TestNode again = await TestNode.StartAsync(folder: folder.Path, wrap: running =>
         {
             TopicImage topic = running.Metadata.Image.Topics.Single();
-            asked = [.. topic.Partitions.Reverse().Select(each => running.Partitions.OffsetsAsync(new TopicPartition(topic.Id, each.Index), CancellationToken.None).AsTask())];
+            asked =
+            [
+                .. topic
+                    .Partitions.Reverse()
+                    .Select(each =>
+                        running.Partitions.OffsetsAsync(new TopicPartition(topic.Id, each.Index), CancellationToken.None).AsTask()
+                    ),
+            ];
             return running;
         });
         Assert.Equal(Partitions, asked.Length);
@@ -130,18 +145,41 @@ public sealed class HealthTests
         await using TestNode node = await TestNode.StartAsync();
         RestAnswer description = await node.SendAsync("GET", "/openapi/v1.json");
         JsonElement paths = description.Json.GetProperty("paths");
-        foreach (string path in new[] { "/v1/topics", "/v1/topics/{topic}", "/v1/topics/{topic}/publish", "/v1/topics/{topic}/batch", "/v1/topics/{topic}/partitions/{partition}/messages", "/v1/topics/{topic}/partitions/{partition}/offsets", "/health", "/ready" })
+        foreach (
+            string path in new[]
+            {
+                "/v1/topics",
+                "/v1/topics/{topic}",
+                "/v1/topics/{topic}/publish",
+                "/v1/topics/{topic}/batch",
+                "/v1/topics/{topic}/partitions/{partition}/messages",
+                "/v1/topics/{topic}/partitions/{partition}/offsets",
+                "/health",
+                "/ready",
+            }
+        )
         {
             Assert.True(paths.TryGetProperty(path, out _), path);
         }
 
         JsonElement publish = paths.GetProperty("/v1/topics/{topic}/publish").GetProperty("post");
-        Assert.Equal(["topic", "acks", "producer", "number", "Idempotency-Key"], publish.GetProperty("parameters").EnumerateArray().Select(parameter => parameter.GetProperty("name").GetString()!));
-        Assert.True(publish.GetProperty("responses").GetProperty("429").GetProperty("content").TryGetProperty("application/problem+json", out _));
-        Assert.True(publish.GetProperty("requestBody").GetProperty("content").GetProperty("application/json").TryGetProperty("example", out _));
+        Assert.Equal(
+            ["topic", "acks", "producer", "number", "Idempotency-Key"],
+            publish.GetProperty("parameters").EnumerateArray().Select(parameter => parameter.GetProperty("name").GetString()!)
+        );
+        Assert.True(
+            publish.GetProperty("responses").GetProperty("429").GetProperty("content").TryGetProperty("application/problem+json", out _)
+        );
+        Assert.True(
+            publish.GetProperty("requestBody").GetProperty("content").GetProperty("application/json").TryGetProperty("example", out _)
+        );
 
         using HttpResponseMessage page = await node.Http.GetAsync(new Uri("/docs", UriKind.Relative));
-        Assert.StartsWith("default-src 'none'; script-src 'sha256-", page.Headers.GetValues("content-security-policy").Single(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'sha256-",
+            page.Headers.GetValues("content-security-policy").Single(),
+            StringComparison.Ordinal
+        );
         string html = await page.Content.ReadAsStringAsync();
         Assert.DoesNotContain("http://", html, StringComparison.Ordinal);
         Assert.DoesNotContain("https://", html, StringComparison.Ordinal);

@@ -19,7 +19,11 @@ public sealed class ShortageTests
         memory.GiveBack(-memory.MaxBytes); // whatever else is in use, this is too much
         RestAnswer refused = await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");
         Assert.Equal((HttpStatusCode.TooManyRequests, "OVERLOADED"), (refused.Status, refused.Code));
-        Assert.Contains("memory", (await node.SendAsync("GET", "/health")).Json.GetProperty("reasons")[0].GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "memory",
+            (await node.SendAsync("GET", "/health")).Json.GetProperty("reasons")[0].GetString(),
+            StringComparison.Ordinal
+        );
         JsonElement health = (await node.SendAsync("GET", "/v1/admin/health")).Json;
         Assert.False(health.TryGetProperty("healthy", out JsonElement isHealthy) && isHealthy.GetBoolean());
         Assert.Contains("memory", health.GetProperty("problems")[0].GetString(), StringComparison.Ordinal);
@@ -31,7 +35,9 @@ public sealed class ShortageTests
     public async Task A_request_in_which_the_runtime_runs_out_of_memory_may_be_repeated_and_takes_the_node_out_of_service()
     {
         InMemoryBroker broker = new();
-        await using TestNode node = await TestNode.StartAsync(wrap: real => TestNode.WithoutForwarding(real with { Topics = broker, Partitions = broker }));
+        await using TestNode node = await TestNode.StartAsync(wrap: real =>
+            TestNode.WithoutForwarding(real with { Topics = broker, Partitions = broker })
+        );
         await node.CreateTopicAsync("orders");
         broker.NextPublishThrows = new OutOfMemoryException();
         RestAnswer refused = await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");

@@ -10,6 +10,13 @@ public sealed class TimersInStepTests
     [InlineData(250, 7003, 197)]
     [InlineData(99, 7050, 99)]
     [InlineData(-1, 7050, -1)]
-    public void A_long_wait_ends_with_the_last_full_step_in_it_and_others_stay_as_they_are(int waitMillis, long nowMillis, int expectedMillis) =>
-        Assert.Equal(TimeSpan.FromMilliseconds(expectedMillis), CoalescingTimeProvider.Shortened(TimeSpan.FromMilliseconds(waitMillis), nowMillis));
+    public void A_long_wait_ends_with_the_last_full_step_in_it_and_others_stay_as_they_are(
+        int waitMillis,
+        long nowMillis,
+        int expectedMillis
+    ) =>
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(expectedMillis),
+            CoalescingTimeProvider.Shortened(TimeSpan.FromMilliseconds(waitMillis), nowMillis)
+        );
 }

@@ -31,7 +31,10 @@ public sealed class HeldMessagesTests
             {
                 List<(long Offset, long Delivery)> taken = [];
                 int number = held.Take(new Offset(first), new Offset(first + count), range => taken.AddRange(Each(range)));
-                Assert.Equal(expected.Where(one => one.Key >= first && one.Key < first + count).Select(static one => (one.Key, one.Value)), taken);
+                Assert.Equal(
+                    expected.Where(one => one.Key >= first && one.Key < first + count).Select(static one => (one.Key, one.Value)),
+                    taken
+                );
                 Assert.Equal(taken.Count, number);
                 taken.ForEach(one => expected.Remove(one.Offset));
             }
@@ -40,5 +43,6 @@ public sealed class HeldMessagesTests
         }
     }
 
-    private static IEnumerable<(long Offset, long Delivery)> Each(LeasedRange range) => Enumerable.Range(0, range.Count).Select(i => (range.First.Value + i, range.Delivery));
+    private static IEnumerable<(long Offset, long Delivery)> Each(LeasedRange range) =>
+        Enumerable.Range(0, range.Count).Select(i => (range.First.Value + i, range.Delivery));
 }

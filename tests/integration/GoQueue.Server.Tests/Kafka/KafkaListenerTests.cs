@@ -36,8 +36,19 @@ public sealed class KafkaListenerTests
         Assert.Equal(35, BinaryPrimitives.ReadInt16BigEndian(answer));
         int count = BinaryPrimitives.ReadInt32BigEndian(answer.AsSpan(2));
         Assert.Equal(6 + (6 * count), answer!.Length);
-        (short, short, short)[] ranges = [.. Enumerable.Range(0, count).Select(i => answer.AsSpan(6 + (6 * i))[..6].ToArray()).Select(static api =>
-            (BinaryPrimitives.ReadInt16BigEndian(api), BinaryPrimitives.ReadInt16BigEndian(api.AsSpan(2)), BinaryPrimitives.ReadInt16BigEndian(api.AsSpan(4))))];
+        (short, short, short)[] ranges =
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(i => answer.AsSpan(6 + (6 * i))[..6].ToArray())
+                .Select(static api =>
+                    (
+                        BinaryPrimitives.ReadInt16BigEndian(api),
+                        BinaryPrimitives.ReadInt16BigEndian(api.AsSpan(2)),
+                        BinaryPrimitives.ReadInt16BigEndian(api.AsSpan(4))
+                    )
+                ),
+        ];
         Assert.Contains((ApiVersions, (short)0, (short)4), ranges);
         Assert.Contains(((short)0, (short)0, (short)12), ranges); // or old clients do not compress
         Assert.NotNull(await client.AskAsync(Metadata, 1, static body => KafkaWire.Int32(body, -1)));
@@ -86,20 +97,20 @@ public sealed class KafkaListenerTests
         {
             using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
             byte[] answer = (await client.AskAsync(JoinGroup, 4, body =>
-            {
-                KafkaWire.Text(body, "billing");
-                KafkaWire.Int32(body, 10_000);
-                KafkaWire.Int32(body, 10_000);
-                KafkaWire.Text(body, member);
-                KafkaWire.Text(body, "consumer");
-                KafkaWire.Int32(body, 1);
-                KafkaWire.Text(body, "range");
-                KafkaWire.Int32(body, 2 + 4 + 2 + 6 + 4);
-                KafkaWire.Int16(body, 0);
-                KafkaWire.Int32(body, 1);
-                KafkaWire.Text(body, "orders");
-                KafkaWire.Int32(body, -1);
-            }))!;
+                {
+                    KafkaWire.Text(body, "billing");
+                    KafkaWire.Int32(body, 10_000);
+                    KafkaWire.Int32(body, 10_000);
+                    KafkaWire.Text(body, member);
+                    KafkaWire.Text(body, "consumer");
+                    KafkaWire.Int32(body, 1);
+                    KafkaWire.Text(body, "range");
+                    KafkaWire.Int32(body, 2 + 4 + 2 + 6 + 4);
+                    KafkaWire.Int16(body, 0);
+                    KafkaWire.Int32(body, 1);
+                    KafkaWire.Text(body, "orders");
+                    KafkaWire.Int32(body, -1);
+                }))!;
             int at = 4 + 2 + 4; // after the pause, the error and the generation come the protocol, the leader and the member
             string[] texts = new string[3];
             for (int i = 0; i < texts.Length; i++)
@@ -121,32 +132,47 @@ public sealed class KafkaListenerTests
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 1);
         await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/groups/billing/commit", """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (
+                await node.SendAsync("POST", "/v1/groups/billing/commit", """{"offsets":[{"topic":"orders","partition":0,"offset":1}]}""")
+            ).Status
+        );
         Assert.Equal((1, 1), (await PositionAsync(), await EndAsync()));
-        string transaction = (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"import"}""")).Json.GetRawText().Trim('{', '}');
+        string transaction = (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"import"}"""))
+            .Json.GetRawText()
+            .Trim('{', '}');
         await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"orders","value":"b"}""");
         Assert.Equal(1, await PositionAsync());
         await node.SendAsync("POST", "/v1/transactions/abort", $$"""{{{transaction}}}""");
 
-        await Eventually.TrueAsync(async () => await PositionAsync() is var position && position > 1 && position == await EndAsync(), "the group has nothing left to read");
-        JsonElement partition = Assert.Single((await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions").EnumerateArray());
+        await Eventually.TrueAsync(
+            async () => await PositionAsync() is var position && position > 1 && position == await EndAsync(),
+            "the group has nothing left to read"
+        );
+        JsonElement partition = Assert.Single(
+            (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions").EnumerateArray()
+        );
         Assert.Equal((0, 1), (partition.GetProperty("lag").GetInt64(), partition.GetProperty("committed").GetInt64()));
         await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"c"}""");
-        Assert.Equal(1, (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64());
+        Assert.Equal(
+            1,
+            (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64()
+        );
 
         async Task<long> PositionAsync() => Last((await client.AskAsync(OffsetFetch, 1, static body =>
-        {
-            KafkaWire.Text(body, "billing");
-            Partition(body);
-        }))!, 8 + 2 + 2); // before the note and the error
+                    {
+                        KafkaWire.Text(body, "billing");
+                        Partition(body);
+                    }))!, 8 + 2 + 2); // before the note and the error
 
         async Task<long> EndAsync() => Last((await client.AskAsync(ListOffsets, 1, static body =>
-        {
-            KafkaWire.Int32(body, -1);
-            Partition(body);
-            KafkaWire.Int32(body, -1); // the time, a long: the latest
-            KafkaWire.Int32(body, -1);
-        }))!, 8);
+                    {
+                        KafkaWire.Int32(body, -1);
+                        Partition(body);
+                        KafkaWire.Int32(body, -1); // the time, a long: the latest
+                        KafkaWire.Int32(body, -1);
+                    }))!, 8);
 
         static void Partition(ArrayBufferWriter<byte> body)
         {
@@ -174,14 +200,15 @@ public sealed class KafkaListenerTests
         // there is no such group
         Assert.Equal(69, BinaryPrimitives.ReadInt16BigEndian((await client.AskAsync(OffsetDelete, 0, PartitionOf("nobody")))!));
 
-        static Action<ArrayBufferWriter<byte>> PartitionOf(string group) => body =>
-        {
-            KafkaWire.Text(body, group);
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Text(body, "orders");
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Int32(body, 0);
-        };
+        static Action<ArrayBufferWriter<byte>> PartitionOf(string group) =>
+            body =>
+            {
+                KafkaWire.Text(body, group);
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Text(body, "orders");
+                KafkaWire.Int32(body, 1);
+                KafkaWire.Int32(body, 0);
+            };
     }
 
     [Theory]
@@ -274,22 +301,27 @@ public sealed class KafkaListenerTests
         foreach ((string tenant, int partitions) in new[] { ("acme", 3), ("umbrella", 5) })
         {
             await secure.SendAsync(secure.AdminKey, "POST", "/v1/tenants", $$"""{"name":"{{tenant}}"}""");
-            RestAnswer made = await secure.SendAsync(secure.AdminKey, "POST", "/v1/admin/keys", $$"""{"user":"billing","roles":["admin"],"tenant":"{{tenant}}"}""");
+            RestAnswer made = await secure.SendAsync(
+                secure.AdminKey,
+                "POST",
+                "/v1/admin/keys",
+                $$"""{"user":"billing","roles":["admin"],"tenant":"{{tenant}}"}"""
+            );
             using KafkaWire client = await KafkaWire.ConnectAsync(secure.Node.Host.Addresses.Kafka!);
             Assert.Equal(0, await HandshakeAsync(client, "PLAIN", 1));
             Assert.Equal(0, await LogInAsync(client, made.Json.GetProperty("secret").GetString()!));
 
             byte[] created = (await client.AskAsync(CreateTopics, 2, body =>
-            {
-                KafkaWire.Int32(body, 1);
-                KafkaWire.Text(body, "orders");
-                KafkaWire.Int32(body, partitions);
-                KafkaWire.Int16(body, -1);
-                KafkaWire.Int32(body, 0); // assignments
-                KafkaWire.Int32(body, 0); // settings
-                KafkaWire.Int32(body, 1000);
-                body.Write("\0"u8);
-            }))!;
+                {
+                    KafkaWire.Int32(body, 1);
+                    KafkaWire.Text(body, "orders");
+                    KafkaWire.Int32(body, partitions);
+                    KafkaWire.Int16(body, -1);
+                    KafkaWire.Int32(body, 0); // assignments
+                    KafkaWire.Int32(body, 0); // settings
+                    KafkaWire.Int32(body, 1000);
+                    body.Write("\0"u8);
+                }))!;
             Assert.Equal("orders\0\0", Encoding.Latin1.GetString(created, 10, 8)); // without an error
             seen[tenant] = Encoding.Latin1.GetString((await client.AskAsync(Metadata, 1, static body => KafkaWire.Int32(body, -1)))!);
         }
@@ -322,8 +354,8 @@ public sealed class KafkaListenerTests
 
     private static async Task<int> SendTokenAsync(KafkaWire client, byte[] token) =>
         BinaryPrimitives.ReadInt16BigEndian(await client.AskAsync(SaslAuthenticate, 0, body =>
-        {
-            KafkaWire.Int32(body, token.Length);
-            body.Write(token);
-        }));
+            {
+                KafkaWire.Int32(body, token.Length);
+                body.Write(token);
+            }));
 }

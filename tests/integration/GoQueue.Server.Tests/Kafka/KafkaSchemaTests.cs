@@ -10,7 +10,10 @@ namespace GoQueue.Server.Tests.Kafka;
 /// <summary>What is made from the schema of Kafka's protocol: every request and every response, in each version that is spoken.</summary>
 public sealed class KafkaSchemaTests
 {
-    private static readonly MethodInfo TripMethod = typeof(KafkaSchemaTests).GetMethod(nameof(TripAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo TripMethod = typeof(KafkaSchemaTests).GetMethod(
+        nameof(TripAsync),
+        BindingFlags.NonPublic | BindingFlags.Static
+    )!;
 
     public static TheoryData<string> Requests => [.. KafkaApi.All.Select(static api => api.Name)];
 
@@ -19,7 +22,9 @@ public sealed class KafkaSchemaTests
     public async Task A_message_is_read_as_it_was_written(string name)
     {
         KafkaApi api = KafkaApi.All.Single(one => one.Name == name);
-        foreach (Type type in typeof(KafkaApi).Assembly.GetTypes().Where(type => type.Name == name + "Request" || type.Name == name + "Response"))
+        foreach (
+            Type type in typeof(KafkaApi).Assembly.GetTypes().Where(type => type.Name == name + "Request" || type.Name == name + "Response")
+        )
         {
             for (short version = api.Oldest; version <= api.Newest; version++)
             {
@@ -54,7 +59,12 @@ public sealed class KafkaSchemaTests
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
         using ResponseWriter answer = new(7, version, api.IsFlexible(version), hasPlainHeader: true);
         message.Write(answer);
-        await using ITimer patience = TimeProvider.System.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using ITimer patience = TimeProvider.System.CreateTimer(
+            static _ => { },
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         await answer.SendAsync(pipe.Writer, patience, Timeout.InfiniteTimeSpan, CancellationToken.None);
         return (await pipe.Reader.ReadAsync()).Buffer.Slice(8).ToArray(); // behind length and correlation
     }

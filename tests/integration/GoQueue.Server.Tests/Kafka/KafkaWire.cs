@@ -54,7 +54,12 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
         using ResponseWriter body = new(7, version, isFlexible: true, hasPlainHeader: true);
         message.Write(body);
-        await using ITimer patience = TimeProvider.System.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using ITimer patience = TimeProvider.System.CreateTimer(
+            static _ => { },
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         await body.SendAsync(pipe.Writer, patience, Timeout.InfiniteTimeSpan, CancellationToken.None);
         ReadOnlySequence<byte> written = (await pipe.Reader.ReadAsync()).Buffer.Slice(8); // behind length and correlation
         return await AskAsync((short)key, version, to =>

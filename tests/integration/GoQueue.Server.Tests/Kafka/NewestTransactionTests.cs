@@ -40,7 +40,11 @@ public sealed class NewestTransactionTests : IAsyncLifetime
     [Fact]
     public async Task The_end_of_a_transaction_answers_the_identity_of_the_next()
     {
-        ApiVersionsResponse versions = await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(ApiKey.ApiVersions, 3, new ApiVersionsRequest { Software = "test", SoftwareVersion = "1" });
+        ApiVersionsResponse versions = await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(
+            ApiKey.ApiVersions,
+            3,
+            new ApiVersionsRequest { Software = "test", SoftwareVersion = "1" }
+        );
         Assert.Equal(("transaction.version", (short)2), (Assert.Single(versions.Active).Name, versions.Active[0].Highest));
         ProducerIdentity first = await BeginAsync(null);
 
@@ -54,7 +58,13 @@ public sealed class NewestTransactionTests : IAsyncLifetime
 
         Assert.Equal(KafkaError.None, await ProduceAsync(third, "committed, too"));
         await EndAsync(third, isCommit: true);
-        string[] values = [.. (await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages?offset=0")).Json.GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString()!)];
+        string[] values =
+        [
+            .. (await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages?offset=0"))
+                .Json.GetProperty("messages")
+                .EnumerateArray()
+                .Select(static message => message.GetProperty("value").GetString()!),
+        ];
         Assert.Equal(["committed", "committed, too"], values);
     }
 
@@ -87,8 +97,14 @@ public sealed class NewestTransactionTests : IAsyncLifetime
 
         await Eventually.TrueAsync(async () => await PositionAsync() == 1, "the position has moved");
 
-        async Task<long> PositionAsync() => (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions").EnumerateArray()
-            .Select(static partition => partition.TryGetProperty("committed", out JsonElement at) && at.ValueKind == JsonValueKind.Number ? at.GetInt64() : 0).Single();
+        async Task<long> PositionAsync() =>
+            (await node.SendAsync("GET", "/v1/groups/billing"))
+                .Json.GetProperty("partitions")
+                .EnumerateArray()
+                .Select(static partition =>
+                    partition.TryGetProperty("committed", out JsonElement at) && at.ValueKind == JsonValueKind.Number ? at.GetInt64() : 0
+                )
+                .Single();
     }
 
     /// <summary>Who takes a partition over must not begin before what the last owner may still commit.</summary>
@@ -109,23 +125,43 @@ public sealed class NewestTransactionTests : IAsyncLifetime
 
         async Task<(KafkaError Error, long Offset)> FetchAsync(bool isStable)
         {
-            OffsetFetchRequest request = new() { Group = "billing", IsStable = isStable, Topics = [new OffsetFetchRequest.Topic { Name = "orders", Partitions = [0] }] };
-            OffsetFetchResponse.Partition stand = (await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, 7, request)).Topics[0].Partitions[0];
+            OffsetFetchRequest request = new()
+            {
+                Group = "billing",
+                IsStable = isStable,
+                Topics = [new OffsetFetchRequest.Topic { Name = "orders", Partitions = [0] }],
+            };
+            OffsetFetchResponse.Partition stand = (
+                await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, 7, request)
+            )
+                .Topics[0]
+                .Partitions[0];
             return (stand.Error, stand.Offset);
         }
     }
 
     private async Task SendPositionAsync(ProducerIdentity transaction, long offset)
     {
-        TxnOffsetCommitResponse committed = await client.AskAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit, 5, new TxnOffsetCommitRequest
-        {
-            TransactionalId = Id,
-            Group = "billing",
-            Producer = transaction.Id.Value,
-            Epoch = transaction.Epoch,
-            MemberId = string.Empty,
-            Topics = [new TxnOffsetCommitRequest.Topic { Name = "orders", Partitions = [new TxnOffsetCommitRequest.Partition { Index = 0, Offset = offset }] }],
-        });
+        TxnOffsetCommitResponse committed = await client.AskAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+            ApiKey.TxnOffsetCommit,
+            5,
+            new TxnOffsetCommitRequest
+            {
+                TransactionalId = Id,
+                Group = "billing",
+                Producer = transaction.Id.Value,
+                Epoch = transaction.Epoch,
+                MemberId = string.Empty,
+                Topics =
+                [
+                    new TxnOffsetCommitRequest.Topic
+                    {
+                        Name = "orders",
+                        Partitions = [new TxnOffsetCommitRequest.Partition { Index = 0, Offset = offset }],
+                    },
+                ],
+            }
+        );
         Assert.Equal(KafkaError.None, committed.Topics[0].Partitions[0].Error);
     }
 
@@ -136,12 +172,32 @@ public sealed class NewestTransactionTests : IAsyncLifetime
         return new ProducerIdentity(new ProducerId(begun.Producer), begun.Epoch);
     }
 
-    private Task<InitProducerIdResponse> InitAsync(ProducerIdentity? known) => client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(
-        ApiKey.InitProducerId, 4, new InitProducerIdRequest { TransactionalId = Id, TimeoutMillis = 30_000, Producer = known?.Id.Value ?? -1, Epoch = known?.Epoch ?? -1 });
+    private Task<InitProducerIdResponse> InitAsync(ProducerIdentity? known) =>
+        client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            ApiKey.InitProducerId,
+            4,
+            new InitProducerIdRequest
+            {
+                TransactionalId = Id,
+                TimeoutMillis = 30_000,
+                Producer = known?.Id.Value ?? -1,
+                Epoch = known?.Epoch ?? -1,
+            }
+        );
 
     private async Task<ProducerIdentity> EndAsync(ProducerIdentity transaction, bool isCommit)
     {
-        EndTxnResponse ended = await client.AskAsync<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn, 5, new EndTxnRequest { TransactionalId = Id, Producer = transaction.Id.Value, Epoch = transaction.Epoch, IsCommit = isCommit });
+        EndTxnResponse ended = await client.AskAsync<EndTxnRequest, EndTxnResponse>(
+            ApiKey.EndTxn,
+            5,
+            new EndTxnRequest
+            {
+                TransactionalId = Id,
+                Producer = transaction.Id.Value,
+                Epoch = transaction.Epoch,
+                IsCommit = isCommit,
+            }
+        );
         Assert.Equal(KafkaError.None, ended.Error);
         return new ProducerIdentity(new ProducerId(ended.Next), ended.NextEpoch);
     }
@@ -152,13 +208,24 @@ public sealed class NewestTransactionTests : IAsyncLifetime
         builder.Reset(isTransactional: true);
         Assert.True(builder.TryAppend(UnixMillis.From(TimeProvider.System), [], Encoding.UTF8.GetBytes(value), 1000));
         using SharedBuffer batch = builder.Build(transaction.Id, transaction.Epoch, baseSequence: 0);
-        ProduceResponse stored = await client.AskAsync<ProduceRequest, ProduceResponse>(ApiKey.Produce, 12, new ProduceRequest
-        {
-            TransactionalId = Id,
-            Acks = -1,
-            TimeoutMillis = 30_000,
-            Topics = [new ProduceRequest.Topic { Name = "orders", Partitions = [new ProduceRequest.Partition { Index = 0, Records = new ReadOnlySequence<byte>(batch.Memory) }] }],
-        });
+        ProduceResponse stored = await client.AskAsync<ProduceRequest, ProduceResponse>(
+            ApiKey.Produce,
+            12,
+            new ProduceRequest
+            {
+                TransactionalId = Id,
+                Acks = -1,
+                TimeoutMillis = 30_000,
+                Topics =
+                [
+                    new ProduceRequest.Topic
+                    {
+                        Name = "orders",
+                        Partitions = [new ProduceRequest.Partition { Index = 0, Records = new ReadOnlySequence<byte>(batch.Memory) }],
+                    },
+                ],
+            }
+        );
         return stored.Topics[0].Partitions[0].Error;
     }
 }

@@ -18,11 +18,12 @@ public sealed class NodeNumbersTests
         Assert.Equal(-1, numbers.Of(new NodeId("gone-7")));
     }
 
-    private static BrokerImage Broker(string node) => new()
-    {
-        Node = new NodeId(node),
-        Incarnation = Guid.Empty,
-        Epoch = BrokerEpoch.None,
-        Endpoints = new BrokerEndpoints(new Endpoint("a", 1), new Endpoint("a", 2), new Endpoint("a", 3)),
-    };
+    private static BrokerImage Broker(string node) =>
+        new()
+        {
+            Node = new NodeId(node),
+            Incarnation = Guid.Empty,
+            Epoch = BrokerEpoch.None,
+            Endpoints = new BrokerEndpoints(new Endpoint("a", 1), new Endpoint("a", 2), new Endpoint("a", 3)),
+        };
 }

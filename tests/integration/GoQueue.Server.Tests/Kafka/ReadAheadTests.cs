@@ -78,7 +78,16 @@ public sealed class ReadAheadTests
 
         public ValueTask<FetchResult> FetchAsync(Fetch request)
         {
-            Results.Add(new FetchResult { Error = Refusal, Slices = [new BufferSlice(SharedBuffer.Rent(1), 0, 1)], NextOffset = request.From.Next, HighWatermark = request.From.Next, LogStartOffset = Offset.Zero });
+            Results.Add(
+                new FetchResult
+                {
+                    Error = Refusal,
+                    Slices = [new BufferSlice(SharedBuffer.Rent(1), 0, 1)],
+                    NextOffset = request.From.Next,
+                    HighWatermark = request.From.Next,
+                    LogStartOffset = Offset.Zero,
+                }
+            );
             return new(Results[^1]);
         }
     }

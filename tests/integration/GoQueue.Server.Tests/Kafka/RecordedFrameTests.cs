@@ -16,8 +16,11 @@ namespace GoQueue.Server.Tests.Kafka;
 public sealed class RecordedFrameTests
 {
     private static readonly (string Client, short Key, short Version, byte[] Bytes)[] Frames =
-        [.. File.ReadLines(Path.Combine(Repository.Root, "tests/integration/GoQueue.Server.Tests/Kafka/recorded-frames.txt")).Select(static line => line.Split(' ')).Select(static line =>
-            (line[0], short.Parse(line[1]), short.Parse(line[2]), Convert.FromHexString(line[3])))];
+    [
+        .. File.ReadLines(Path.Combine(Repository.Root, "tests/integration/GoQueue.Server.Tests/Kafka/recorded-frames.txt"))
+            .Select(static line => line.Split(' '))
+            .Select(static line => (line[0], short.Parse(line[1]), short.Parse(line[2]), Convert.FromHexString(line[3]))),
+    ];
 
     [Fact]
     public void Each_is_read_to_its_last_byte_and_refused_without_it()
@@ -63,7 +66,9 @@ public sealed class RecordedFrameTests
     private static T Find<T>(string client, ApiKey key, bool newest = false)
         where T : KafkaRequest
     {
-        IEnumerable<(string Client, short Key, short Version, byte[] Bytes)> fitting = Frames.Where(frame => frame.Client == client && frame.Key == (short)key);
+        IEnumerable<(string Client, short Key, short Version, byte[] Bytes)> fitting = Frames.Where(frame =>
+            frame.Client == client && frame.Key == (short)key
+        );
         return Assert.IsType<T>(Read((newest ? fitting.MaxBy(static frame => frame.Version) : fitting.First()).Bytes).Request);
     }
 

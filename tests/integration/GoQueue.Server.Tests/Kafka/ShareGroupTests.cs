@@ -21,18 +21,27 @@ public sealed class ShareGroupTests
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
         await node.CreateTopicAsync("orders", partitions: 1);
         await node.PublishAsync("orders", """{"value":"a"}""");
-        Assert.True(node.Host.Services.GetRequiredService<BrokerPorts>().Image.TryGetTopic("orders", out Metadata.Topics.TopicImage? topic));
+        Assert.True(
+            node.Host.Services.GetRequiredService<BrokerPorts>().Image.TryGetTopic("orders", out Metadata.Topics.TopicImage? topic)
+        );
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
 
         Assert.Equal(SessionNotFound, ErrorOf(await AcknowledgeAsync(epoch: 1, offset: 0)));
-        byte[] fetched = (await AskAsync(ShareFetch, 0, static body =>
-        {
-            KafkaWire.Int32(body, 10_000); // how long to wait
-            KafkaWire.Int32(body, 1);
-            KafkaWire.Int32(body, 1 << 20);
-            KafkaWire.Int32(body, 10); // messages
-            KafkaWire.Int32(body, 10);
-        }, offset: null))!;
+        byte[] fetched = (
+            await AskAsync(
+                ShareFetch,
+                0,
+                static body =>
+                {
+                    KafkaWire.Int32(body, 10_000); // how long to wait
+                    KafkaWire.Int32(body, 1);
+                    KafkaWire.Int32(body, 1 << 20);
+                    KafkaWire.Int32(body, 10); // messages
+                    KafkaWire.Int32(body, 10);
+                },
+                offset: null
+            )
+        )!;
         Assert.Equal(0, ErrorOf(fetched));
         // offsets 0 to 0 for the first time, and nothing behind it
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0], fetched[^23..]);
@@ -41,32 +50,36 @@ public sealed class ShareGroupTests
         Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 1, offset: 5)));
         Assert.Equal(0, PartitionErrorOf(await AcknowledgeAsync(epoch: 2, offset: 0)));
         Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 3, offset: 0)));
-        Assert.Equal(0, (await node.SendAsync("GET", "/v1/groups/workers")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64());
+        Assert.Equal(
+            0,
+            (await node.SendAsync("GET", "/v1/groups/workers")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64()
+        );
 
         Task<byte[]?> AcknowledgeAsync(int epoch, long offset) => AskAsync(ShareAcknowledge, epoch, static _ => { }, offset);
 
-        Task<byte[]?> AskAsync(short key, int epoch, Action<ArrayBufferWriter<byte>> limits, long? offset) => client.AskAsync(key, 1, body =>
-        {
-            body.Write<byte>([0, 8, .. "workers"u8, 3, .. "m1"u8]);
-            KafkaWire.Int32(body, epoch);
-            limits(body);
-            body.Write<byte>([2, .. topic.Id.Value.ToByteArray(bigEndian: true), 2]);
-            KafkaWire.Int32(body, 0); // the partition
-            body.Write<byte>([offset is null ? (byte)1 : (byte)2]);
-            if (offset is { } acknowledged)
+        Task<byte[]?> AskAsync(short key, int epoch, Action<ArrayBufferWriter<byte>> limits, long? offset) =>
+            client.AskAsync(key, 1, body =>
             {
-                for (int i = 0; i < 2; i++) // from and to
+                body.Write<byte>([0, 8, .. "workers"u8, 3, .. "m1"u8]);
+                KafkaWire.Int32(body, epoch);
+                limits(body);
+                body.Write<byte>([2, .. topic.Id.Value.ToByteArray(bigEndian: true), 2]);
+                KafkaWire.Int32(body, 0); // the partition
+                body.Write<byte>([offset is null ? (byte)1 : (byte)2]);
+                if (offset is { } acknowledged)
                 {
-                    KafkaWire.Int32(body, 0);
-                    KafkaWire.Int32(body, (int)acknowledged);
+                    for (int i = 0; i < 2; i++) // from and to
+                    {
+                        KafkaWire.Int32(body, 0);
+                        KafkaWire.Int32(body, (int)acknowledged);
+                    }
+
+                    body.Write<byte>([2, 1, 0]); // done
                 }
 
-                body.Write<byte>([2, 1, 0]); // done
-            }
-
-            body.Write<byte>([0, 0]);
-            body.Write<byte>(key == ShareFetch ? [1, 0] : [0]);
-        });
+                body.Write<byte>([0, 0]);
+                body.Write<byte>(key == ShareFetch ? [1, 0] : [0]);
+            });
     }
 
     /// <summary>Behind the end of the header and the pause.</summary>

@@ -32,7 +32,8 @@ public sealed class SharedNodeTests
                 last = last.IsCompletedSuccessfully ? ProduceAsync(client) : last;
                 return share.IsWaitedFor;
             },
-            "the connection waits");
+            "the connection waits"
+        );
 
         share.Leave((int)TenantShares.Bytes);
         long before = await last;
@@ -44,12 +45,23 @@ public sealed class SharedNodeTests
         using RecordBatchBuilder builder = new();
         Assert.True(builder.TryAppend(UnixMillis.From(TimeProvider.System), [], "value"u8, 1000));
         using SharedBuffer batch = builder.Build();
-        ProduceResponse stored = await client.AskAsync<ProduceRequest, ProduceResponse>(ApiKey.Produce, 12, new ProduceRequest
-        {
-            Acks = -1,
-            TimeoutMillis = 30_000,
-            Topics = [new ProduceRequest.Topic { Name = "orders", Partitions = [new ProduceRequest.Partition { Index = 0, Records = new ReadOnlySequence<byte>(batch.Memory) }] }],
-        });
+        ProduceResponse stored = await client.AskAsync<ProduceRequest, ProduceResponse>(
+            ApiKey.Produce,
+            12,
+            new ProduceRequest
+            {
+                Acks = -1,
+                TimeoutMillis = 30_000,
+                Topics =
+                [
+                    new ProduceRequest.Topic
+                    {
+                        Name = "orders",
+                        Partitions = [new ProduceRequest.Partition { Index = 0, Records = new ReadOnlySequence<byte>(batch.Memory) }],
+                    },
+                ],
+            }
+        );
         Assert.Equal(KafkaError.None, stored.Topics[0].Partitions[0].Error);
         return stored.Topics[0].Partitions[0].Offset;
     }

@@ -14,7 +14,10 @@ public sealed class LogLevelTests
         using RecordingLoggerFactory logging = ServerLogging.Create(options);
         ILogger own = logging.CreateLogger("GoQueue.Broker");
         ILogger framework = logging.CreateLogger("Microsoft.AspNetCore.Routing");
-        Assert.Equal((false, true, false), (own.IsEnabled(LogLevel.Debug), own.IsEnabled(LogLevel.Information), framework.IsEnabled(LogLevel.Information)));
+        Assert.Equal(
+            (false, true, false),
+            (own.IsEnabled(LogLevel.Debug), own.IsEnabled(LogLevel.Information), framework.IsEnabled(LogLevel.Information))
+        );
 
         options.Level = LogLevel.Debug;
         Assert.Equal((true, false), (own.IsEnabled(LogLevel.Debug), framework.IsEnabled(LogLevel.Information)));

@@ -17,7 +17,9 @@ public sealed class LostConnectionLinesTests
         Kept kept = new();
         using LostConnectionLines lines = new(kept);
         ILogger log = lines.CreateLogger(category);
-        log.Log(LogLevel.Critical, new EventId(number, name), "0HNPPQH5K6G6N", null, static (id, _) => $"Connection id {id} application never completed.");
+        log.Log(LogLevel.Critical, new EventId(number, name), "0HNPPQH5K6G6N", null, static (id, _) =>
+            $"Connection id {id} application never completed."
+        );
         (LogLevel level, string text) = Assert.Single(kept.Lines);
         Assert.Equal(expected, level);
         Assert.StartsWith("Connection id 0HNPPQH5K6G6N application never completed.", text, StringComparison.Ordinal);
@@ -40,7 +42,12 @@ public sealed class LostConnectionLinesTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Add((logLevel, formatter(state, exception)));
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Lines.Add((logLevel, formatter(state, exception)));
     }
 }

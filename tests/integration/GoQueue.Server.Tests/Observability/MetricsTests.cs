@@ -33,12 +33,27 @@ public sealed class MetricsTests : IDisposable
     {
         meter.CreateCounter<long>("goqueue.test.things", null, "Things.").Add(3);
         meter.CreateCounter<long>("goqueue.test.moved.bytes", "By", "Bytes.").Add(4);
-        meter.CreateHistogram<double>("goqueue.test.wait", "ms", "Waits.", advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [1, 1000] }).Record(500);
+        meter
+            .CreateHistogram<double>(
+                "goqueue.test.wait",
+                "ms",
+                "Waits.",
+                advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [1, 1000] }
+            )
+            .Record(500);
         meter.CreateObservableGauge("goqueue.test.depth", () => 7L, "{message}", "Depth.");
         string text = await RenderAsync();
-        Assert.Contains("# HELP goqueue_test_things_total Things.\n# TYPE goqueue_test_things_total counter\ngoqueue_test_things_total 3\n", text, StringComparison.Ordinal);
+        Assert.Contains(
+            "# HELP goqueue_test_things_total Things.\n# TYPE goqueue_test_things_total counter\ngoqueue_test_things_total 3\n",
+            text,
+            StringComparison.Ordinal
+        );
         Assert.Contains("goqueue_test_moved_bytes_total 4\n", text, StringComparison.Ordinal);
-        Assert.Contains("goqueue_test_wait_seconds_bucket{le=\"0.001\"} 0\ngoqueue_test_wait_seconds_bucket{le=\"1\"} 1\ngoqueue_test_wait_seconds_bucket{le=\"+Inf\"} 1\n", text, StringComparison.Ordinal);
+        Assert.Contains(
+            "goqueue_test_wait_seconds_bucket{le=\"0.001\"} 0\ngoqueue_test_wait_seconds_bucket{le=\"1\"} 1\ngoqueue_test_wait_seconds_bucket{le=\"+Inf\"} 1\n",
+            text,
+            StringComparison.Ordinal
+        );
         Assert.Contains("goqueue_test_wait_seconds_sum 0.5\ngoqueue_test_wait_seconds_count 1\n", text, StringComparison.Ordinal);
         Assert.Contains("# TYPE goqueue_test_depth gauge\ngoqueue_test_depth 7\n", text, StringComparison.Ordinal);
     }
@@ -46,7 +61,9 @@ public sealed class MetricsTests : IDisposable
     [Fact]
     public async Task Labels_and_help_are_escaped()
     {
-        meter.CreateCounter<long>("goqueue.test.odd", null, "A \\ and\na line.").Add(1, new KeyValuePair<string, object?>("a.b", "q\"u\\o\nte"));
+        meter
+            .CreateCounter<long>("goqueue.test.odd", null, "A \\ and\na line.")
+            .Add(1, new KeyValuePair<string, object?>("a.b", "q\"u\\o\nte"));
         string text = await RenderAsync();
         Assert.Contains("# HELP goqueue_test_odd_total A \\\\ and\\na line.\n", text, StringComparison.Ordinal);
         Assert.Contains("goqueue_test_odd_total{a_b=\"q\\\"u\\\\o\\nte\"} 1\n", text, StringComparison.Ordinal);
@@ -79,9 +96,15 @@ public sealed class MetricsTests : IDisposable
     public async Task Observed_series_that_are_no_longer_there_disappear()
     {
         bool both = true;
-        meter.CreateObservableGauge("goqueue.test.here", () => both
-            ? new Measurement<long>[] { new(1, new KeyValuePair<string, object?>("p", "0")), new(2, new KeyValuePair<string, object?>("p", "1")) }
-            : [new(3, new KeyValuePair<string, object?>("p", "0"))]);
+        meter.CreateObservableGauge("goqueue.test.here", () =>
+            both
+                ? new Measurement<long>[]
+                {
+                    new(1, new KeyValuePair<string, object?>("p", "0")),
+                    new(2, new KeyValuePair<string, object?>("p", "1")),
+                }
+                : [new(3, new KeyValuePair<string, object?>("p", "0"))]
+        );
         Assert.Equal(2, SampleOf("goqueue_test_here").Count(await RenderAsync()));
         both = false;
         string text = await RenderAsync();
@@ -123,8 +146,21 @@ public sealed class MetricsTests : IDisposable
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", response.Content.Headers.ContentType!.ToString());
         string text = await response.Content.ReadAsStringAsync();
         Assert.Contains("goqueue_producer_messages_total 1\n", text, StringComparison.Ordinal);
-        Assert.Contains("goqueue_http_requests_total{method=\"POST\",route=\"/v1/topics/{topic}/publish\",status=\"200\"} 1\n", text, StringComparison.Ordinal);
-        foreach (string name in new[] { "process_cpu_seconds_total", "process_resident_memory_bytes", "process_threads", "dotnet_gc_collections_total", "goqueue_build_info" })
+        Assert.Contains(
+            "goqueue_http_requests_total{method=\"POST\",route=\"/v1/topics/{topic}/publish\",status=\"200\"} 1\n",
+            text,
+            StringComparison.Ordinal
+        );
+        foreach (
+            string name in new[]
+            {
+                "process_cpu_seconds_total",
+                "process_resident_memory_bytes",
+                "process_threads",
+                "dotnet_gc_collections_total",
+                "goqueue_build_info",
+            }
+        )
         {
             Assert.Contains($"\n# TYPE {name} ", text, StringComparison.Ordinal);
         }

@@ -1,8 +1,8 @@
 using System.Net;
+using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Grpc;
-using Google.Protobuf;
 
 namespace GoQueue.Server.Tests.Observability;
 
@@ -17,22 +17,37 @@ public sealed class RefusalCountTests
 
         await node.SendAsync("POST", "/v1/topics", """{"name":"small","partitions":1,"settings":{"maxMessageBytes":1024}}""");
         string value = new('x', 2000);
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await node.SendAsync("POST", "/v1/topics/small/publish", $$"""{"value":"{{value}}"}""")).Status);
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await node.SendAsync("POST", "/v1/topics/small/batch", $$"""{"messages":[{"value":"{{value}}"}]}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await node.SendAsync("POST", "/v1/topics/small/publish", $$"""{"value":"{{value}}"}""")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await node.SendAsync("POST", "/v1/topics/small/batch", $$"""{"messages":[{"value":"{{value}}"}]}""")).Status
+        );
         Assert.Equal("2", await CountAsync("MESSAGE_TOO_LARGE"));
 
         using GrpcWireClient client = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
         Message large = new() { Value = ByteString.CopyFromUtf8(value) };
-        Assert.Equal("MESSAGE_TOO_LARGE", (await client.CallAsync("/goqueue.v1.GoQueue/Publish", new PublishRequest { Topic = "small", Messages = { large } })).ErrorName);
+        Assert.Equal(
+            "MESSAGE_TOO_LARGE",
+            (await client.CallAsync("/goqueue.v1.GoQueue/Publish", new PublishRequest { Topic = "small", Messages = { large } })).ErrorName
+        );
         Assert.Equal("3", await CountAsync("MESSAGE_TOO_LARGE"));
         large.Value = ByteString.CopyFrom(new byte[64 << 10]); // more than any call may have
-        Assert.Equal("MESSAGE_TOO_LARGE", (await client.CallAsync("/goqueue.v1.GoQueue/Publish", new PublishRequest { Topic = "small", Messages = { large } })).ErrorName);
+        Assert.Equal(
+            "MESSAGE_TOO_LARGE",
+            (await client.CallAsync("/goqueue.v1.GoQueue/Publish", new PublishRequest { Topic = "small", Messages = { large } })).ErrorName
+        );
         Assert.Equal("4", await CountAsync("MESSAGE_TOO_LARGE"));
 
         async Task<string?> CountAsync(string code)
         {
             string name = $$"""goqueue_producer_refusals_total{code="{{code}}"} """;
-            return (await metrics.GetStringAsync(new Uri($"http://{node.Host.Addresses.Metrics}/metrics"))).Split('\n').SingleOrDefault(line => line.StartsWith(name, StringComparison.Ordinal))?[name.Length..];
+            return (await metrics.GetStringAsync(new Uri($"http://{node.Host.Addresses.Metrics}/metrics")))
+                .Split('\n')
+                .SingleOrDefault(line => line.StartsWith(name, StringComparison.Ordinal))
+                ?[name.Length..];
         }
     }
 }

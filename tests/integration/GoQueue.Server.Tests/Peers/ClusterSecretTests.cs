@@ -20,7 +20,13 @@ public sealed class ClusterSecretTests : IDisposable
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly PeerIdentity Caller = new(
-        new NodeId("caller"), Guid.NewGuid(), null, PeerIdentity.SecretFeature, string.Empty, 1);
+        new NodeId("caller"),
+        Guid.NewGuid(),
+        null,
+        PeerIdentity.SecretFeature,
+        string.Empty,
+        1
+    );
 
     private readonly TempFolder folder = new();
     private readonly RecordedLog log = new();
@@ -165,7 +171,13 @@ public sealed class ClusterSecretTests : IDisposable
     private static async Task<bool> CallsAsync(PeerTransport from, PeerTransport to)
     {
         Result<SharedBuffer> reply = await from.CallAsync(
-            to.Self, PeerMessageKind.NodeFigures, PeerChannel.Request, SharedBuffer.Rent(0), Timeout, CancellationToken.None);
+            to.Self,
+            PeerMessageKind.NodeFigures,
+            PeerChannel.Request,
+            SharedBuffer.Rent(0),
+            Timeout,
+            CancellationToken.None
+        );
         if (reply.IsOk)
         {
             reply.Value.Release();

@@ -27,26 +27,55 @@ public sealed class DotNextOverPeersTests : IDisposable
     {
         using TestAuthority authority = new(folder.Path, "prod");
         await using PeerNodes nodes = new();
-        PeerTransport[] transports = [.. await Task.WhenAll(Enumerable.Range(1, 3).Select(number => nodes.StartAsync(
-            $"n{number}", IncarnationOf(number), "cluster", PeerTlsTests.TlsOf(authority, authority, $"n{number}"), silence: TimeSpan.FromMinutes(1))))];
-        Genesis genesis = new("cluster", [.. transports.Select((transport, i) => new QuorumMember(transport.Self, IncarnationOf(i + 1), "127.0.0.1", transport.Endpoint.Port))], []);
+        PeerTransport[] transports =
+        [
+            .. await Task.WhenAll(
+                Enumerable
+                    .Range(1, 3)
+                    .Select(number =>
+                        nodes.StartAsync(
+                            $"n{number}",
+                            IncarnationOf(number),
+                            "cluster",
+                            PeerTlsTests.TlsOf(authority, authority, $"n{number}"),
+                            silence: TimeSpan.FromMinutes(1)
+                        )
+                    )
+            ),
+        ];
+        Genesis genesis = new(
+            "cluster",
+            [
+                .. transports.Select(
+                    (transport, i) => new QuorumMember(transport.Self, IncarnationOf(i + 1), "127.0.0.1", transport.Endpoint.Port)
+                ),
+            ],
+            []
+        );
         using TurnThreads loops = new("raft", 3);
         List<RaftMetadataLog> logs = [];
         foreach (PeerTransport transport in transports)
         {
             transport.SetPeers([.. transports.Select(static other => PeerNodes.AddressOf(other))]);
-            logs.Add(DotNextQuorum.Open(new VirtualDisk(logs.Count).Root, genesis, new RaftOptions { RequestTimeout = TimeSpan.FromMinutes(1) }, new RaftEnvironment
-            {
-                Node = transport.Self,
-                Incarnation = IncarnationOf(logs.Count + 1),
-                Loop = loops,
-                Background = loops,
-                Time = TimeProvider.System,
-                Peers = transport,
-                Seed = logs.Count,
-                Logger = NullLogger.Instance,
-                Meters = null,
-            }));
+            logs.Add(
+                DotNextQuorum.Open(
+                    new VirtualDisk(logs.Count).Root,
+                    genesis,
+                    new RaftOptions { RequestTimeout = TimeSpan.FromMinutes(1) },
+                    new RaftEnvironment
+                    {
+                        Node = transport.Self,
+                        Incarnation = IncarnationOf(logs.Count + 1),
+                        Loop = loops,
+                        Background = loops,
+                        Time = TimeProvider.System,
+                        Peers = transport,
+                        Seed = logs.Count,
+                        Logger = NullLogger.Instance,
+                        Meters = null,
+                    }
+                )
+            );
         }
 
         foreach (RaftMetadataLog log in logs)

@@ -17,7 +17,15 @@ internal sealed class LoopbackWorld : PeerTransportWorld
     public override IPeerTransport Start(NodeId node, Guid incarnation)
     {
         PeerTransport transport = new(
-            new PeerTransportOptions { Self = node, Incarnation = incarnation, Listen = new IPEndPoint(IPAddress.Loopback, 0) }, TimeProvider.System, NullLoggerFactory.Instance);
+            new PeerTransportOptions
+            {
+                Self = node,
+                Incarnation = incarnation,
+                Listen = new IPEndPoint(IPAddress.Loopback, 0),
+            },
+            TimeProvider.System,
+            NullLoggerFactory.Instance
+        );
         transport.StartAsync(CancellationToken.None).GetAwaiter().GetResult();
         RelayOf(node).Open(transport.Endpoint);
         transports[node] = transport;

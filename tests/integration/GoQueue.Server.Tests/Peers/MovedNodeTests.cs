@@ -50,7 +50,8 @@ public sealed class MovedNodeTests : IAsyncDisposable
                 time.Advance(TimeSpan.FromSeconds(1));
                 return links(b.Self) == PeerLinkState.Up;
             },
-            "it is reached where the name has it");
+            "it is reached where the name has it"
+        );
         await stop.CancelAsync();
         await running;
     }
@@ -66,6 +67,7 @@ public sealed class MovedNodeTests : IAsyncDisposable
 
     private sealed class KnowsAll(params PeerTransport[] all) : IPeerFinder
     {
-        public ValueTask<IReadOnlyList<PeerAddress>> FindAsync(CancellationToken cancellationToken) => ValueTask.FromResult<IReadOnlyList<PeerAddress>>([.. all.Select(node => PeerNodes.AddressOf(node))]);
+        public ValueTask<IReadOnlyList<PeerAddress>> FindAsync(CancellationToken cancellationToken) =>
+            ValueTask.FromResult<IReadOnlyList<PeerAddress>>([.. all.Select(node => PeerNodes.AddressOf(node))]);
     }
 }

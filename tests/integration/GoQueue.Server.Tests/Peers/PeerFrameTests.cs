@@ -7,7 +7,14 @@ namespace GoQueue.Server.Tests.Peers;
 /// <summary>The bytes of the peer protocol, as docs/internals/protocols/peer-protocol.md has them.</summary>
 public sealed class PeerFrameTests
 {
-    private static readonly PeerIdentity Sender = new(new NodeId("n1"), new Guid("00112233-4455-6677-8899-aabbccddeeff"), "prod", 0, "n1.example", 7000);
+    private static readonly PeerIdentity Sender = new(
+        new NodeId("n1"),
+        new Guid("00112233-4455-6677-8899-aabbccddeeff"),
+        "prod",
+        0,
+        "n1.example",
+        7000
+    );
 
     [Fact]
     public void A_golden_header_is_read_and_written()
@@ -24,9 +31,15 @@ public sealed class PeerFrameTests
     [Fact]
     public void A_golden_hello_and_welcome_are_read_and_written()
     {
-        const string Identity = "0000000000000000" + "00112233445566778899AABBCCDDEEFF" + "1B58" + "026E31" + "0470726F64" + "0A6E312E6578616D706C65";
-        string hello = Convert.ToHexString(Greeting.Write(new Hello(1, 1, HelloPurpose.Link, PeerChannel.Bulk, 0x1122, Sender, new NodeId("n2"))));
-        Assert.Equal("47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32", hello);
+        const string Identity =
+            "0000000000000000" + "00112233445566778899AABBCCDDEEFF" + "1B58" + "026E31" + "0470726F64" + "0A6E312E6578616D706C65";
+        string hello = Convert.ToHexString(
+            Greeting.Write(new Hello(1, 1, HelloPurpose.Link, PeerChannel.Bulk, 0x1122, Sender, new NodeId("n2")))
+        );
+        Assert.Equal(
+            "47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32",
+            hello
+        );
         string welcome = Convert.ToHexString(Greeting.Write(new Welcome(1, Sender, HandshakeRejectionReason.None, string.Empty)));
         Assert.Equal("47515052" + "0001" + "0000" + "0000002D" + "0A76A612" + Identity, welcome);
         string refusal = Convert.ToHexString(Greeting.Write(new Welcome(0, null, HandshakeRejectionReason.WrongCluster, "no")));
@@ -93,7 +106,10 @@ public sealed class PeerFrameTests
             random.NextBytes(body);
             byte[] bytes = [.. hello.AsSpan(0, Greeting.PrefixSize), .. body];
             System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(8), body.Length);
-            System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(12), Crc32C.Append(Crc32C.Compute(bytes.AsSpan(0, 12)), body));
+            System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(
+                bytes.AsSpan(12),
+                Crc32C.Append(Crc32C.Compute(bytes.AsSpan(0, 12)), body)
+            );
             Greeting.TryReadHello(bytes, out _, out _, out _);
             Greeting.TryReadWelcome(bytes, out _);
         }
@@ -105,7 +121,10 @@ public sealed class PeerFrameTests
         byte[] hello = Greeting.Write(new Hello(1, 3, HelloPurpose.Link, PeerChannel.Control, 7, Sender, new NodeId("n2")));
         byte[] longer = [.. hello, 1, 2, 3];
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(longer.AsSpan(8), longer.Length - Greeting.PrefixSize);
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(longer.AsSpan(12), Crc32C.Append(Crc32C.Compute(longer.AsSpan(0, 12)), longer.AsSpan(Greeting.PrefixSize)));
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(
+            longer.AsSpan(12),
+            Crc32C.Append(Crc32C.Compute(longer.AsSpan(0, 12)), longer.AsSpan(Greeting.PrefixSize))
+        );
         Assert.True(Greeting.TryReadHello(longer, out Hello? read, out _, out _));
         Assert.Equal(3, read.HighestVersion);
     }

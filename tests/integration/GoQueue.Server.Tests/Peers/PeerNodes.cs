@@ -15,9 +15,15 @@ internal sealed class PeerNodes : IAsyncDisposable
     public RecordedLog Log { get; } = new();
 
     public async Task<PeerTransport> StartAsync(
-        string id, Guid? incarnation = null, string? cluster = null, PeerTls? tls = null, RecordedLog? log = null,
+        string id,
+        Guid? incarnation = null,
+        string? cluster = null,
+        PeerTls? tls = null,
+        RecordedLog? log = null,
         TimeProvider? time = null,
-        TimeSpan? silence = null, PeerGate? gate = null)
+        TimeSpan? silence = null,
+        PeerGate? gate = null
+    )
     {
         PeerTransport transport = new(
             new PeerTransportOptions
@@ -31,7 +37,8 @@ internal sealed class PeerNodes : IAsyncDisposable
                 SilenceTimeout = silence ?? TimeSpan.FromSeconds(1),
             },
             time ?? TimeProvider.System,
-            log ?? Log);
+            log ?? Log
+        );
         await transport.StartAsync(CancellationToken.None);
         started.Add(transport);
         return transport;

@@ -18,7 +18,9 @@ public sealed class PeerSilenceTests
         await using PeerNodes nodes = new();
         PeerTransport a = await nodes.StartAsync("a", time: time);
         PeerTransport b = await nodes.StartAsync("b");
-        b.OnCall(PeerMessageKind.ReplicaFetch, static (_, _) => ValueTask.FromResult<Result<PeerReply>>(new PeerReply(SharedBuffer.CopyOf([2]), null)));
+        b.OnCall(PeerMessageKind.ReplicaFetch, static (_, _) =>
+            ValueTask.FromResult<Result<PeerReply>>(new PeerReply(SharedBuffer.CopyOf([2]), null))
+        );
         List<PeerLinkState> states = [];
         a.OnLinkChange(change =>
         {
@@ -31,7 +33,13 @@ public sealed class PeerSilenceTests
         await Eventually.TrueAsync(() => Seen().Contains(PeerLinkState.Up), "the link is up");
         time.Burst(times: 50);
         Result<SharedBuffer> answer = await a.CallAsync(
-            b.Self, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, SharedBuffer.CopyOf([1]), TimeSpan.FromSeconds(20), CancellationToken.None);
+            b.Self,
+            PeerMessageKind.ReplicaFetch,
+            PeerChannel.Bulk,
+            SharedBuffer.CopyOf([1]),
+            TimeSpan.FromSeconds(20),
+            CancellationToken.None
+        );
         Assert.True(answer.IsOk, answer.Error.ToString());
         answer.Value.Release();
         Assert.Equal([PeerLinkState.Up], Seen());

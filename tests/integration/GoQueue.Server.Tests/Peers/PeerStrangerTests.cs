@@ -15,15 +15,16 @@ public sealed class PeerStrangerTests
 {
     private static readonly PeerIdentity Stranger = new(new NodeId("x"), Guid.NewGuid(), null, 0, string.Empty, 1);
 
-    public static TheoryData<string, string> Protocols => new()
-    {
-        { "GET / HTTP/1.1\r\nhost: x\r\n\r\n", "uses HTTP" },
-        { "POST /v1/topics HTTP/1.1\r\n", "uses HTTP" },
-        { "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "uses HTTP/2 (gRPC)" },
-        { "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001", "uses TLS" },
-        { "\u0000\u0000\u0000\u0012\u0000\u0003", "does not use the peer protocol" },
-        { "GQPR\u0000\u0001\u0000\u0001\u007F\u0000\u0000\u0000\u0000\u0000\u0000\u0000", "the handshake message exceeds the limit" },
-    };
+    public static TheoryData<string, string> Protocols =>
+        new()
+        {
+            { "GET / HTTP/1.1\r\nhost: x\r\n\r\n", "uses HTTP" },
+            { "POST /v1/topics HTTP/1.1\r\n", "uses HTTP" },
+            { "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "uses HTTP/2 (gRPC)" },
+            { "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001", "uses TLS" },
+            { "\u0000\u0000\u0000\u0012\u0000\u0003", "does not use the peer protocol" },
+            { "GQPR\u0000\u0001\u0000\u0001\u007F\u0000\u0000\u0000\u0000\u0000\u0000\u0000", "the handshake message exceeds the limit" },
+        };
 
     [Theory]
     [MemberData(nameof(Protocols))]
@@ -57,9 +58,16 @@ public sealed class PeerStrangerTests
     {
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
-        Welcome answer = await GreetAsync(node, Greeting.Write(new Hello((ushort)lowest, (ushort)highest, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self)));
+        Welcome answer = await GreetAsync(
+            node,
+            Greeting.Write(new Hello((ushort)lowest, (ushort)highest, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self))
+        );
         Assert.Equal(HandshakeRejectionReason.VersionNotSupported, answer.Reason);
-        Assert.Contains($"{words} of the peer protocol, and the listener supports version 2; upgrade the older node", answer.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{words} of the peer protocol, and the listener supports version 2; upgrade the older node",
+            answer.Detail,
+            StringComparison.Ordinal
+        );
         Assert.Single(nodes.Log.About(words));
     }
 
@@ -68,7 +76,10 @@ public sealed class PeerStrangerTests
     {
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
-        Welcome answer = await GreetAsync(node, Greeting.Write(new Hello(1, 9, HelloPurpose.Probe, PeerChannel.Control, 1, Stranger, null)));
+        Welcome answer = await GreetAsync(
+            node,
+            Greeting.Write(new Hello(1, 9, HelloPurpose.Probe, PeerChannel.Control, 1, Stranger, null))
+        );
         Assert.Equal((Greeting.Version, HandshakeRejectionReason.None), (answer.Version, answer.Reason));
     }
 
@@ -76,10 +87,16 @@ public sealed class PeerStrangerTests
     [Fact]
     public async Task A_node_of_version_1_is_told_to_upgrade_and_so_are_we_by_its_answer()
     {
-        const string Identity = "0000000000000000" + "00112233445566778899AABBCCDDEEFF" + "1B58" + "026E31" + "0470726F64" + "0A6E312E6578616D706C65";
+        const string Identity =
+            "0000000000000000" + "00112233445566778899AABBCCDDEEFF" + "1B58" + "026E31" + "0470726F64" + "0A6E312E6578616D706C65";
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
-        Welcome answer = await GreetAsync(node, Convert.FromHexString("47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32"));
+        Welcome answer = await GreetAsync(
+            node,
+            Convert.FromHexString(
+                "47515052" + "0001" + "0001" + "0000003A" + "1BB2F674" + "00" + "02" + "0000000000001122" + Identity + "026E32"
+            )
+        );
         Assert.Equal(HandshakeRejectionReason.VersionNotSupported, answer.Reason);
 
         using Socket old = new(SocketType.Stream, ProtocolType.Tcp);
@@ -88,7 +105,11 @@ public sealed class PeerStrangerTests
         Task<Result<PeerIdentity>> asked = node.ProbeAsync("127.0.0.1", ((IPEndPoint)old.LocalEndPoint!).Port, CancellationToken.None);
         using Socket taken = await old.AcceptAsync();
         await taken.SendAsync(Convert.FromHexString("47515052" + "0001" + "0000" + "0000002D" + "0A76A612" + Identity));
-        Assert.Contains("chose version 1 of the peer protocol, but this node offered version 2", (await asked).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "chose version 1 of the peer protocol, but this node offered version 2",
+            (await asked).Error.Detail,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -96,7 +117,9 @@ public sealed class PeerStrangerTests
     {
         await using PeerNodes nodes = new();
         PeerTransport node = await nodes.StartAsync("a");
-        byte[] hello = Greeting.Write(new Hello(Greeting.Version, Greeting.Version, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self));
+        byte[] hello = Greeting.Write(
+            new Hello(Greeting.Version, Greeting.Version, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self)
+        );
         hello[20] ^= 1;
         Assert.Equal(HandshakeRejectionReason.Malformed, (await GreetAsync(node, hello)).Reason);
     }
@@ -110,7 +133,10 @@ public sealed class PeerStrangerTests
         PeerTransport theirs = await nodes.StartAsync("b", cluster: "test", log: otherLog);
         theirs.SetPeers([PeerNodes.AddressOf(ours)]);
         Func<NodeId, PeerLinkState?> links = PeerNodes.Watch(theirs);
-        await Eventually.TrueAsync(() => otherLog.About("belongs to cluster").Length > 0 && nodes.Log.About("belongs to cluster").Length > 0, "both say so");
+        await Eventually.TrueAsync(
+            () => otherLog.About("belongs to cluster").Length > 0 && nodes.Log.About("belongs to cluster").Length > 0,
+            "both say so"
+        );
         await Eventually.TrueAsync(() => links(ours.Self) == PeerLinkState.Silent, "the link is told as not up");
         await Task.Delay(TimeSpan.FromMilliseconds(300)); // many attempts
         Assert.Single(otherLog.About("belongs to cluster"));
@@ -129,7 +155,10 @@ public sealed class PeerStrangerTests
         first.SetPeers([PeerNodes.AddressOf(a)]);
         await Eventually.TrueAsync(() => links(a.Self) == PeerLinkState.Up, "the first is connected");
         second.SetPeers([PeerNodes.AddressOf(a)]);
-        await Eventually.TrueAsync(() => nodes.Log.About("two nodes with the same id b").Length > 0 && secondLog.About("two nodes with the same id b").Length > 0, "both sides say so");
+        await Eventually.TrueAsync(
+            () => nodes.Log.About("two nodes with the same id b").Length > 0 && secondLog.About("two nodes with the same id b").Length > 0,
+            "both sides say so"
+        );
         Assert.Equal(PeerLinkState.Up, links(a.Self));
         await first.DisposeAsync();
         Func<NodeId, PeerLinkState?> secondLinks = PeerNodes.Watch(second);
@@ -143,8 +172,14 @@ public sealed class PeerStrangerTests
         PeerTransport a = await nodes.StartAsync("a");
         PeerTransport b = await nodes.StartAsync("b");
         b.SetPeers([PeerNodes.AddressOf(a, "c"), PeerNodes.AddressOf(b, "a")]);
-        await Eventually.TrueAsync(() => nodes.Log.About("expected node c, but the address belongs to node a").Length >= 2, "the wrong node is named");
-        await Eventually.TrueAsync(() => nodes.Log.About("expected node a, but").Length >= 2, "its own address under another name is named");
+        await Eventually.TrueAsync(
+            () => nodes.Log.About("expected node c, but the address belongs to node a").Length >= 2,
+            "the wrong node is named"
+        );
+        await Eventually.TrueAsync(
+            () => nodes.Log.About("expected node a, but").Length >= 2,
+            "its own address under another name is named"
+        );
     }
 
     [Fact]
@@ -172,13 +207,27 @@ public sealed class PeerStrangerTests
         PeerTransport node = await nodes.StartAsync("a");
         node.OnMessage(PeerMessageKind.Raft, static _ => Assert.Fail("it must not arrive"));
         using Socket caller = await ConnectAsync(node);
-        await caller.SendAsync(Greeting.Write(new Hello(Greeting.Version, Greeting.Version, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self)));
+        await caller.SendAsync(
+            Greeting.Write(new Hello(Greeting.Version, Greeting.Version, HelloPurpose.Link, PeerChannel.Control, 1, Stranger, node.Self))
+        );
         await caller.ReceiveAsync(new byte[1024]);
         byte[] frame = new byte[FrameHeader.Size + 8];
         uint crc = Crc32C.Compute(frame.AsSpan(FrameHeader.Size));
-        FrameHeader header = new(kind == 4 ? FrameType.Reply : FrameType.Message, kind == 5 ? PeerChannel.Bulk : PeerChannel.Control, PeerMessageKind.Raft, 0, kind == 3 ? 1 << 30 : 8, kind == 2 ? crc + 1 : crc);
+        FrameHeader header = new(
+            kind == 4 ? FrameType.Reply : FrameType.Message,
+            kind == 5 ? PeerChannel.Bulk : PeerChannel.Control,
+            PeerMessageKind.Raft,
+            0,
+            kind == 3 ? 1 << 30 : 8,
+            kind == 2 ? crc + 1 : crc
+        );
         header.Write(frame);
-        byte[] sent = kind switch { 0 => [.. Enumerable.Repeat((byte)0xA5, 100)], 1 => frame[..^4], _ => frame };
+        byte[] sent = kind switch
+        {
+            0 => [.. Enumerable.Repeat((byte)0xA5, 100)],
+            1 => frame[..^4],
+            _ => frame,
+        };
         await caller.SendAsync(sent);
         if (kind == 1)
         {
@@ -207,7 +256,10 @@ public sealed class PeerStrangerTests
         Assert.Equal(ErrorCode.Unreachable, (await CallAsync(joining, member, PeerMessageKind.Propose)).Error.Code);
         Assert.True((await CallAsync(joining, member, PeerMessageKind.FormationView)).IsOk);
         joining.SetCluster("prod");
-        await Eventually.TrueAsync(async () => (await CallAsync(joining, member, PeerMessageKind.Propose)).IsOk, "after it joined it is a peer like others");
+        await Eventually.TrueAsync(
+            async () => (await CallAsync(joining, member, PeerMessageKind.Propose)).IsOk,
+            "after it joined it is a peer like others"
+        );
     }
 
     [Fact]
@@ -226,7 +278,14 @@ public sealed class PeerStrangerTests
     }
 
     private static async Task<Result<SharedBuffer>> CallAsync(PeerTransport from, PeerTransport to, PeerMessageKind kind) =>
-        await from.CallAsync(to.Self, kind, PeerChannel.Request, SharedBuffer.CopyOf([1]), TimeSpan.FromSeconds(20), CancellationToken.None);
+        await from.CallAsync(
+            to.Self,
+            kind,
+            PeerChannel.Request,
+            SharedBuffer.CopyOf([1]),
+            TimeSpan.FromSeconds(20),
+            CancellationToken.None
+        );
 
     private static async Task<Socket> ConnectAsync(PeerTransport node)
     {

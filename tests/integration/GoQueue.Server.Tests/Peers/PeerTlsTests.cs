@@ -24,14 +24,23 @@ public sealed class PeerTlsTests : IDisposable
         await using PeerNodes nodes = new();
         PeerTransport a = await nodes.StartAsync("a", tls: TlsOf(authority, authority, "a"), silence: TimeSpan.FromSeconds(30));
         PeerTransport b = await nodes.StartAsync("b", tls: TlsOf(authority, authority, "b"), silence: TimeSpan.FromSeconds(30));
-        b.OnCall(PeerMessageKind.ReplicaFetch, static (message, _) => ValueTask.FromResult<Result<PeerReply>>(
-            new PeerReply(SharedBuffer.CopyOf([7]), [new BufferSlice(message.Payload.Retain(), 0, message.Payload.Length)])));
+        b.OnCall(PeerMessageKind.ReplicaFetch, static (message, _) =>
+            ValueTask.FromResult<Result<PeerReply>>(
+                new PeerReply(SharedBuffer.CopyOf([7]), [new BufferSlice(message.Payload.Retain(), 0, message.Payload.Length)])
+            )
+        );
         Func<NodeId, PeerLinkState?> links = PeerNodes.Watch(a);
         a.SetPeers([PeerNodes.AddressOf(b)]);
         await Eventually.TrueAsync(() => links(b.Self) == PeerLinkState.Up, "the link is up");
         byte[] large = RandomNumberGenerator.GetBytes(3 << 20);
         Result<SharedBuffer> reply = await a.CallAsync(
-            b.Self, PeerMessageKind.ReplicaFetch, PeerChannel.Bulk, SharedBuffer.CopyOf(large), TimeSpan.FromSeconds(20), CancellationToken.None);
+            b.Self,
+            PeerMessageKind.ReplicaFetch,
+            PeerChannel.Bulk,
+            SharedBuffer.CopyOf(large),
+            TimeSpan.FromSeconds(20),
+            CancellationToken.None
+        );
         Assert.True(reply.IsOk, reply.Error.ToString());
         Assert.Equal([7, .. large], reply.Value.Span.ToArray());
         reply.Value.Release();
@@ -50,7 +59,10 @@ public sealed class PeerTlsTests : IDisposable
         Func<NodeId, PeerLinkState?> fromBad = PeerNodes.Watch(bad);
         good.SetPeers([PeerNodes.AddressOf(bad)]);
         bad.SetPeers([PeerNodes.AddressOf(good)]);
-        await Eventually.TrueAsync(() => fromGood(bad.Self) == PeerLinkState.Silent && fromBad(good.Self) == PeerLinkState.Silent, "neither gets a link");
+        await Eventually.TrueAsync(
+            () => fromGood(bad.Self) == PeerLinkState.Silent && fromBad(good.Self) == PeerLinkState.Silent,
+            "neither gets a link"
+        );
         await Eventually.TrueAsync(() => nodes.Log.About("TLS: ").Length > 0, "the log says why");
     }
 
@@ -65,7 +77,10 @@ public sealed class PeerTlsTests : IDisposable
         Func<NodeId, PeerLinkState?> fromPlain = PeerNodes.Watch(plain);
         secured.SetPeers([PeerNodes.AddressOf(plain)]);
         plain.SetPeers([PeerNodes.AddressOf(secured)]);
-        await Eventually.TrueAsync(() => fromSecured(plain.Self) == PeerLinkState.Silent && fromPlain(secured.Self) == PeerLinkState.Silent, "neither gets a link");
+        await Eventually.TrueAsync(
+            () => fromSecured(plain.Self) == PeerLinkState.Silent && fromPlain(secured.Self) == PeerLinkState.Silent,
+            "neither gets a link"
+        );
         await Eventually.TrueAsync(() => nodes.Log.About("uses TLS").Length > 0, "the log of the plain one says why");
     }
 
@@ -76,7 +91,11 @@ public sealed class PeerTlsTests : IDisposable
         (string certificate, _) = authority.Write("a");
         (_, string key) = authority.Write("b");
         Assert.Contains("does not match the certificate", Refusal(certificate, key, authority.File), StringComparison.Ordinal);
-        Assert.Contains("does not exist", Refusal(certificate, Path.Combine(folder.Path, "missing.key"), authority.File), StringComparison.Ordinal);
+        Assert.Contains(
+            "does not exist",
+            Refusal(certificate, Path.Combine(folder.Path, "missing.key"), authority.File),
+            StringComparison.Ordinal
+        );
         Assert.Contains("no certificate", Refusal(certificate, Path.ChangeExtension(certificate, "key"), key), StringComparison.Ordinal);
     }
 
@@ -93,7 +112,10 @@ public sealed class PeerTlsTests : IDisposable
         PeerTls tls = Load(files[0], files[1], files[2]);
         RecordedLog log = new();
 
-        File.WriteAllText(Path.Combine(folder.Path, "first", "tls.key"), File.ReadAllText(Path.Combine(Secret(renewed, "second"), "tls.key")));
+        File.WriteAllText(
+            Path.Combine(folder.Path, "first", "tls.key"),
+            File.ReadAllText(Path.Combine(Secret(renewed, "second"), "tls.key"))
+        );
         tls.Source.Reload(log);
         Assert.Null(tls.Source.Problem); // the certificate may be about to follow
         tls.Source.Reload(log);
@@ -133,12 +155,22 @@ public sealed class PeerTlsTests : IDisposable
         PeerTransport node = await nodes.StartAsync("node", tls: TlsOf(nodesOnly, nodesOnly, "node"));
         (string certificate, string key) = clients.Write("app");
         using X509Certificate2 shown = X509Certificate2.CreateFromPemFile(certificate, key);
-        foreach (X509CertificateCollection? certificates in new[] { null, new X509CertificateCollection { shown } })
+        foreach (
+            X509CertificateCollection? certificates in new[]
+            {
+                null,
+                new X509CertificateCollection { shown },
+            }
+        )
         {
             using TcpClient tcp = new();
             await tcp.ConnectAsync(node.Endpoint);
             await using SslStream stream = new(
-                tcp.GetStream(), leaveInnerStreamOpen: false, static (_, theirs, _, _) => theirs is not null, (_, _, _, _, _) => certificates?[0]!);
+                tcp.GetStream(),
+                leaveInnerStreamOpen: false,
+                static (_, theirs, _, _) => theirs is not null,
+                (_, _, _, _, _) => certificates?[0]!
+            );
             int received = 0;
             try
             {
@@ -154,7 +186,11 @@ public sealed class PeerTlsTests : IDisposable
             Assert.Equal(0, received);
         }
 
-        await Eventually.TrueAsync(() => nodes.Log.About("no certificate was presented").Length > 0 && nodes.Log.About("does not chain to a trusted CA").Length > 0, "the log says why");
+        await Eventually.TrueAsync(
+            () =>
+                nodes.Log.About("no certificate was presented").Length > 0 && nodes.Log.About("does not chain to a trusted CA").Length > 0,
+            "the log says why"
+        );
     }
 
     private string Secret(TestAuthority authority, string name)
@@ -173,7 +209,9 @@ public sealed class PeerTlsTests : IDisposable
         return Load(certificate, key, trusted.File);
     }
 
-    private static string Refusal(string certificate, string key, string trusted) => Assert.Throws<CertificateException>(() => Load(certificate, key, trusted)).Message;
+    private static string Refusal(string certificate, string key, string trusted) =>
+        Assert.Throws<CertificateException>(() => Load(certificate, key, trusted)).Message;
 
-    private static PeerTls Load(string certificate, string key, string trusted) => PeerTls.Load(new CertificatePaths("peer-tls", certificate, key, null, trusted));
+    private static PeerTls Load(string certificate, string key, string trusted) =>
+        PeerTls.Load(new CertificatePaths("peer-tls", certificate, key, null, trusted));
 }

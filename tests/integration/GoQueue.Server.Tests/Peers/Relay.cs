@@ -104,7 +104,7 @@ internal sealed class Relay
             while (await from.ReceiveAsync(buffer) is var count and > 0)
             {
                 await SilenceEndsAsync();
-                for (int sent = 0; sent < count;)
+                for (int sent = 0; sent < count; )
                 {
                     sent += await to.SendAsync(buffer.AsMemory(sent, count - sent));
                 }

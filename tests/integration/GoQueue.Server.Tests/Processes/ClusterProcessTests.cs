@@ -41,7 +41,10 @@ public sealed class ClusterProcessTests : IDisposable
     {
         Start("n1");
         Start("n2");
-        await Eventually.TrueAsync(() => Log("n1").Contains("not responded: n3", StringComparison.Ordinal), "two of three wait, and say for whom");
+        await Eventually.TrueAsync(
+            () => Log("n1").Contains("not responded: n3", StringComparison.Ordinal),
+            "two of three wait, and say for whom"
+        );
         Start("n3");
         foreach (string node in Nodes)
         {
@@ -50,7 +53,11 @@ public sealed class ClusterProcessTests : IDisposable
 
         await CreateAsync("n1", "first");
         await SeenAsync("first", Nodes);
-        Assert.Contains("\"engine\":\"dotnext\"", await clients["n1"].GetStringAsync(new Uri("/v1/admin/quorum", UriKind.Relative)), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"engine\":\"dotnext\"",
+            await clients["n1"].GetStringAsync(new Uri("/v1/admin/quorum", UriKind.Relative)),
+            StringComparison.Ordinal
+        );
 
         string leader = Leader();
         string[] rest = [.. Nodes.Where(node => node != leader)];
@@ -83,8 +90,12 @@ public sealed class ClusterProcessTests : IDisposable
         running[leader].Signal("KILL");
         await running[leader].EndAsync();
         string other = Nodes.First(node => node != leader);
-        await Eventually.TrueAsync(async () => await PublishAsync(other, "after") == HttpStatusCode.OK, "another one leads and acknowledges");
-        JsonElement read = await clients[other].GetFromJsonAsync<JsonElement>(new Uri("/v1/topics/orders/partitions/0/messages?offset=0", UriKind.Relative));
+        await Eventually.TrueAsync(
+            async () => await PublishAsync(other, "after") == HttpStatusCode.OK,
+            "another one leads and acknowledges"
+        );
+        JsonElement read = await clients[other]
+            .GetFromJsonAsync<JsonElement>(new Uri("/v1/topics/orders/partitions/0/messages?offset=0", UriKind.Relative));
         string[] values = [.. read.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString()!)];
         Assert.Equal("before", values[0]);
         Assert.Contains("after", values);
@@ -145,7 +156,14 @@ public sealed class ClusterProcessTests : IDisposable
 
         foreach (string node in Nodes)
         {
-            await Eventually.TrueAsync(async () => (await clients[node].GetStringAsync(new Uri("/v1/quotas", UriKind.Relative))).Contains(importers[^1], StringComparison.Ordinal), $"{node} knows the quotas");
+            await Eventually.TrueAsync(
+                async () =>
+                    (await clients[node].GetStringAsync(new Uri("/v1/quotas", UriKind.Relative))).Contains(
+                        importers[^1],
+                        StringComparison.Ordinal
+                    ),
+                $"{node} knows the quotas"
+            );
         }
 
         Assert.All(await CountAsync(importers, Nodes), static stored => Assert.Equal(1, stored));
@@ -185,8 +203,21 @@ public sealed class ClusterProcessTests : IDisposable
 
         int index = Array.IndexOf(Nodes, node);
         running[node] = ServerProcessHandle.Start(
-            "--data", Path.Combine(folder.Path, node), "--node-id", node, "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", "--peer-port", $"{ports[index]}",
-            "--peers", string.Join(',', Nodes.Select((name, i) => $"{name}=127.0.0.1:{ports[i]}")));
+            "--data",
+            Path.Combine(folder.Path, node),
+            "--node-id",
+            node,
+            "--http-port",
+            "0",
+            "--grpc-port",
+            "0",
+            "--metrics-port",
+            "0",
+            "--peer-port",
+            $"{ports[index]}",
+            "--peers",
+            string.Join(',', Nodes.Select((name, i) => $"{name}=127.0.0.1:{ports[i]}"))
+        );
     }
 
     private async Task ReadyAsync(string node)
@@ -203,42 +234,63 @@ public sealed class ClusterProcessTests : IDisposable
     private string Log(string node) => running[node].Errors;
 
     /// <summary>Whom the nodes heard last as the leader of the quorum.</summary>
-    private string Leader() => Nodes.SelectMany(node => Log(node).Split('\n')).Where(line => line.Contains("leader n", StringComparison.Ordinal))
-        .OrderBy(line => line[..24], StringComparer.Ordinal).Select(line => line.Split("leader ")[1][..2]).Last();
+    private string Leader() =>
+        Nodes
+            .SelectMany(node => Log(node).Split('\n'))
+            .Where(line => line.Contains("leader n", StringComparison.Ordinal))
+            .OrderBy(line => line[..24], StringComparer.Ordinal)
+            .Select(line => line.Split("leader ")[1][..2])
+            .Last();
 
     /// <summary>Retriable refusals are repeated, as a client would.</summary>
-    private Task CreateAsync(string node, string topic, int replicas = 1) => Eventually.TrueAsync(
-        async () =>
-        {
-            using StringContent body = new($$"""{"name":"{{topic}}","partitions":1,"replicationFactor":{{replicas}}}""", Encoding.UTF8, "application/json");
-            using HttpResponseMessage answer = await clients[node].PostAsync(new Uri("/v1/topics", UriKind.Relative), body);
-            return answer.StatusCode is HttpStatusCode.Created or HttpStatusCode.Conflict;
-        },
-        $"topic {topic} is created by way of {node}");
+    private Task CreateAsync(string node, string topic, int replicas = 1) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                using StringContent body = new(
+                    $$"""{"name":"{{topic}}","partitions":1,"replicationFactor":{{replicas}}}""",
+                    Encoding.UTF8,
+                    "application/json"
+                );
+                using HttpResponseMessage answer = await clients[node].PostAsync(new Uri("/v1/topics", UriKind.Relative), body);
+                return answer.StatusCode is HttpStatusCode.Created or HttpStatusCode.Conflict;
+            },
+            $"topic {topic} is created by way of {node}"
+        );
 
     private async Task<HttpStatusCode> PublishAsync(string node, string value, string client = "test")
     {
-        using HttpRequestMessage request = new(HttpMethod.Post, "/v1/topics/orders/publish") { Content = new StringContent($$"""{"value":"{{value}}"}""", Encoding.UTF8, "application/json") };
+        using HttpRequestMessage request = new(HttpMethod.Post, "/v1/topics/orders/publish")
+        {
+            Content = new StringContent($$"""{"value":"{{value}}"}""", Encoding.UTF8, "application/json"),
+        };
         request.Headers.Add("goqueue-client-id", client);
         using HttpResponseMessage answer = await clients[node].SendAsync(request);
         return answer.StatusCode;
     }
 
-    private Task SetAsync(string node, string change) => Eventually.TrueAsync(
-        async () =>
-        {
-            using StringContent body = new(change, Encoding.UTF8, "application/json");
-            return (await clients[node].PatchAsync(new Uri("/v1/admin/config", UriKind.Relative), body)).IsSuccessStatusCode;
-        },
-        $"{change} is decided");
+    private Task SetAsync(string node, string change) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                using StringContent body = new(change, Encoding.UTF8, "application/json");
+                return (await clients[node].PatchAsync(new Uri("/v1/admin/config", UriKind.Relative), body)).IsSuccessStatusCode;
+            },
+            $"{change} is decided"
+        );
 
     private async Task InForceAsync(params (string Node, string IdleTimeout)[] expected)
     {
         foreach ((string node, string timeout) in expected)
         {
             await Eventually.TrueAsync(
-                async () => (await clients[node].GetFromJsonAsync<JsonElement>(new Uri("/v1/admin/config?key=http.idle-timeout", UriKind.Relative))).GetProperty("settings")[0].GetProperty("value").GetString() == timeout,
-                $"the setting is in force on {node}");
+                async () =>
+                    (await clients[node].GetFromJsonAsync<JsonElement>(new Uri("/v1/admin/config?key=http.idle-timeout", UriKind.Relative)))
+                        .GetProperty("settings")[0]
+                        .GetProperty("value")
+                        .GetString() == timeout,
+                $"the setting is in force on {node}"
+            );
         }
     }
 
@@ -247,7 +299,10 @@ public sealed class ClusterProcessTests : IDisposable
         foreach (string node in nodes)
         {
             await Eventually.TrueAsync(
-                async () => (await clients[node].GetAsync(new Uri($"/v1/topics/{topic}", UriKind.Relative))).StatusCode == HttpStatusCode.OK, $"topic {topic} shows on {node}");
+                async () =>
+                    (await clients[node].GetAsync(new Uri($"/v1/topics/{topic}", UriKind.Relative))).StatusCode == HttpStatusCode.OK,
+                $"topic {topic} shows on {node}"
+            );
         }
     }
 }

@@ -26,9 +26,26 @@ public sealed class HandleLimitTests : IDisposable
     [Fact]
     public async Task More_callers_and_partitions_than_handles_do_not_stop_it()
     {
-        using ServerProcessHandle server = ServerProcessHandle.Start([], ServerProcessHandle.OnFreePorts(Path.Combine(folder.Path, "data")), Limit);
+        using ServerProcessHandle server = ServerProcessHandle.Start(
+            [],
+            ServerProcessHandle.OnFreePorts(Path.Combine(folder.Path, "data")),
+            Limit
+        );
         using HttpClient http = await server.ReadyAsync();
-        Assert.Equal(HttpStatusCode.Created, (await http.PostAsJsonAsync("/v1/topics", new { name = "t", partitions = Limit / 2, settings = new { flushMode = "none" } })).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (
+                await http.PostAsJsonAsync(
+                    "/v1/topics",
+                    new
+                    {
+                        name = "t",
+                        partitions = Limit / 2,
+                        settings = new { flushMode = "none" },
+                    }
+                )
+            ).StatusCode
+        );
         for (int i = 0; i < Limit; i++)
         {
             Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
@@ -56,15 +73,35 @@ public sealed class HandleLimitTests : IDisposable
     [Fact]
     public async Task A_burst_of_callers_does_not_take_the_last_handle()
     {
-        using ServerProcessHandle server = ServerProcessHandle.Start([], ServerProcessHandle.OnFreePorts(Path.Combine(folder.Path, "data")), Limit);
+        using ServerProcessHandle server = ServerProcessHandle.Start(
+            [],
+            ServerProcessHandle.OnFreePorts(Path.Combine(folder.Path, "data")),
+            Limit
+        );
         using HttpClient http = await server.ReadyAsync();
-        Assert.Equal(HttpStatusCode.Created, (await http.PostAsJsonAsync("/v1/topics", new { name = "t", partitions = 20, settings = new { flushMode = "none" } })).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (
+                await http.PostAsJsonAsync(
+                    "/v1/topics",
+                    new
+                    {
+                        name = "t",
+                        partitions = 20,
+                        settings = new { flushMode = "none" },
+                    }
+                )
+            ).StatusCode
+        );
         IPEndPoint address = new(IPAddress.Loopback, http.BaseAddress!.Port);
         for (int burst = 0; burst < 8; burst++)
         {
             ConcurrentBag<Socket> callers = [];
             Parallel.For(0, 2 * Limit, _ => callers.Add(BeginToConnect(address)));
-            using HttpResponseMessage published = await http.PostAsJsonAsync("/v1/topics/t/publish", new { value = "a", partition = burst });
+            using HttpResponseMessage published = await http.PostAsJsonAsync(
+                "/v1/topics/t/publish",
+                new { value = "a", partition = burst }
+            );
             Assert.Equal(HttpStatusCode.OK, published.StatusCode);
             callers.ToList().ForEach(static caller => caller.Dispose());
         }
@@ -92,7 +129,8 @@ public sealed class HandleLimitTests : IDisposable
     [InlineData("Max processes  1 1 processes\nMax open files            1024                 524288               files     \n", 1024)]
     [InlineData("Max open files            unlimited            unlimited            files     \n", int.MaxValue)]
     [InlineData("", int.MaxValue)]
-    public void The_limit_is_read_from_the_words_of_the_kernel(string limits, int expected) => Assert.Equal(expected, FileDescriptorBudget.Read(limits));
+    public void The_limit_is_read_from_the_words_of_the_kernel(string limits, int expected) =>
+        Assert.Equal(expected, FileDescriptorBudget.Read(limits));
 
     private static Socket BeginToConnect(IPEndPoint address)
     {

@@ -21,7 +21,11 @@ public sealed class ListLimitTests
     {
         using TempFolder folder = new();
         using ServerProcessHandle server = ServerProcessHandle.StartOn(
-            [("DOTNET_GCHeapHardLimit", "0x10000000")], Path.Combine(folder.Path, "data"), "--kafka-port", "0");
+            [("DOTNET_GCHeapHardLimit", "0x10000000")],
+            Path.Combine(folder.Path, "data"),
+            "--kafka-port",
+            "0"
+        );
         string? readyLine = await server.Process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.True(readyLine is not null, server.Errors);
         JsonElement addresses = JsonSerializer.Deserialize<JsonElement>(readyLine);
@@ -89,13 +93,13 @@ public sealed class ListLimitTests
     }
 
     private static Task<byte[]?> AskMetadataAsync(KafkaWire kafka, int topics) => kafka.AskAsync(key: 3, version: 1, body =>
-    {
-        KafkaWire.Int32(body, topics);
-        for (int i = 0; i < topics; i++)
         {
-            KafkaWire.Text(body, "t");
-        }
-    });
+            KafkaWire.Int32(body, topics);
+            for (int i = 0; i < topics; i++)
+            {
+                KafkaWire.Text(body, "t");
+            }
+        });
 
     private static string JsonList(string entry, int count) => $"[{string.Join(',', Enumerable.Repeat(entry, count))}]";
 }

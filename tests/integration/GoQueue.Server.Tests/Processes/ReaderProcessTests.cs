@@ -58,7 +58,9 @@ public sealed class ReaderProcessTests : IAsyncLifetime
         await producer.SendAsync("orders", ProducerMessage.OfText(null, "0"));
         await Eventually.TrueAsync(async () => (await DescribeAsync("orders")).InSync.Count == 3, "all replicas are in sync");
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = "orders", Rack = $"rack-{near}" });
-        Task<List<string>> reading = Task.Run(async () => await consumer.ReadAsync().Select(message => message.ValueText!).Take(100).ToListAsync());
+        Task<List<string>> reading = Task.Run(async () =>
+            await consumer.ReadAsync().Select(message => message.ValueText!).Take(100).ToListAsync()
+        );
         for (int i = 1; i < 100; i++)
         {
             if (i == 50)
@@ -79,7 +81,15 @@ public sealed class ReaderProcessTests : IAsyncLifetime
     [Fact]
     public async Task E7_a_consumer_is_told_what_an_unclean_election_took_back()
     {
-        PartitionDescription partition = await CreateAsync("orders", new TopicConfiguration { ReplicationFactor = 2, MinInSyncReplicas = 1, UncleanLeaderElection = true });
+        PartitionDescription partition = await CreateAsync(
+            "orders",
+            new TopicConfiguration
+            {
+                ReplicationFactor = 2,
+                MinInSyncReplicas = 1,
+                UncleanLeaderElection = true,
+            }
+        );
         string first = partition.Replicas[0];
         string second = partition.Replicas[1];
         await using GoQueueProducer producer = client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero });
@@ -102,13 +112,18 @@ public sealed class ReaderProcessTests : IAsyncLifetime
         Directory.Delete(Path.Combine(folder.Path, second), recursive: true);
         Start(second);
         (await running[second].ReadyAsync()).Dispose();
-        GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () => await messages.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(3)));
+        GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () =>
+            await messages.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(3))
+        );
         Assert.Equal((ErrorCode.LogTruncated, 20L, 10L), (failure.Code, failure.Truncation?.ReadTo, failure.Truncation?.DivergesAt));
         GoQueueException told = await Assert.ThrowsAsync<GoQueueException>(() => SendAsync("?", 1)); // so is the producer, once
         Assert.Equal(ErrorCode.OutOfOrderSequence, told.Code);
         await SendAsync("new", 10);
         consumer.Seek(0, 10, failure.Truncation!.Value.LastEpoch);
-        Assert.Equal(Enumerable.Range(0, 10).Select(i => $"new {i}"), await consumer.ReadAsync().Select(message => message.ValueText).Take(10).ToListAsync());
+        Assert.Equal(
+            Enumerable.Range(0, 10).Select(i => $"new {i}"),
+            await consumer.ReadAsync().Select(message => message.ValueText).Take(10).ToListAsync()
+        );
 
         async Task SendAsync(string what, int count)
         {
@@ -128,8 +143,23 @@ public sealed class ReaderProcessTests : IAsyncLifetime
 
         int index = Array.IndexOf(Nodes, node);
         running[node] = ServerProcessHandle.Start(
-            "--data", Path.Combine(folder.Path, node), "--node-id", node, "--rack", $"rack-{node}", "--http-port", "0", "--peer-port", $"{ports[index]}", "--grpc-port", $"{ports[3 + index]}",
-            "--metrics-port", $"{ports[6 + index]}", "--peers", string.Join(',', Nodes.Select((name, i) => $"{name}=127.0.0.1:{ports[i]}")));
+            "--data",
+            Path.Combine(folder.Path, node),
+            "--node-id",
+            node,
+            "--rack",
+            $"rack-{node}",
+            "--http-port",
+            "0",
+            "--peer-port",
+            $"{ports[index]}",
+            "--grpc-port",
+            $"{ports[3 + index]}",
+            "--metrics-port",
+            $"{ports[6 + index]}",
+            "--peers",
+            string.Join(',', Nodes.Select((name, i) => $"{name}=127.0.0.1:{ports[i]}"))
+        );
     }
 
     private async Task KillAsync(string node)
@@ -158,7 +188,8 @@ public sealed class ReaderProcessTests : IAsyncLifetime
                     return true;
                 }
             },
-            "the topic is created");
+            "the topic is created"
+        );
         await Eventually.TrueAsync(async () => (await DescribeAsync(topic)).Leader.Length > 0, "somebody leads");
         return await DescribeAsync(topic);
     }

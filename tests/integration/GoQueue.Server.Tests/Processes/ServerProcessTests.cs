@@ -28,7 +28,9 @@ public sealed class ServerProcessTests : IDisposable
             server.Signal("TERM");
             (int code, string rest) = await server.EndAsync();
             Assert.Equal((0, string.Empty), (code, rest));
-            Assert.All(server.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => JsonSerializer.Deserialize<JsonElement>(line));
+            Assert.All(server.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries), line =>
+                JsonSerializer.Deserialize<JsonElement>(line)
+            );
             Assert.Contains("marked clean", server.Errors, StringComparison.Ordinal);
         }
 
@@ -110,7 +112,17 @@ public sealed class ServerProcessTests : IDisposable
         taken.Start();
         int port = ((IPEndPoint)taken.LocalEndpoint).Port;
         using ServerProcessHandle server = ServerProcessHandle.Start(
-            "--data", Data, "--http-port", port.ToString(), "--grpc-port", "0", "--metrics-port", "0", "--peer-port", "0");
+            "--data",
+            Data,
+            "--http-port",
+            port.ToString(),
+            "--grpc-port",
+            "0",
+            "--metrics-port",
+            "0",
+            "--peer-port",
+            "0"
+        );
         Assert.Equal(ExitCodes.Failed, (await server.EndAsync()).ExitCode);
         Assert.Contains($"{port}", server.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", server.Errors, StringComparison.Ordinal);
@@ -136,7 +148,11 @@ public sealed class ServerProcessTests : IDisposable
         using Socket stuck = new(SocketType.Stream, ProtocolType.Tcp);
         await stuck.ConnectAsync(IPAddress.Loopback, http.BaseAddress!.Port);
         await PostAsync(http, "/v1/topics", """{"name":"t"}""", HttpStatusCode.Created);
-        await stuck.SendAsync(Encoding.ASCII.GetBytes("POST /v1/topics/t/publish HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\ncontent-type: application/json\r\ncontent-length: 100\r\n\r\n"));
+        await stuck.SendAsync(
+            Encoding.ASCII.GetBytes(
+                "POST /v1/topics/t/publish HTTP/1.1\r\nhost: localhost\r\nexpect: 100-continue\r\ncontent-type: application/json\r\ncontent-length: 100\r\n\r\n"
+            )
+        );
         await stuck.ReceiveAsync(new byte[9]); // it reads the body now, which never comes
         server.Signal("TERM");
         await Eventually.TrueAsync(() => server.Errors.Contains("Shutting down", StringComparison.Ordinal), "the first signal is taken");
@@ -175,7 +191,16 @@ public sealed class ServerProcessTests : IDisposable
 
     private static async Task<string[]> ValuesAsync(HttpClient http)
     {
-        string text = await http.GetStringAsync(new Uri("/v1/topics/t/partitions/0/messages?limit=10000&maxBytes=16777216", UriKind.Relative));
-        return [.. JsonSerializer.Deserialize<JsonElement>(text).GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString()!)];
+        string text = await http.GetStringAsync(
+            new Uri("/v1/topics/t/partitions/0/messages?limit=10000&maxBytes=16777216", UriKind.Relative)
+        );
+        return
+        [
+            .. JsonSerializer
+                .Deserialize<JsonElement>(text)
+                .GetProperty("messages")
+                .EnumerateArray()
+                .Select(message => message.GetProperty("value").GetString()!),
+        ];
     }
 }

@@ -13,7 +13,12 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task Every_message_is_where_its_result_says_and_keys_keep_their_order()
     {
         await node.CreateTopicAsync("batch", 3);
-        string messages = string.Join(',', Enumerable.Range(0, 500).Select(i => $$"""{"key":"k{{i % 17}}","value":"v{{i}}","priority":"{{(i % 5 == 0 ? "high" : "normal")}}"}"""));
+        string messages = string.Join(
+            ',',
+            Enumerable
+                .Range(0, 500)
+                .Select(i => $$"""{"key":"k{{i % 17}}","value":"v{{i}}","priority":"{{(i % 5 == 0 ? "high" : "normal")}}"}""")
+        );
         RestAnswer answer = await node.SendAsync("POST", "/v1/topics/batch/batch", $$"""{"messages":[{{messages}}]}""");
         Assert.Equal(HttpStatusCode.OK, answer.Status);
         Assert.Equal(0, answer.Json.GetProperty("failed").GetInt32());
@@ -22,7 +27,9 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Dictionary<(int, long), string> stored = [];
         for (int partition = 0; partition < 3; partition++)
         {
-            foreach (JsonElement message in (await node.ReadAsync("batch", "?limit=1000", partition)).GetProperty("messages").EnumerateArray())
+            foreach (
+                JsonElement message in (await node.ReadAsync("batch", "?limit=1000", partition)).GetProperty("messages").EnumerateArray()
+            )
             {
                 stored.Add((partition, message.GetProperty("offset").GetInt64()), message.GetProperty("value").GetString()!);
             }
@@ -44,7 +51,9 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         long producer = (await own.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
         string[] values = [.. Enumerable.Range(0, 1500).Select(i => $"v{i}")];
         string messages = string.Join(
-            ',', values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}"""));
+            ',',
+            values.Select((value, i) => $$"""{"value":"{{value}}","priority":"{{(i % 2 == 0 ? "low" : "high")}}"}""")
+        );
 
         for (int attempt = 0; attempt < 2; attempt++)
         {
@@ -62,7 +71,10 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync("several", settings: """{"maxMessageBytes":2048}""");
         string messages = string.Join(',', Enumerable.Range(0, 50).Select(i => $$"""{"value":"{{i:D500}}"}"""));
         RestAnswer answer = await node.SendAsync("POST", "/v1/topics/several/batch", $$"""{"messages":[{{messages}}]}""");
-        Assert.Equal(Enumerable.Range(0, 50).Select(i => (long)i), answer.Json.GetProperty("results").EnumerateArray().Select(result => result.GetProperty("offset").GetInt64()));
+        Assert.Equal(
+            Enumerable.Range(0, 50).Select(i => (long)i),
+            answer.Json.GetProperty("results").EnumerateArray().Select(result => result.GetProperty("offset").GetInt64())
+        );
     }
 
     [Theory]
@@ -90,7 +102,11 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task One_message_that_is_too_large_refuses_the_request_before_anything_is_stored()
     {
         await node.CreateTopicAsync("one-large", settings: """{"maxMessageBytes":1024}""");
-        RestAnswer answer = await node.SendAsync("POST", "/v1/topics/one-large/batch", $$"""{"messages":[{"value":"a"},{"value":"{{new string('x', 2000)}}"}]}""");
+        RestAnswer answer = await node.SendAsync(
+            "POST",
+            "/v1/topics/one-large/batch",
+            $$"""{"messages":[{"value":"a"},{"value":"{{new string('x', 2000)}}"}]}"""
+        );
         answer.IsRefused(HttpStatusCode.RequestEntityTooLarge, "MESSAGE_TOO_LARGE");
         Assert.Contains("message 1 of the request", answer.Detail, StringComparison.Ordinal);
         Assert.Equal(0, (await node.ReadAsync("one-large")).GetProperty("highWatermark").GetInt64());
@@ -110,15 +126,29 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task An_unknown_partition_in_a_batch_is_refused()
     {
         await node.CreateTopicAsync("two", 2);
-        (await node.SendAsync("POST", "/v1/topics/two/batch", """{"messages":[{"value":1},{"value":1,"partition":2}]}""")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_PARTITION");
+        (await node.SendAsync("POST", "/v1/topics/two/batch", """{"messages":[{"value":1},{"value":1,"partition":2}]}""")).IsRefused(
+            HttpStatusCode.NotFound,
+            "UNKNOWN_PARTITION"
+        );
     }
 
     [Fact]
     public async Task When_one_partition_refuses_its_messages_say_so_and_the_others_are_stored()
     {
-        await using TestNode refusing = await TestNode.StartAsync(wrap: broker => TestNode.WithoutForwarding(broker with { Partitions = new RefusingPartitions(broker.Partitions, refused: 1, ErrorCode.Overloaded) }));
+        await using TestNode refusing = await TestNode.StartAsync(wrap: broker =>
+            TestNode.WithoutForwarding(
+                broker with
+                {
+                    Partitions = new RefusingPartitions(broker.Partitions, refused: 1, ErrorCode.Overloaded),
+                }
+            )
+        );
         await refusing.CreateTopicAsync("halves", 2);
-        RestAnswer answer = await refusing.SendAsync("POST", "/v1/topics/halves/batch", """{"messages":[{"value":1,"partition":0},{"value":2,"partition":1},{"value":3,"partition":0}]}""");
+        RestAnswer answer = await refusing.SendAsync(
+            "POST",
+            "/v1/topics/halves/batch",
+            """{"messages":[{"value":1,"partition":0},{"value":2,"partition":1},{"value":3,"partition":0}]}"""
+        );
         Assert.Equal(HttpStatusCode.MultiStatus, answer.Status);
         JsonElement[] results = [.. answer.Json.GetProperty("results").EnumerateArray()];
         Assert.Equal(1, answer.Json.GetProperty("failed").GetInt32());

@@ -30,10 +30,12 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
             all.AddRange(page.GetProperty("messages").EnumerateArray());
             Assert.InRange(page.GetProperty("messages").GetArrayLength(), 1, 7);
             cursor = page.GetProperty("cursor").GetString() is { } next ? $"&cursor={next}" : string.Empty;
-        }
-        while (cursor.Length > 0);
+        } while (cursor.Length > 0);
 
-        Assert.Equal(Enumerable.Range(0, 40).Select(static i => $"{i}").Order(StringComparer.Ordinal), all.Select(static message => message.GetProperty("value").GetString()).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Enumerable.Range(0, 40).Select(static i => $"{i}").Order(StringComparer.Ordinal),
+            all.Select(static message => message.GetProperty("value").GetString()).Order(StringComparer.Ordinal)
+        );
         long[] times = [.. all.Select(static message => message.GetProperty("timestamp").GetInt64())];
         Assert.Equal(order == "newest" ? times.OrderDescending() : times.Order(), times);
     }
@@ -47,22 +49,40 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
         JsonElement unusual = (await node.SendAsync("GET", "/v1/topics/unusual")).Json;
 
         Assert.Equal(7, unusual.GetProperty("settings").GetProperty("maxAttempts").GetInt32());
-        Assert.Equal((await node.SendAsync("GET", "/v1/topics/usual")).Json.GetProperty("settings").GetRawText(), unusual.GetProperty("defaults").GetRawText());
-        Assert.False((await node.SendAsync("GET", "/v1/topics?prefix=unusual")).Json.GetProperty("topics")[0].TryGetProperty("defaults", out _));
+        Assert.Equal(
+            (await node.SendAsync("GET", "/v1/topics/usual")).Json.GetProperty("settings").GetRawText(),
+            unusual.GetProperty("defaults").GetRawText()
+        );
+        Assert.False(
+            (await node.SendAsync("GET", "/v1/topics?prefix=unusual")).Json.GetProperty("topics")[0].TryGetProperty("defaults", out _)
+        );
     }
 
     [Fact]
     public async Task A_search_finds_by_key_header_and_text_and_says_how_much_it_has_seen()
     {
         await node.CreateTopicAsync("search", partitions: 2);
-        string messages = string.Join(',', Enumerable.Range(0, 900).Select(static i => $$$"""{"key":"k{{{i}}}","value":"number {{{i}}}","headers":{"even":"{{{i % 2 == 0}}}"}}"""));
+        string messages = string.Join(
+            ',',
+            Enumerable
+                .Range(0, 900)
+                .Select(static i => $$$"""{"key":"k{{{i}}}","value":"number {{{i}}}","headers":{"even":"{{{i % 2 == 0}}}"}}""")
+        );
         await node.SendAsync("POST", "/v1/topics/search/batch", $$"""{"messages":[{{messages}}]}""");
 
         Assert.Equal(["number 7"], Values(await BrowseAsync("search", "?key=k7")));
         Assert.Equal(["number 777"], Values(await BrowseAsync("search", "?text=777")));
         Assert.Equal(450, Values(await BrowseAsync("search", "?header=even=True&limit=500")).Length);
         JsonElement none = await BrowseAsync("search", "?key=nobody");
-        Assert.Equal((0, 900, 0, JsonValueKind.Null), (Values(none).Length, none.GetProperty("searched").GetInt32(), none.GetProperty("left").GetInt32(), none.GetProperty("cursor").ValueKind));
+        Assert.Equal(
+            (0, 900, 0, JsonValueKind.Null),
+            (
+                Values(none).Length,
+                none.GetProperty("searched").GetInt32(),
+                none.GetProperty("left").GetInt32(),
+                none.GetProperty("cursor").ValueKind
+            )
+        );
     }
 
     [Fact]
@@ -73,7 +93,16 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await node.PublishAsync("one", """{"value":"a"}""");
         await node.PublishAsync("one", """{"value":"b"}""");
         string cursor = (await BrowseAsync("one", "?limit=1")).GetProperty("cursor").GetString()!;
-        foreach (string path in new[] { $"other/messages?cursor={cursor}", $"one/messages?cursor={cursor}&order=oldest", $"one/messages?cursor={cursor}&partition=1", "one/messages?cursor=AA", "one/messages?cursor=%00" })
+        foreach (
+            string path in new[]
+            {
+                $"other/messages?cursor={cursor}",
+                $"one/messages?cursor={cursor}&order=oldest",
+                $"one/messages?cursor={cursor}&partition=1",
+                "one/messages?cursor=AA",
+                "one/messages?cursor=%00",
+            }
+        )
         {
             (await node.SendAsync("GET", $"/v1/topics/{path}")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
         }
@@ -91,12 +120,18 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
             string start = message.GetProperty("value").GetString()!;
             Assert.StartsWith(start, value, StringComparison.Ordinal);
             Assert.InRange(Encoding.UTF8.GetByteCount(start), Math.Max(0, limit - 3), limit);
-            Assert.Equal((Encoding.UTF8.GetByteCount(value), true), (message.GetProperty("valueSize").GetInt32(), message.GetProperty("truncated").GetBoolean()));
+            Assert.Equal(
+                (Encoding.UTF8.GetByteCount(value), true),
+                (message.GetProperty("valueSize").GetInt32(), message.GetProperty("truncated").GetBoolean())
+            );
         }
 
         using HttpResponseMessage raw = await node.Http.GetAsync(new Uri("/v1/topics/long/partitions/0/messages/0/raw", UriKind.Relative));
         Assert.Equal(Encoding.UTF8.GetBytes(value), await raw.Content.ReadAsByteArrayAsync());
-        Assert.Equal(("application/octet-stream", "attachment"), (raw.Content.Headers.ContentType?.MediaType, raw.Content.Headers.ContentDisposition?.DispositionType));
+        Assert.Equal(
+            ("application/octet-stream", "attachment"),
+            (raw.Content.Headers.ContentType?.MediaType, raw.Content.Headers.ContentDisposition?.DispositionType)
+        );
         Assert.Equal(HttpStatusCode.NotFound, (await node.SendAsync("GET", "/v1/topics/long/partitions/0/messages/1/raw")).Status);
         Assert.False((await node.ReadAsync("long")).GetProperty("messages")[0].TryGetProperty("valueSize", out _));
     }
@@ -118,12 +153,22 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.False((await node.SendAsync("GET", "/v1/topics")).Json.TryGetProperty("total", out _));
 
         JsonElement stats = (await node.SendAsync("GET", "/v1/topic/stats?search=SHEET")).Json;
-        Assert.Equal([("sheet-a", 0), ("sheet-b", 1), ("sheet-c", 0), ("sheeted-D", 0)], stats.GetProperty("topics").EnumerateArray().Select(static topic => (topic.GetProperty("name").GetString(), topic.GetProperty("messages").GetInt32())));
+        Assert.Equal(
+            [("sheet-a", 0), ("sheet-b", 1), ("sheet-c", 0), ("sheeted-D", 0)],
+            stats
+                .GetProperty("topics")
+                .EnumerateArray()
+                .Select(static topic => (topic.GetProperty("name").GetString(), topic.GetProperty("messages").GetInt32()))
+        );
 
         JsonElement[] sheets = [.. stats.GetProperty("topics").EnumerateArray()];
         Assert.Equal(JsonValueKind.Null, sheets[0].GetProperty("oldestMs").ValueKind);
         Assert.True(sheets[1].GetProperty("sizeBytes").GetInt64() > 60);
-        Assert.InRange(sheets[1].GetProperty("oldestMs").GetInt64(), sheets[1].GetProperty("createdMs").GetInt64(), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        Assert.InRange(
+            sheets[1].GetProperty("oldestMs").GetInt64(),
+            sheets[1].GetProperty("createdMs").GetInt64(),
+            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+        );
 
         List<string?> bySize = [];
         string token = string.Empty;
@@ -132,10 +177,12 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
             JsonElement page = (await node.SendAsync("GET", $"/v1/topic/stats?prefix=sheet&sort=size&pageSize=2{token}")).Json;
             bySize.AddRange(page.GetProperty("topics").EnumerateArray().Select(static topic => topic.GetProperty("name").GetString()));
             token = page.TryGetProperty("nextPageToken", out JsonElement next) ? $"&pageToken={next.GetString()}" : string.Empty;
-        }
-        while (token.Length > 0);
+        } while (token.Length > 0);
         Assert.Equal(["sheet-b", "sheet-a", "sheet-c", "sheeted-D"], bySize);
-        (await node.SendAsync("GET", "/v1/topic/stats?sort=size&pageToken=sheet-a")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("GET", "/v1/topic/stats?sort=size&pageToken=sheet-a")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
         (await node.SendAsync("GET", "/v1/topic/stats?sort=colour")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
 
         foreach (string group in new[] { "sheet-x", "sheet-y" })
@@ -144,15 +191,38 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
         }
 
         JsonElement groups = (await node.SendAsync("GET", "/v1/groups?search=SHEET-&pageSize=1")).Json;
-        Assert.Equal((2, "sheet-x", "sheet-x"), (groups.GetProperty("total").GetInt32(), groups.GetProperty("nextPageToken").GetString(), Assert.Single(groups.GetProperty("groups").EnumerateArray()).GetProperty("group").GetString()));
-        Assert.Equal("sheet-y", Assert.Single((await node.SendAsync("GET", "/v1/groups?search=SHEET-&pageSize=1&pageToken=sheet-x")).Json.GetProperty("groups").EnumerateArray()).GetProperty("group").GetString());
+        Assert.Equal(
+            (2, "sheet-x", "sheet-x"),
+            (
+                groups.GetProperty("total").GetInt32(),
+                groups.GetProperty("nextPageToken").GetString(),
+                Assert.Single(groups.GetProperty("groups").EnumerateArray()).GetProperty("group").GetString()
+            )
+        );
+        Assert.Equal(
+            "sheet-y",
+            Assert
+                .Single(
+                    (await node.SendAsync("GET", "/v1/groups?search=SHEET-&pageSize=1&pageToken=sheet-x"))
+                        .Json.GetProperty("groups")
+                        .EnumerateArray()
+                )
+                .GetProperty("group")
+                .GetString()
+        );
     }
 
     [Fact]
     public async Task Replicas_that_are_elsewhere_by_now_are_not_moved_by_an_old_plan()
     {
         await node.CreateTopicAsync("placed");
-        (await node.SendAsync("POST", "/v1/admin/reassignments", """{"asPlanned":true,"moves":[{"topic":"placed","partition":0,"from":["n8"],"to":["n9"]}]}""")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (
+            await node.SendAsync(
+                "POST",
+                "/v1/admin/reassignments",
+                """{"asPlanned":true,"moves":[{"topic":"placed","partition":0,"from":["n8"],"to":["n9"]}]}"""
+            )
+        ).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
     }
 
     [Fact]
@@ -162,12 +232,21 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await node.PublishAsync("doomed", """{"value":"x"}""");
         await node.SendAsync("POST", "/v1/groups/readers/poll", """{"topic":"doomed"}""");
         JsonElement plan = (await node.SendAsync("DELETE", "/v1/topics/doomed?dryRun=true")).Json;
-        Assert.Equal((1, 1, 1), (plan.GetProperty("partitions").GetInt32(), plan.GetProperty("messages").GetInt32(), plan.GetProperty("groups").GetInt32()));
+        Assert.Equal(
+            (1, 1, 1),
+            (plan.GetProperty("partitions").GetInt32(), plan.GetProperty("messages").GetInt32(), plan.GetProperty("groups").GetInt32())
+        );
 
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PATCH", "/v1/topics/doomed", """{"settings":{"maxAttempts":9}}""")).Status);
-        (await node.SendAsync("DELETE", $"/v1/topics/doomed?expectedVersion={plan.GetProperty("version")}")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync("DELETE", $"/v1/topics/doomed?expectedVersion={plan.GetProperty("version")}")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
         plan = (await node.SendAsync("DELETE", "/v1/topics/doomed?dryRun=true")).Json;
-        Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", $"/v1/topics/doomed?expectedVersion={plan.GetProperty("version")}")).Status);
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await node.SendAsync("DELETE", $"/v1/topics/doomed?expectedVersion={plan.GetProperty("version")}")).Status
+        );
         (await node.SendAsync("GET", "/v1/topics/doomed")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
     }
 
@@ -180,26 +259,49 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
             await node.PublishAsync("states", $$"""{"value":{{i}}}""");
         }
 
-        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"states","max":3,"consumer":"c7","visibilityMs":60000}""")).Json.GetProperty("messages");
+        JsonElement polled = (
+            await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"states","max":3,"consumer":"c7","visibilityMs":60000}""")
+        ).Json.GetProperty("messages");
         await node.SendAsync("POST", "/v1/groups/workers/ack", $$"""{"receipts":["{{polled[1].GetProperty("receipt").GetString()}}"]}""");
         await node.SendAsync("POST", "/v1/groups/workers/nack", $$"""{"receipts":["{{polled[2].GetProperty("receipt").GetString()}}"]}""");
 
-        Assert.Equal(["in-work", "done", "retrying", "waiting"], await Task.WhenAll(Enumerable.Range(0, 4).Select(async offset => (await StateAsync(offset)).GetProperty("groups")[0].GetProperty("state").GetString()!)));
+        Assert.Equal(
+            ["in-work", "done", "retrying", "waiting"],
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 4)
+                    .Select(async offset => (await StateAsync(offset)).GetProperty("groups")[0].GetProperty("state").GetString()!)
+            )
+        );
         JsonElement leased = (await StateAsync(0)).GetProperty("groups")[0];
-        Assert.Equal(("workers", "c7", 1), (leased.GetProperty("group").GetString(), leased.GetProperty("consumer").GetString(), leased.GetProperty("attempt").GetInt32()));
+        Assert.Equal(
+            ("workers", "c7", 1),
+            (leased.GetProperty("group").GetString(), leased.GetProperty("consumer").GetString(), leased.GetProperty("attempt").GetInt32())
+        );
         Assert.InRange(leased.GetProperty("leaseMsLeft").GetInt64(), 1, 60_000);
         Assert.Equal("beyond", (await StateAsync(99)).GetProperty("state").GetString());
 
-        JsonElement lease = Assert.Single((await node.SendAsync("GET", "/v1/groups/workers/leases")).Json.GetProperty("leases").EnumerateArray());
-        Assert.Equal((0, 1, "c7"), (lease.GetProperty("offset").GetInt32(), lease.GetProperty("messages").GetInt32(), lease.GetProperty("consumer").GetString()));
+        JsonElement lease = Assert.Single(
+            (await node.SendAsync("GET", "/v1/groups/workers/leases")).Json.GetProperty("leases").EnumerateArray()
+        );
+        Assert.Equal(
+            (0, 1, "c7"),
+            (lease.GetProperty("offset").GetInt32(), lease.GetProperty("messages").GetInt32(), lease.GetProperty("consumer").GetString())
+        );
 
-        await node.SendAsync("POST", "/v1/groups/workers/visibility", $$"""{"receipts":["{{lease.GetProperty("receipt").GetString()}}"],"visibilityMs":0}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/groups/workers/visibility",
+            $$"""{"receipts":["{{lease.GetProperty("receipt").GetString()}}"],"visibilityMs":0}"""
+        );
         Assert.Equal("waiting", (await StateAsync(0)).GetProperty("groups")[0].GetProperty("state").GetString());
 
-        async Task<JsonElement> StateAsync(int offset) => (await node.SendAsync("GET", $"/v1/topics/states/partitions/0/messages/{offset}/state")).Json;
+        async Task<JsonElement> StateAsync(int offset) =>
+            (await node.SendAsync("GET", $"/v1/topics/states/partitions/0/messages/{offset}/state")).Json;
     }
 
-    private static string[] Values(JsonElement page) => [.. page.GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString()!)];
+    private static string[] Values(JsonElement page) =>
+        [.. page.GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString()!)];
 
     private async Task<JsonElement> BrowseAsync(string topic, string query)
     {

@@ -16,14 +16,26 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task A_delayed_message_is_answered_at_once_and_read_when_it_is_due(string delay)
     {
         string topic = await FreshTopicAsync();
-        RestAnswer answer = await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"key":"k","value":"v","headers":{"a":"1"},"priority":"high",{{delay}}}""");
+        RestAnswer answer = await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/publish",
+            $$"""{"key":"k","value":"v","headers":{"a":"1"},"priority":"high",{{delay}}}"""
+        );
         Assert.Equal(HttpStatusCode.OK, answer.Status);
         long due = answer.Json.GetProperty("deliverAt").GetInt64();
         Assert.InRange(due - answer.Json.GetProperty("timestamp").GetInt64(), 150, 200);
         Assert.True(answer.Json.GetProperty("durability").GetProperty("flushed").GetBoolean());
 
         JsonElement message = Assert.Single((await node.ReadAsync(topic, "?waitMs=30000")).GetProperty("messages").EnumerateArray());
-        Assert.Equal(("k", "v", "1", "high"), (message.GetProperty("key").GetString(), message.GetProperty("value").GetString(), message.GetProperty("headers").GetProperty("a").GetString(), message.GetProperty("priority").GetString()));
+        Assert.Equal(
+            ("k", "v", "1", "high"),
+            (
+                message.GetProperty("key").GetString(),
+                message.GetProperty("value").GetString(),
+                message.GetProperty("headers").GetProperty("a").GetString(),
+                message.GetProperty("priority").GetString()
+            )
+        );
         Assert.True(message.GetProperty("timestamp").GetInt64() >= due);
         Assert.True(message.GetProperty("offset").GetInt64() > answer.Json.GetProperty("offset").GetInt64());
     }
@@ -32,9 +44,13 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task Waiting_messages_are_listed_by_time_found_moved_and_cancelled()
     {
         string topic = await FreshTopicAsync(partitions: 3);
-        RestAnswer batch = await node.SendAsync("POST", $"/v1/topics/{topic}/batch", """
+        RestAnswer batch = await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/batch",
+            """
             {"messages":[{"key":"a","value":"third","delay":"3h"},{"key":"b","value":"first","deliverAt":"2099-01-01T00:00:00Z"},{"value":"now"},{"key":"c","value":"second","delay":"2h"}]}
-            """);
+            """
+        );
         Assert.Equal(HttpStatusCode.OK, batch.Status);
         JsonElement[] results = [.. batch.Json.GetProperty("results").EnumerateArray()];
         Assert.Equal([true, true, false, true], results.Select(static result => result.TryGetProperty("deliverAt", out _)));
@@ -97,7 +113,16 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         string topic = await FreshTopicAsync(partitions: 5);
         for (int i = 0; i < 3; i++)
         {
-            Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"value":"{{i}}","delay":"1h","scheduleKey":"reminder 17"}""")).Status);
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (
+                    await node.SendAsync(
+                        "POST",
+                        $"/v1/topics/{topic}/publish",
+                        $$"""{"value":"{{i}}","delay":"1h","scheduleKey":"reminder 17"}"""
+                    )
+                ).Status
+            );
         }
 
         string path = $"/v1/topics/{topic}/delayed/reminder%2017";
@@ -107,15 +132,25 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal(4102444800000, (await node.SendAsync("GET", path)).Json.GetProperty("deliverAt").GetInt64());
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", path)).Status);
         (await node.SendAsync("DELETE", path)).IsRefused(HttpStatusCode.Conflict, "ALREADY_DELIVERED");
-        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","scheduleKey":"k"}""")).IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
-        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","delay":"1h","scheduleKey":"a/b"}""")).IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
+        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","scheduleKey":"k"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "MALFORMED_REQUEST"
+        );
+        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","delay":"1h","scheduleKey":"a/b"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "MALFORMED_REQUEST"
+        );
     }
 
     [Fact]
     public async Task Figures_say_what_waits_and_how_late_the_others_were()
     {
         string topic = await FreshTopicAsync(partitions: 2);
-        await node.SendAsync("POST", $"/v1/topics/{topic}/batch", """{"messages":[{"value":"a","delay":"1h","partition":0},{"value":"b","delay":"10ms","partition":0},{"value":"c","delay":"10ms","partition":1}]}""");
+        await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/batch",
+            """{"messages":[{"value":"a","delay":"1h","partition":0},{"value":"b","delay":"10ms","partition":0},{"value":"c","delay":"10ms","partition":1}]}"""
+        );
         JsonElement found = default;
         await Eventually.TrueAsync(
             async () =>
@@ -123,9 +158,16 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
                 found = (await node.SendAsync("GET", $"/v1/delay/stats?topic={topic}")).Json.GetProperty("topics")[0];
                 return found.GetProperty("delivered").GetInt64() == 2 && found.GetProperty("lateness").GetProperty("maxMs").GetInt64() >= 0;
             },
-            "two are delivered");
+            "two are delivered"
+        );
         Assert.Equal(1, found.GetProperty("pending").GetInt64());
-        Assert.Contains(topic, (await node.SendAsync("GET", "/v1/delay/stats")).Json.GetProperty("topics").EnumerateArray().Select(static one => one.GetProperty("topic").GetString()));
+        Assert.Contains(
+            topic,
+            (await node.SendAsync("GET", "/v1/delay/stats"))
+                .Json.GetProperty("topics")
+                .EnumerateArray()
+                .Select(static one => one.GetProperty("topic").GetString())
+        );
         (await node.SendAsync("GET", "/v1/delay/stats?topic=nowhere")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
     }
 
@@ -133,7 +175,11 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task A_leap_second_is_the_second_behind_it()
     {
         string topic = await FreshTopicAsync();
-        RestAnswer answer = await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","deliverAt":"2098-12-31T23:59:60Z"}""");
+        RestAnswer answer = await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/publish",
+            """{"value":"v","deliverAt":"2098-12-31T23:59:60Z"}"""
+        );
         Assert.Equal(4070908800000, answer.Json.GetProperty("deliverAt").GetInt64());
     }
 
@@ -141,14 +187,20 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task A_time_that_has_passed_publishes_as_always()
     {
         string topic = await FreshTopicAsync();
-        RestAnswer answer = await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"v","deliverAt":"2020-01-01T00:00:00Z"}""");
+        RestAnswer answer = await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/publish",
+            """{"value":"v","deliverAt":"2020-01-01T00:00:00Z"}"""
+        );
         Assert.False(answer.Json.TryGetProperty("deliverAt", out _));
         Assert.Equal(["v"], Values(await node.ReadAsync(topic)));
     }
 
-    private static IEnumerable<string?> Values(JsonElement answer) => answer.GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString());
+    private static IEnumerable<string?> Values(JsonElement answer) =>
+        answer.GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString());
 
-    private static string PathOf(string topic, JsonElement result) => $"/v1/topics/{topic}/delayed/{result.GetProperty("partition").GetInt32()}/{result.GetProperty("offset").GetInt64()}";
+    private static string PathOf(string topic, JsonElement result) =>
+        $"/v1/topics/{topic}/delayed/{result.GetProperty("partition").GetInt32()}/{result.GetProperty("offset").GetInt64()}";
 
     private async Task<string> FreshTopicAsync(int partitions = 1)
     {

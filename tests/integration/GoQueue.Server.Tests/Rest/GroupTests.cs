@@ -18,29 +18,70 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         JsonElement joined = await CallAsync("members", "join", """{"topics":["members"],"type":"exclusive","sessionTimeoutMs":10000}""");
         (string member, int epoch) = (joined.GetProperty("member").GetString()!, joined.GetProperty("epoch").GetInt32());
         Assert.Equal(3000, joined.GetProperty("heartbeatMs").GetInt32());
-        Assert.Equal("""[{"topic":"members","partition":0},{"topic":"members","partition":1}]""", joined.GetProperty("assignment").GetRawText());
+        Assert.Equal(
+            """[{"topic":"members","partition":0},{"topic":"members","partition":1}]""",
+            joined.GetProperty("assignment").GetRawText()
+        );
         JsonElement unread = (await node.SendAsync("GET", "/v1/groups/members")).Json.GetProperty("partitions");
         Assert.Equal([0L, 1L], unread.EnumerateArray().Select(partition => partition.GetProperty("lag").GetInt64()));
         string identity = $"\"member\":\"{member}\",\"epoch\":{epoch}";
 
-        JsonElement heard = await CallAsync("members", "heartbeat", $$"""{{{identity}},"owned":[{"topic":"members","partition":1},{"topic":"deleted","partition":0}]}""");
-        Assert.Equal((epoch, 2, 0), (heard.GetProperty("epoch").GetInt32(), heard.GetProperty("assignment").GetArrayLength(), heard.GetProperty("revoke").GetArrayLength()));
+        JsonElement heard = await CallAsync(
+            "members",
+            "heartbeat",
+            $$"""{{{identity}},"owned":[{"topic":"members","partition":1},{"topic":"deleted","partition":0}]}"""
+        );
+        Assert.Equal(
+            (epoch, 2, 0),
+            (
+                heard.GetProperty("epoch").GetInt32(),
+                heard.GetProperty("assignment").GetArrayLength(),
+                heard.GetProperty("revoke").GetArrayLength()
+            )
+        );
         Assert.Single((await CallAsync("members", "poll", $$"""{{{identity}}}""")).GetProperty("messages").EnumerateArray());
         await CallAsync("members", "commit", $$"""{{{identity}},"offsets":[{"topic":"members","partition":1,"offset":1}]}""");
 
         JsonElement group = (await node.SendAsync("GET", "/v1/groups/members")).Json;
-        Assert.Equal(("members", "exclusive", "stable"), (group.GetProperty("group").GetString(), group.GetProperty("type").GetString(), group.GetProperty("state").GetString()));
+        Assert.Equal(
+            ("members", "exclusive", "stable"),
+            (group.GetProperty("group").GetString(), group.GetProperty("type").GetString(), group.GetProperty("state").GetString())
+        );
         Assert.Equal(member, group.GetProperty("members")[0].GetProperty("member").GetString());
         JsonElement partition = group.GetProperty("partitions")[1];
-        Assert.Equal((1, member, 1L, 0L, 0.0), (partition.GetProperty("partition").GetInt32(), partition.GetProperty("member").GetString(), partition.GetProperty("committed").GetInt64(), partition.GetProperty("lag").GetInt64(), partition.GetProperty("lagSeconds").GetDouble()));
+        Assert.Equal(
+            (1, member, 1L, 0L, 0.0),
+            (
+                partition.GetProperty("partition").GetInt32(),
+                partition.GetProperty("member").GetString(),
+                partition.GetProperty("committed").GetInt64(),
+                partition.GetProperty("lag").GetInt64(),
+                partition.GetProperty("lagSeconds").GetDouble()
+            )
+        );
         Assert.Equal(JsonValueKind.Null, partition.GetProperty("error").ValueKind);
-        Assert.Contains((await node.SendAsync("GET", "/v1/groups")).Json.GetProperty("groups").EnumerateArray(), one => one.GetProperty("group").GetString() == "members");
+        Assert.Contains((await node.SendAsync("GET", "/v1/groups")).Json.GetProperty("groups").EnumerateArray(), one =>
+            one.GetProperty("group").GetString() == "members"
+        );
 
         (await node.SendAsync("DELETE", "/v1/groups/members")).IsRefused(HttpStatusCode.Conflict, "GROUP_NOT_EMPTY");
-        Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("POST", "/v1/groups/members/leave", $$"""{"member":"{{member}}"}""")).Status);
-        foreach ((string call, string rest) in new[] { ("commit", ""","offsets":[{"topic":"members","partition":1,"offset":1}]"""), ("heartbeat", ""), ("poll", "") })
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await node.SendAsync("POST", "/v1/groups/members/leave", $$"""{"member":"{{member}}"}""")).Status
+        );
+        foreach (
+            (string call, string rest) in new[]
+            {
+                ("commit", ""","offsets":[{"topic":"members","partition":1,"offset":1}]"""),
+                ("heartbeat", ""),
+                ("poll", ""),
+            }
+        )
         {
-            (await node.SendAsync("POST", $"/v1/groups/members/{call}", $$"""{{{identity}}{{rest}}}""")).IsRefused(HttpStatusCode.Conflict, "FENCED_MEMBER");
+            (await node.SendAsync("POST", $"/v1/groups/members/{call}", $$"""{{{identity}}{{rest}}}""")).IsRefused(
+                HttpStatusCode.Conflict,
+                "FENCED_MEMBER"
+            );
         }
 
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", "/v1/groups/members")).Status);
@@ -52,11 +93,20 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await node.CreateTopicAsync("crowd", partitions: 10);
 
-        JsonElement[] joined = await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => CallAsync("crowd", "join", """{"topics":["crowd"]}""")));
+        JsonElement[] joined = await Task.WhenAll(
+            Enumerable.Range(0, 300).Select(_ => CallAsync("crowd", "join", """{"topics":["crowd"]}"""))
+        );
 
         string?[] members = [.. joined.Select(one => one.GetProperty("member").GetString()).Order(StringComparer.Ordinal)];
         JsonElement group = (await node.SendAsync("GET", "/v1/groups/crowd")).Json;
-        Assert.Equal(members, group.GetProperty("members").EnumerateArray().Select(member => member.GetProperty("member").GetString()).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            members,
+            group
+                .GetProperty("members")
+                .EnumerateArray()
+                .Select(member => member.GetProperty("member").GetString())
+                .Order(StringComparer.Ordinal)
+        );
         Assert.Equal(300, members.Distinct().Count());
     }
 
@@ -75,8 +125,14 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Equal(first.GetRawText(), again.GetRawText());
         Assert.NotEqual(first.GetProperty("member").GetString(), other.GetProperty("member").GetString());
         JsonElement members = (await node.SendAsync("GET", "/v1/groups/repeated")).Json.GetProperty("members");
-        Assert.Equal([other.GetProperty("member").GetString(), changed.GetProperty("member").GetString()], members.EnumerateArray().Select(member => member.GetProperty("member").GetString()));
-        (await node.SendAsync("POST", "/v1/groups/repeated/join", """{"topics":["repeated"],"joinId":""}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        Assert.Equal(
+            [other.GetProperty("member").GetString(), changed.GetProperty("member").GetString()],
+            members.EnumerateArray().Select(member => member.GetProperty("member").GetString())
+        );
+        (await node.SendAsync("POST", "/v1/groups/repeated/join", """{"topics":["repeated"],"joinId":""}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
     }
 
     [Fact]
@@ -118,14 +174,19 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
             await node.PublishAsync("keyed", $$"""{"key":"k","value":"{{i}}"}""");
         }
 
-        JsonElement first = Assert.Single((await CallAsync("keyed", "poll", """{"topic":"keyed","max":1,"order":"key"}""")).GetProperty("messages").EnumerateArray());
+        JsonElement first = Assert.Single(
+            (await CallAsync("keyed", "poll", """{"topic":"keyed","max":1,"order":"key"}""")).GetProperty("messages").EnumerateArray()
+        );
         Assert.Empty((await CallAsync("keyed", "poll", """{"topic":"keyed"}""")).GetProperty("messages").EnumerateArray());
         await CallAsync("keyed", "nack", $$"""{"receipts":["{{first.GetProperty("receipt").GetString()}}"],"delayMs":0}""");
         JsonElement again = (await CallAsync("keyed", "poll", """{"topic":"keyed"}""")).GetProperty("messages");
         Assert.Equal(["1", "2", "3"], again.EnumerateArray().Select(message => message.GetProperty("value").GetString()));
 
         Assert.Equal("key", (await node.SendAsync("GET", "/v1/groups/keyed")).Json.GetProperty("order").GetString());
-        (await node.SendAsync("POST", "/v1/groups/keyed/poll", """{"topic":"keyed","order":"none"}""")).IsRefused(HttpStatusCode.Conflict, "GROUP_TYPE_MISMATCH");
+        (await node.SendAsync("POST", "/v1/groups/keyed/poll", """{"topic":"keyed","order":"none"}""")).IsRefused(
+            HttpStatusCode.Conflict,
+            "GROUP_TYPE_MISMATCH"
+        );
         await CallAsync("one", "join", """{"topics":["keyed"],"assignor":"single"}""");
         Assert.Empty((await CallAsync("one", "join", """{"topics":["keyed"]}""")).GetProperty("assignment").EnumerateArray());
     }
@@ -138,8 +199,20 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.PublishAsync("moved", """{"value":"y"}""");
         Assert.Equal(2, await CountAsync());
 
-        Assert.Equal("""{"partitions":[{"partition":0,"from":0,"to":1}]}""", (await CallAsync("moved", "reset-offsets", """{"topic":"moved","to":1,"dryRun":true}""")).GetRawText());
-        foreach ((string target, int left) in new[] { (""" "to":"latest" """, 0), (""" "to":1 """, 1), (""" "time":"2020-01-01T00:00:00Z" """, 2), (""" "time":0 """, 2), (""" "to":"earliest" """, 2) })
+        Assert.Equal(
+            """{"partitions":[{"partition":0,"from":0,"to":1}]}""",
+            (await CallAsync("moved", "reset-offsets", """{"topic":"moved","to":1,"dryRun":true}""")).GetRawText()
+        );
+        foreach (
+            (string target, int left) in new[]
+            {
+                (""" "to":"latest" """, 0),
+                (""" "to":1 """, 1),
+                (""" "time":"2020-01-01T00:00:00Z" """, 2),
+                (""" "time":0 """, 2),
+                (""" "to":"earliest" """, 2),
+            }
+        )
         {
             await CallAsync("moved", "reset-offsets", $$"""{"topic":"moved",{{target}}}""");
             Assert.Equal(left, await CountAsync());
@@ -153,10 +226,17 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         await node.CreateTopicAsync("moved.dlq");
         await node.PublishAsync("moved.dlq", """{"value":"z"}""");
-        JsonElement stats = (await node.SendAsync("GET", "/v1/reliability/stats")).Json.GetProperty("topics").EnumerateArray().Single(one => one.GetProperty("topic").GetString() == "moved");
-        Assert.Equal("""{"topic":"moved","ready":0,"inFlight":2,"deadLetters":1,"groups":[{"group":"moved","ready":0,"inFlight":2}]}""", stats.GetRawText());
+        JsonElement stats = (await node.SendAsync("GET", "/v1/reliability/stats"))
+            .Json.GetProperty("topics")
+            .EnumerateArray()
+            .Single(one => one.GetProperty("topic").GetString() == "moved");
+        Assert.Equal(
+            """{"topic":"moved","ready":0,"inFlight":2,"deadLetters":1,"groups":[{"group":"moved","ready":0,"inFlight":2}]}""",
+            stats.GetRawText()
+        );
 
-        async Task<int> CountAsync() => (await CallAsync("moved", "poll", """{"topic":"moved"}""")).GetProperty("messages").GetArrayLength();
+        async Task<int> CountAsync() =>
+            (await CallAsync("moved", "poll", """{"topic":"moved"}""")).GetProperty("messages").GetArrayLength();
     }
 
     [Fact]
@@ -171,7 +251,13 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         JsonElement joined = await CallAsync("again", "join", """{"topics":["again"]}""");
         string identity = $"\"member\":\"{joined.GetProperty("member").GetString()}\",\"epoch\":{joined.GetProperty("epoch")}";
         Assert.Single((await CallAsync("again", "poll", $$"""{{{identity}}}""")).GetProperty("messages").EnumerateArray());
-        (await node.SendAsync("POST", "/v1/groups/again/commit", $$"""{{{identity}},"offsets":[{"topic":"again","partition":0,"offset":1,"topicId":"x"}]}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (
+            await node.SendAsync(
+                "POST",
+                "/v1/groups/again/commit",
+                $$"""{{{identity}},"offsets":[{"topic":"again","partition":0,"offset":1,"topicId":"x"}]}"""
+            )
+        ).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
     }
 
     [Theory]

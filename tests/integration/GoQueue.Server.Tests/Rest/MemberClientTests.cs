@@ -15,7 +15,13 @@ public sealed class MemberClientTests
     {
         await using TestNode node = await TestNode.StartAsync();
         await node.CreateTopicAsync("orders");
-        (string? Said, string? Shown)[] cases = [(null, null), ("curl/8.5.0", "curl/8.5.0"), ("shop/2 (linux;\tx64)", "shop/2 (linux;?x64)"), (new string('x', 500), new string('x', 100))];
+        (string? Said, string? Shown)[] cases =
+        [
+            (null, null),
+            ("curl/8.5.0", "curl/8.5.0"),
+            ("shop/2 (linux;\tx64)", "shop/2 (linux;?x64)"),
+            (new string('x', 500), new string('x', 100)),
+        ];
         foreach ((int index, (string? said, string? shown)) in cases.Index())
         {
             node.Http.DefaultRequestHeaders.Remove("user-agent");
@@ -33,14 +39,29 @@ public sealed class MemberClientTests
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
         await node.CreateTopicAsync("orders");
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
-        await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(ApiKey.ApiVersions, 3, new ApiVersionsRequest { Software = "librdkafka", SoftwareVersion = "2.8.0" });
+        await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(
+            ApiKey.ApiVersions,
+            3,
+            new ApiVersionsRequest { Software = "librdkafka", SoftwareVersion = "2.8.0" }
+        );
 
         ConsumerGroupHeartbeatResponse joined = await client.AskAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-            ApiKey.ConsumerGroupHeartbeat, 1, new ConsumerGroupHeartbeatRequest { Group = "billing", MemberId = "first", RebalanceMillis = 30_000, Topics = ["orders"], Owned = [] });
+            ApiKey.ConsumerGroupHeartbeat,
+            1,
+            new ConsumerGroupHeartbeatRequest
+            {
+                Group = "billing",
+                MemberId = "first",
+                RebalanceMillis = 30_000,
+                Topics = ["orders"],
+                Owned = [],
+            }
+        );
 
         Assert.Equal(KafkaError.None, joined.Error);
         Assert.Equal("librdkafka/2.8.0", (await MemberAsync(node, "billing")).GetProperty("client").GetString());
     }
 
-    private static async Task<JsonElement> MemberAsync(TestNode node, string group) => Assert.Single((await node.SendAsync("GET", $"/v1/groups/{group}")).Json.GetProperty("members").EnumerateArray());
+    private static async Task<JsonElement> MemberAsync(TestNode node, string group) =>
+        Assert.Single((await node.SendAsync("GET", $"/v1/groups/{group}")).Json.GetProperty("members").EnumerateArray());
 }

@@ -16,18 +16,22 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
         string path = $"/v1/topics/{topic}/publish";
         JsonElement first = (await node.SendAsync("POST", path, """{"value":"v"}""", idempotencyKey: "\"order-4711\"")).Json;
         Assert.False(first.TryGetProperty("duplicate", out _));
-        foreach (JsonElement repeat in new[]
-        {
-            (await node.SendAsync("POST", path, """{"value":"v"}""", idempotencyKey: "order-4711")).Json,
-            (await node.SendAsync("POST", path, """{"value":"other","messageId":"order-4711"}""")).Json,
-            (await node.SendAsync("POST", path, """{"value":"v","messageId":"order-4711"}""", idempotencyKey: "order-4711")).Json,
-        })
+        foreach (
+            JsonElement repeat in new[]
+            {
+                (await node.SendAsync("POST", path, """{"value":"v"}""", idempotencyKey: "order-4711")).Json,
+                (await node.SendAsync("POST", path, """{"value":"other","messageId":"order-4711"}""")).Json,
+                (await node.SendAsync("POST", path, """{"value":"v","messageId":"order-4711"}""", idempotencyKey: "order-4711")).Json,
+            }
+        )
         {
             Assert.True(repeat.GetProperty("duplicate").GetBoolean());
             Assert.Equal(Place(first), Place(repeat));
         }
 
-        JsonElement message = Assert.Single((await node.ReadAsync(topic, partition: first.GetProperty("partition").GetInt32())).GetProperty("messages").EnumerateArray());
+        JsonElement message = Assert.Single(
+            (await node.ReadAsync(topic, partition: first.GetProperty("partition").GetInt32())).GetProperty("messages").EnumerateArray()
+        );
         Assert.Equal("order-4711", message.GetProperty("headers").GetProperty("goqueue-message-id").GetString());
     }
 
@@ -42,7 +46,9 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(first.Select(Place), repeated.Select(Place));
         Assert.All(repeated, static result => Assert.True(result.GetProperty("duplicate").GetBoolean()));
 
-        JsonElement[] mixed = Results(await node.SendAsync("POST", path, """{"messages":[{"value":"new","messageId":"x"},{"value":"a","messageId":"load-1/0"}]}"""));
+        JsonElement[] mixed = Results(
+            await node.SendAsync("POST", path, """{"messages":[{"value":"new","messageId":"x"},{"value":"a","messageId":"load-1/0"}]}""")
+        );
         Assert.Equal([false, true], mixed.Select(static result => result.TryGetProperty("duplicate", out _)));
         Assert.Equal(Place(first[0]), Place(mixed[1]));
     }
@@ -67,7 +73,14 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
         string path = $"/v1/topics/{topic}/publish";
         const string Later = """{"value":"v","delay":"1h"}""";
         long producer = (await node.SendAsync("POST", "/v1/producers", "{}")).Json.GetProperty("producer").GetInt64();
-        foreach ((string query, string? key) in new[] { (string.Empty, "order-1"), ($"?producer={producer}&number=3", (string?)null), ($"?producer={producer}&number=4", null) })
+        foreach (
+            (string query, string? key) in new[]
+            {
+                (string.Empty, "order-1"),
+                ($"?producer={producer}&number=3", (string?)null),
+                ($"?producer={producer}&number=4", null),
+            }
+        )
         {
             JsonElement first = (await node.SendAsync("POST", path + query, Later, idempotencyKey: key)).Json;
             JsonElement repeat = (await node.SendAsync("POST", path + query, Later, idempotencyKey: key)).Json;
@@ -79,7 +92,10 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
         const string Batch = """{"messages":[{"value":"a","delay":"1h"},{"value":"b","delay":"1h","scheduleKey":"k"},{"value":"now"}]}""";
         JsonElement[] results = Results(await node.SendAsync("POST", $"/v1/topics/{topic}/batch", Batch, idempotencyKey: "load"));
-        Assert.Equal(results.Select(Place), Results(await node.SendAsync("POST", $"/v1/topics/{topic}/batch", Batch, idempotencyKey: "load")).Select(Place));
+        Assert.Equal(
+            results.Select(Place),
+            Results(await node.SendAsync("POST", $"/v1/topics/{topic}/batch", Batch, idempotencyKey: "load")).Select(Place)
+        );
         Assert.Equal(5, (await node.SendAsync("GET", $"/v1/topics/{topic}/delayed?limit=0")).Json.GetProperty("count").GetInt64());
 
         await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"0"}""");
@@ -121,30 +137,60 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
             List<JsonElement> answers = [];
             for (int i = 0; i < count; i++)
             {
-                answers.Add((await node.SendAsync("POST", $"{path}/publish", $$"""{"value":"a","delay":"1h","key":"k{{generation}}-{{i}}","messageId":"single-{{generation}}-{{i}}"}""")).Json);
+                answers.Add(
+                    (
+                        await node.SendAsync(
+                            "POST",
+                            $"{path}/publish",
+                            $$"""{"value":"a","delay":"1h","key":"k{{generation}}-{{i}}","messageId":"single-{{generation}}-{{i}}"}"""
+                        )
+                    ).Json
+                );
             }
 
-            string batch = string.Join(',', Enumerable.Range(0, count).Select(i => $$"""{"value":"b","delay":"1h","messageId":"batch-{{generation}}-{{i}}"}"""));
+            string batch = string.Join(
+                ',',
+                Enumerable.Range(0, count).Select(i => $$"""{"value":"b","delay":"1h","messageId":"batch-{{generation}}-{{i}}"}""")
+            );
             return [.. answers, .. Results(await node.SendAsync("POST", $"{path}/batch", $$"""{"messages":[{{batch}}]}"""))];
         }
 
-        static (int, long) PlaceOf(JsonElement answer) => (answer.GetProperty("partition").GetInt32(), answer.GetProperty("offset").GetInt64());
+        static (int, long) PlaceOf(JsonElement answer) =>
+            (answer.GetProperty("partition").GetInt32(), answer.GetProperty("offset").GetInt64());
     }
 
     [Fact]
     public async Task An_id_of_ten_thousand_characters_is_refused_and_a_window_has_its_bounds()
     {
         string topic = await FreshTopicAsync();
-        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"value":1,"messageId":"{{new string('x', 10_000)}}"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
-        (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"31d"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_CONFIGURATION");
-        (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"soon"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_CONFIGURATION");
+        (
+            await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"value":1,"messageId":"{{new string('x', 10_000)}}"}""")
+        ).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"31d"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_CONFIGURATION"
+        );
+        (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"soon"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_CONFIGURATION"
+        );
 
-        JsonElement settings = (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"24H"}""")).Json.GetProperty("settings");
-        Assert.Equal(("1d", 86_400_000), (settings.GetProperty("deduplicationWindow").GetString(), settings.GetProperty("deduplicationWindowMs").GetInt64()));
+        JsonElement settings = (await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"24H"}""")).Json.GetProperty(
+            "settings"
+        );
+        Assert.Equal(
+            ("1d", 86_400_000),
+            (settings.GetProperty("deduplicationWindow").GetString(), settings.GetProperty("deduplicationWindowMs").GetInt64())
+        );
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PATCH", $"/v1/topics/{topic}", settings.GetRawText())).Status);
         await node.SendAsync("PATCH", $"/v1/topics/{topic}", """{"deduplicationWindow":"0"}""");
         await node.PublishAsync(topic, """{"value":1,"messageId":"a"}""");
-        Assert.False((await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":1,"messageId":"a"}""")).Json.TryGetProperty("duplicate", out _));
+        Assert.False(
+            (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":1,"messageId":"a"}""")).Json.TryGetProperty(
+                "duplicate",
+                out _
+            )
+        );
     }
 
     /// <summary>
@@ -176,7 +222,13 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
             }
         }
 
-        Assert.Equal(3 * first[0].Length, (await node.SendAsync("GET", $"/v1/topic/stats?search={topic}")).Json.GetProperty("topics")[0].GetProperty("messages").GetInt64());
+        Assert.Equal(
+            3 * first[0].Length,
+            (await node.SendAsync("GET", $"/v1/topic/stats?search={topic}"))
+                .Json.GetProperty("topics")[0]
+                .GetProperty("messages")
+                .GetInt64()
+        );
 
         async Task<List<JsonElement[]>> SendAllAsync(int generation)
         {
@@ -184,7 +236,16 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
             for (int i = 0; i < Requests; i++)
             {
                 string name = $"{generation}-{i}";
-                answers.Add((await node.SendAsync("POST", $"{path}/publish", $$"""{"value":"a","key":"k{{name}}"}""", idempotencyKey: $"keyed-{name}")).Json);
+                answers.Add(
+                    (
+                        await node.SendAsync(
+                            "POST",
+                            $"{path}/publish",
+                            $$"""{"value":"a","key":"k{{name}}"}""",
+                            idempotencyKey: $"keyed-{name}"
+                        )
+                    ).Json
+                );
                 answers.Add((await node.SendAsync("POST", $"{path}/publish", """{"value":"b"}""", idempotencyKey: $"keyless-{name}")).Json);
             }
 
@@ -195,8 +256,15 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
             }
 
             string batch = string.Join(',', Enumerable.Range(0, Requests).Select(i => $$"""{"value":"e","key":"b{{generation}}-{{i}}"}"""));
-            answers.AddRange(Results(await node.SendAsync("POST", $"{path}/batch", $$"""{"messages":[{{batch}}]}""", idempotencyKey: $"batch-{generation}")));
-            return [[.. answers]];
+            answers.AddRange(
+                Results(
+                    await node.SendAsync("POST", $"{path}/batch", $$"""{"messages":[{{batch}}]}""", idempotencyKey: $"batch-{generation}")
+                )
+            );
+            return
+            [
+                [.. answers],
+            ];
         }
     }
 

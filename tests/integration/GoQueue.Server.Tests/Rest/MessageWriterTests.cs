@@ -57,7 +57,8 @@ public sealed class MessageWriterTests
         return JsonSerializer.Deserialize<JsonElement>(output.WrittenSpan);
     }
 
-    private static long[] Offsets(JsonElement answer) => [.. answer.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("offset").GetInt64())];
+    private static long[] Offsets(JsonElement answer) =>
+        [.. answer.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("offset").GetInt64())];
 
     private static byte[] Messages(long baseOffset, int count)
     {

@@ -21,7 +21,9 @@ public sealed class MovedMessagesTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Z2_messages_for_a_partition_that_was_split_go_where_their_keys_are_now()
     {
         BrokerPorts broker = fixture.Node.Host.Services.GetRequiredService<BrokerPorts>();
-        TopicImage before = (await broker.CreateAsync(new CreateTopic("split", 1, TopicSettingsPatch.Nothing), CancellationToken.None)).Value;
+        TopicImage before = (
+            await broker.CreateAsync(new CreateTopic("split", 1, TopicSettingsPatch.Nothing), CancellationToken.None)
+        ).Value;
         TopicImage after = (await broker.AddPartitionsAsync("split", 4, null, CancellationToken.None)).Value;
         using RecordBatchBuilder builder = new();
         for (int i = 0; i < Messages; i++)
@@ -30,7 +32,10 @@ public sealed class MovedMessagesTests(NodeFixture fixture) : IClassFixture<Node
         }
 
         using SharedBuffer batch = builder.Build();
-        PublishRequest request = new(new TopicPartition(before.Id, new PartitionIndex(0)), batch, Acks.All) { KnownPartitions = before.Partitions.Count };
+        PublishRequest request = new(new TopicPartition(before.Id, new PartitionIndex(0)), batch, Acks.All)
+        {
+            KnownPartitions = before.Partitions.Count,
+        };
         PublishReceipt refused = await broker.PublishAsync(request with { Batch = batch.Retain() });
         Assert.True(MessageRerouter.NeedsRerouting(request, refused), refused.Error.ToString());
 
@@ -41,7 +46,9 @@ public sealed class MovedMessagesTests(NodeFixture fixture) : IClassFixture<Node
         {
             StoredMessage stored = moved.Find(i);
             Assert.Equal(after.PartitionOf(Key(i)), stored.MovedTo);
-            JsonElement read = (await fixture.Node.SendAsync("GET", $"/v1/topics/split/partitions/{stored.MovedTo}/messages?offset={stored.Offset}&limit=1")).Json;
+            JsonElement read = (
+                await fixture.Node.SendAsync("GET", $"/v1/topics/split/partitions/{stored.MovedTo}/messages?offset={stored.Offset}&limit=1")
+            ).Json;
             Assert.Equal($"{i}", read.GetProperty("messages")[0].GetProperty("value").GetString());
         }
     }

@@ -29,13 +29,18 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData(ErrorCode.NotEnoughReplicas, "", true, false)]
     public async Task A_problem_does_not_invite_to_store_a_message_twice(ErrorCode code, string query, bool isRetriable, bool mayBeStored)
     {
-        await using TestNode refusing = await TestNode.StartAsync(wrap: broker => TestNode.WithoutForwarding(broker with { Partitions = new RefusingPartitions(broker.Partitions, refused: 0, code) }));
+        await using TestNode refusing = await TestNode.StartAsync(wrap: broker =>
+            TestNode.WithoutForwarding(broker with { Partitions = new RefusingPartitions(broker.Partitions, refused: 0, code) })
+        );
         await refusing.CreateTopicAsync("t");
         foreach ((string call, string body) in new[] { ("publish", """{"value":"v"}"""), ("batch", """{"messages":[{"value":"v"}]}""") })
         {
             RestAnswer answer = await refusing.SendAsync("POST", $"/v1/topics/t/{call}{query}", body);
             answer.IsRefused(HttpStatusCode.ServiceUnavailable, ErrorCodes.Name(code)); // which compares Retry-After with retriable
-            Assert.Equal((isRetriable, mayBeStored), (answer.Json.GetProperty("retriable").GetBoolean(), answer.Json.GetProperty("mayBeStored").GetBoolean()));
+            Assert.Equal(
+                (isRetriable, mayBeStored),
+                (answer.Json.GetProperty("retriable").GetBoolean(), answer.Json.GetProperty("mayBeStored").GetBoolean())
+            );
         }
     }
 
@@ -62,7 +67,12 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         List<string> stored = [];
         for (int partition = 0; partition < 3; partition++)
         {
-            stored.AddRange((await node.ReadAsync(topic, partition: partition)).GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString()!));
+            stored.AddRange(
+                (await node.ReadAsync(topic, partition: partition))
+                    .GetProperty("messages")
+                    .EnumerateArray()
+                    .Select(message => message.GetProperty("value").GetString()!)
+            );
         }
 
         Assert.Equal(["a", "b", "c", "d", "e", "f", "g"], stored.Order());
@@ -74,21 +84,25 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData("?producer=x&number=1")]
     [InlineData("?producer=1&number=32768")]
     public async Task A_producer_without_a_number_and_the_other_way_round_are_refused(string query) =>
-        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish{query}", """{"value":"v"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish{query}", """{"value":"v"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
 
-    public static TheoryData<string, string> Values => new()
-    {
-        { "\"text\"", "text" },
-        { "\"\"", "" },
-        { "\"\\u0000\\ud83d\\ude00\\n\\\"\\\\\\/é\"", "\0😀\n\"\\/é" },
-        { "{ \"b\" : 1 ,\n \"a\" : [ true , null , 1.50 , \" x \\\" y \" ] }", "{\"b\":1,\"a\":[true,null,1.50,\" x \\\" y \"]}" },
-        { "{\"a\":{\"b\":{\"c\":[]}}}", "{\"a\":{\"b\":{\"c\":[]}}}" },
-        { "12.340", "12.340" },
-        { "-0", "-0" },
-        { "true", "true" },
-        { "[ ]", "[]" },
-        { "{\"\\u0061\":1,\"b\":2}", "{\"\\u0061\":1,\"b\":2}" },
-    };
+    public static TheoryData<string, string> Values =>
+        new()
+        {
+            { "\"text\"", "text" },
+            { "\"\"", "" },
+            { "\"\\u0000\\ud83d\\ude00\\n\\\"\\\\\\/é\"", "\0😀\n\"\\/é" },
+            { "{ \"b\" : 1 ,\n \"a\" : [ true , null , 1.50 , \" x \\\" y \" ] }", "{\"b\":1,\"a\":[true,null,1.50,\" x \\\" y \"]}" },
+            { "{\"a\":{\"b\":{\"c\":[]}}}", "{\"a\":{\"b\":{\"c\":[]}}}" },
+            { "12.340", "12.340" },
+            { "-0", "-0" },
+            { "true", "true" },
+            { "[ ]", "[]" },
+            { "{\"\\u0061\":1,\"b\":2}", "{\"\\u0061\":1,\"b\":2}" },
+        };
 
     [Theory]
     [MemberData(nameof(Values))]
@@ -115,7 +129,10 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task Bytes_that_are_no_text_go_in_and_come_out_as_base64(string base64)
     {
         string topic = await FreshTopicAsync();
-        await node.PublishAsync(topic, "{\"keyBase64\":\"" + base64 + "\",\"valueBase64\":\"" + base64 + "\",\"headers\":{\"h\":{\"$base64\":\"" + base64 + "\"}}}");
+        await node.PublishAsync(
+            topic,
+            "{\"keyBase64\":\"" + base64 + "\",\"valueBase64\":\"" + base64 + "\",\"headers\":{\"h\":{\"$base64\":\"" + base64 + "\"}}}"
+        );
         JsonElement message = Only(await node.ReadAsync(topic));
         Assert.Equal("AP/+gA==", message.GetProperty("keyBase64").GetString());
         Assert.Equal("AP/+gA==", message.GetProperty("valueBase64").GetString());
@@ -127,7 +144,10 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task Headers_come_back_with_repeats_and_nulls()
     {
         string topic = await FreshTopicAsync();
-        await node.PublishAsync(topic, """{"value":"v","headers":{"one":"1","none":null,"many":["a","b",null],"empty":"","n\u00e4me":"x"}}""");
+        await node.PublishAsync(
+            topic,
+            """{"value":"v","headers":{"one":"1","none":null,"many":["a","b",null],"empty":"","n\u00e4me":"x"}}"""
+        );
         JsonElement headers = Only(await node.ReadAsync(topic)).GetProperty("headers");
         Assert.Equal("""{"one":"1","none":null,"many":["a","b",null],"empty":"","näme":"x"}""", headers.GetRawText());
     }
@@ -154,7 +174,9 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         HashSet<int> homes = [];
         for (int i = 0; i < 8; i++)
         {
-            homes.Add((await node.SendAsync("POST", "/v1/topics/spread/publish", """{"value":"x"}""")).Json.GetProperty("partition").GetInt32());
+            homes.Add(
+                (await node.SendAsync("POST", "/v1/topics/spread/publish", """{"value":"x"}""")).Json.GetProperty("partition").GetInt32()
+            );
         }
 
         Assert.Equal(4, homes.Count);
@@ -173,54 +195,55 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal(priority, Only(await node.ReadAsync(topic)).GetProperty("priority").GetString());
     }
 
-    public static TheoryData<string, string> Malformed => new()
-    {
-        { "", "not valid JSON" },
-        { "{\"value\":", "not valid JSON" },
-        { "{\"value\":\"x\"} 1", "not valid JSON" },
-        { "{\"value\":\"x\",}", "not valid JSON" },
-        { "{\"value\":1 /* no */}", "not valid JSON" },
-        { "[]", "expected an object" },
-        { "null", "expected an object" },
-        { "{}", "neither value nor valueBase64" },
-        { "{\"value\":1,\"value\":2}", "twice" },
-        { "{\"value\":1,\"valueBase64\":\"\"}", "twice" },
-        { "{\"value\":1,\"\\u0076alue\":2}", "twice" },
-        { "{\"key\":\"a\",\"keyBase64\":\"\",\"value\":1}", "twice" },
-        { "{\"value\":{\"a\":1,\"a\":2}}", "appears twice" },
-        { "{\"value\":{\"a\":1,\"\\u0061\":2}}", "appears twice" },
-        { "{\"value\":[{\"x\":{\"a\":1,\"b\":{},\"a\":2}}]}", "appears twice" },
-        { "{\"headers\":{\"a\":\"1\",\"a\":\"2\"},\"value\":1}", "appears twice" },
-        { "{\"value\":\"\\ud800\"}", "surrogate" },
-        { "{\"value\":\"\\udc00x\"}", "surrogate" },
-        { "{\"value\":\"\\ud800\\ud800\"}", "surrogate" },
-        { "{\"value\":\"\\ud800\\n\"}", "surrogate" },
-        { "{\"value\":{\"a\":\"\\ud800\"}}", "surrogate" },
-        { "{\"value\":{\"\\ud800\":1}}", "surrogate" },
-        { "{\"key\":\"\\ud83d\",\"value\":1}", "surrogate" },
-        { "{\"headers\":{\"\\ud83d\":\"\"},\"value\":1}", "surrogate" },
-        { "{\"headers\":{\"a\":\"\\ud83d\"},\"value\":1}", "surrogate" },
-        { "{\"\\ud83d\":\"\",\"value\":1}", "surrogate" },
-        { "{\"key\":7,\"value\":1}", "key is a number, expected a string" },
-        { "{\"keyBase64\":\"***\",\"value\":1}", "not base64" },
-        { "{\"valueBase64\":\"QQ\"}", "not base64" },
-        { "{\"headers\":[],\"value\":1}", "headers is an array" },
-        { "{\"headers\":{\"a\":1},\"value\":1}", "expected a string, null" },
-        { "{\"headers\":{\"a\":{\"b\":1}},\"value\":1}", "$base64" },
-        { "{\"headers\":{\"a\":{\"$base64\":\"QQ==\",\"b\":1}},\"value\":1}", "$base64" },
-        { "{\"headers\":{\"a\":[[\"b\"]]},\"value\":1}", "expected a string, null" },
-        { "{\"partition\":\"0\",\"value\":1}", "partition is a string" },
-        { "{\"partition\":-1,\"value\":1}", "must be an integer" },
-        { "{\"partition\":1.5,\"value\":1}", "must be an integer" },
-        { "{\"partition\":99999999999,\"value\":1}", "must be an integer" },
-        { "{\"priority\":\"urgent\",\"value\":1}", "critical, high" },
-        { "{\"priority\":\"an unusually long name of a lane\",\"value\":1}", "critical, high" },
-        { "{\"priority\":1,\"value\":1}", "priority is a number" },
-        { "{\"ttl\":1,\"value\":1}", "unknown field 'ttl'" },
-        { "{\"value\":" + new string('[', 32) + new string(']', 32) + "}", "not valid JSON" },
-        { "{\"value\":" + new string('[', 100_000) + "}", "not valid JSON" },
-        { "{\"value\":\"a\u0001b\"}", "not valid JSON" },
-    };
+    public static TheoryData<string, string> Malformed =>
+        new()
+        {
+            { "", "not valid JSON" },
+            { "{\"value\":", "not valid JSON" },
+            { "{\"value\":\"x\"} 1", "not valid JSON" },
+            { "{\"value\":\"x\",}", "not valid JSON" },
+            { "{\"value\":1 /* no */}", "not valid JSON" },
+            { "[]", "expected an object" },
+            { "null", "expected an object" },
+            { "{}", "neither value nor valueBase64" },
+            { "{\"value\":1,\"value\":2}", "twice" },
+            { "{\"value\":1,\"valueBase64\":\"\"}", "twice" },
+            { "{\"value\":1,\"\\u0076alue\":2}", "twice" },
+            { "{\"key\":\"a\",\"keyBase64\":\"\",\"value\":1}", "twice" },
+            { "{\"value\":{\"a\":1,\"a\":2}}", "appears twice" },
+            { "{\"value\":{\"a\":1,\"\\u0061\":2}}", "appears twice" },
+            { "{\"value\":[{\"x\":{\"a\":1,\"b\":{},\"a\":2}}]}", "appears twice" },
+            { "{\"headers\":{\"a\":\"1\",\"a\":\"2\"},\"value\":1}", "appears twice" },
+            { "{\"value\":\"\\ud800\"}", "surrogate" },
+            { "{\"value\":\"\\udc00x\"}", "surrogate" },
+            { "{\"value\":\"\\ud800\\ud800\"}", "surrogate" },
+            { "{\"value\":\"\\ud800\\n\"}", "surrogate" },
+            { "{\"value\":{\"a\":\"\\ud800\"}}", "surrogate" },
+            { "{\"value\":{\"\\ud800\":1}}", "surrogate" },
+            { "{\"key\":\"\\ud83d\",\"value\":1}", "surrogate" },
+            { "{\"headers\":{\"\\ud83d\":\"\"},\"value\":1}", "surrogate" },
+            { "{\"headers\":{\"a\":\"\\ud83d\"},\"value\":1}", "surrogate" },
+            { "{\"\\ud83d\":\"\",\"value\":1}", "surrogate" },
+            { "{\"key\":7,\"value\":1}", "key is a number, expected a string" },
+            { "{\"keyBase64\":\"***\",\"value\":1}", "not base64" },
+            { "{\"valueBase64\":\"QQ\"}", "not base64" },
+            { "{\"headers\":[],\"value\":1}", "headers is an array" },
+            { "{\"headers\":{\"a\":1},\"value\":1}", "expected a string, null" },
+            { "{\"headers\":{\"a\":{\"b\":1}},\"value\":1}", "$base64" },
+            { "{\"headers\":{\"a\":{\"$base64\":\"QQ==\",\"b\":1}},\"value\":1}", "$base64" },
+            { "{\"headers\":{\"a\":[[\"b\"]]},\"value\":1}", "expected a string, null" },
+            { "{\"partition\":\"0\",\"value\":1}", "partition is a string" },
+            { "{\"partition\":-1,\"value\":1}", "must be an integer" },
+            { "{\"partition\":1.5,\"value\":1}", "must be an integer" },
+            { "{\"partition\":99999999999,\"value\":1}", "must be an integer" },
+            { "{\"priority\":\"urgent\",\"value\":1}", "critical, high" },
+            { "{\"priority\":\"an unusually long name of a lane\",\"value\":1}", "critical, high" },
+            { "{\"priority\":1,\"value\":1}", "priority is a number" },
+            { "{\"ttl\":1,\"value\":1}", "unknown field 'ttl'" },
+            { "{\"value\":" + new string('[', 32) + new string(']', 32) + "}", "not valid JSON" },
+            { "{\"value\":" + new string('[', 100_000) + "}", "not valid JSON" },
+            { "{\"value\":\"a\u0001b\"}", "not valid JSON" },
+        };
 
     [Theory]
     [MemberData(nameof(Malformed))]
@@ -270,13 +293,19 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData("application/json; charset=utf-16")]
     [InlineData("garbage")]
     public async Task Another_content_type_is_refused(string type) =>
-        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish", "{\"value\":1}", type)).IsRefused(HttpStatusCode.UnsupportedMediaType, "MALFORMED_REQUEST");
+        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish", "{\"value\":1}", type)).IsRefused(
+            HttpStatusCode.UnsupportedMediaType,
+            "MALFORMED_REQUEST"
+        );
 
     [Fact]
     public async Task A_message_over_the_limit_of_the_topic_is_refused()
     {
         await node.CreateTopicAsync("small", settings: """{"maxMessageBytes":1024}""");
-        (await node.SendAsync("POST", "/v1/topics/small/publish", $$"""{"value":"{{new string('x', 1024)}}"}""")).IsRefused(HttpStatusCode.RequestEntityTooLarge, "MESSAGE_TOO_LARGE");
+        (await node.SendAsync("POST", "/v1/topics/small/publish", $$"""{"value":"{{new string('x', 1024)}}"}""")).IsRefused(
+            HttpStatusCode.RequestEntityTooLarge,
+            "MESSAGE_TOO_LARGE"
+        );
         await node.PublishAsync("small", $$"""{"value":"{{new string('x', 900)}}"}""");
     }
 
@@ -284,10 +313,16 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task A_body_over_the_limit_of_the_server_is_refused_before_it_is_read()
     {
         string topic = await FreshTopicAsync();
-        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"value":"{{new string('x', 5 << 20)}}"}""")).IsRefused(HttpStatusCode.RequestEntityTooLarge, "MESSAGE_TOO_LARGE");
+        (await node.SendAsync("POST", $"/v1/topics/{topic}/publish", $$"""{"value":"{{new string('x', 5 << 20)}}"}""")).IsRefused(
+            HttpStatusCode.RequestEntityTooLarge,
+            "MESSAGE_TOO_LARGE"
+        );
         using StreamContent endless = new(new MemoryStream(Encoding.UTF8.GetBytes($$"""{"value":"{{new string('x', 5 << 20)}}"}""")));
         endless.Headers.TryAddWithoutValidation("content-type", "application/json");
-        using HttpRequestMessage chunked = new(HttpMethod.Post, new Uri($"/v1/topics/{topic}/publish", UriKind.Relative)) { Content = endless };
+        using HttpRequestMessage chunked = new(HttpMethod.Post, new Uri($"/v1/topics/{topic}/publish", UriKind.Relative))
+        {
+            Content = endless,
+        };
         chunked.Headers.TransferEncodingChunked = true;
         using HttpResponseMessage response = await node.Http.SendAsync(chunked);
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
@@ -300,7 +335,10 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         string value = new('y', 300_000);
         using StreamContent body = new(new MemoryStream(Encoding.UTF8.GetBytes($$"""{"value":"{{value}}"}""")));
         body.Headers.TryAddWithoutValidation("content-type", "application/json");
-        using HttpRequestMessage chunked = new(HttpMethod.Post, new Uri($"/v1/topics/{topic}/publish", UriKind.Relative)) { Content = body };
+        using HttpRequestMessage chunked = new(HttpMethod.Post, new Uri($"/v1/topics/{topic}/publish", UriKind.Relative))
+        {
+            Content = body,
+        };
         chunked.Headers.TransferEncodingChunked = true;
         using HttpResponseMessage response = await node.Http.SendAsync(chunked);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
@@ -313,7 +351,10 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData("?acks=all&acks=none")]
     [InlineData("?ACKS=all")]
     public async Task A_wrong_query_is_refused(string query) =>
-        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish{query}", "{\"value\":1}")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("POST", $"/v1/topics/{await FreshTopicAsync()}/publish{query}", "{\"value\":1}")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
 
     private static JsonElement Only(JsonElement answer) => Assert.Single(answer.GetProperty("messages").EnumerateArray());
 

@@ -21,8 +21,17 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         JsonElement message = Assert.Single(await PollAsync("done"));
         Assert.Equal(
             ("done", 0, 0L, "k", "/w==", "1", "high", 1),
-            (message.GetProperty("topic").GetString(), message.GetProperty("partition").GetInt32(), message.GetProperty("offset").GetInt64(), message.GetProperty("key").GetString(),
-                message.GetProperty("valueBase64").GetString(), message.GetProperty("headers").GetProperty("a").GetString(), message.GetProperty("priority").GetString(), message.GetProperty("attempt").GetInt32()));
+            (
+                message.GetProperty("topic").GetString(),
+                message.GetProperty("partition").GetInt32(),
+                message.GetProperty("offset").GetInt64(),
+                message.GetProperty("key").GetString(),
+                message.GetProperty("valueBase64").GetString(),
+                message.GetProperty("headers").GetProperty("a").GetString(),
+                message.GetProperty("priority").GetString(),
+                message.GetProperty("attempt").GetInt32()
+            )
+        );
         Assert.True(message.GetProperty("leaseExpiresAt").GetInt64() > message.GetProperty("timestamp").GetInt64());
         Assert.Empty(await PollAsync("done"));
 
@@ -46,10 +55,18 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         (await SettleAsync("again", "ack", [Receipt(first)])).IsRefused(HttpStatusCode.Conflict, "UNKNOWN_RECEIPT");
         (await SettleAsync("again", "ack", [Receipt(second)])).IsRefused(HttpStatusCode.Conflict, "LEASE_EXPIRED");
-        RestAnswer some = await SettleAsync("again", "visibility", [Receipt(second), Receipt(third), "forged"], ""","visibilityMs":60000""");
+        RestAnswer some = await SettleAsync(
+            "again",
+            "visibility",
+            [Receipt(second), Receipt(third), "forged"],
+            ""","visibilityMs":60000"""
+        );
         Assert.Equal((HttpStatusCode.MultiStatus, 2), (some.Status, some.Json.GetProperty("failed").GetInt32()));
         JsonElement[] results = [.. some.Json.GetProperty("results").EnumerateArray()];
-        Assert.Equal(["LEASE_EXPIRED", null, "UNKNOWN_RECEIPT"], results.Select(result => result.TryGetProperty("error", out JsonElement error) ? error.GetProperty("code").GetString() : null));
+        Assert.Equal(
+            ["LEASE_EXPIRED", null, "UNKNOWN_RECEIPT"],
+            results.Select(result => result.TryGetProperty("error", out JsonElement error) ? error.GetProperty("code").GetString() : null)
+        );
         Assert.True(results[1].GetProperty("leaseExpiresAt").GetInt64() > third.GetProperty("leaseExpiresAt").GetInt64());
     }
 
@@ -57,7 +74,11 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task Several_returned_messages_of_one_batch_come_once_each()
     {
         await node.CreateTopicAsync("parts");
-        await node.SendAsync("POST", "/v1/topics/parts/batch", """{"messages":[{"value":0},{"value":1},{"value":2},{"value":3},{"value":4}]}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/topics/parts/batch",
+            """{"messages":[{"value":0},{"value":1},{"value":2},{"value":3},{"value":4}]}"""
+        );
         JsonElement[] all = await PollAsync("parts", ""","max":4""");
         await SettleAsync("parts", "nack", [Receipt(all[2])], ""","delayMs":0""");
         await SettleAsync("parts", "visibility", [Receipt(all[0])], ""","visibilityMs":0""");
@@ -76,7 +97,15 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.SendAsync("POST", "/v1/topics/ranges/batch", Five);
 
         JsonElement first = await PollRangeAsync("ranges", ""","max":3""");
-        Assert.Equal(("ranges", 0, 0L, 3), (first.GetProperty("topic").GetString(), first.GetProperty("partition").GetInt32(), first.GetProperty("firstOffset").GetInt64(), first.GetProperty("count").GetInt32()));
+        Assert.Equal(
+            ("ranges", 0, 0L, 3),
+            (
+                first.GetProperty("topic").GetString(),
+                first.GetProperty("partition").GetInt32(),
+                first.GetProperty("firstOffset").GetInt64(),
+                first.GetProperty("count").GetInt32()
+            )
+        );
         JsonElement second = await PollRangeAsync("ranges");
         Assert.Equal((3L, 2), (second.GetProperty("firstOffset").GetInt64(), second.GetProperty("count").GetInt32()));
 
@@ -95,14 +124,26 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task Rejected_messages_are_all_in_the_dead_letters_when_it_is_answered()
     {
         await node.CreateTopicAsync("refused");
-        await node.SendAsync("POST", "/v1/topics/refused/batch", """{"messages":[{"value":0},{"value":1},{"value":2},{"value":3},{"value":4}]}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/topics/refused/batch",
+            """{"messages":[{"value":0},{"value":1},{"value":2},{"value":3},{"value":4}]}"""
+        );
         JsonElement[] all = await PollAsync("refused");
 
-        RestAnswer rejected = await SettleAsync("refused", "reject", [Receipt(all[0]), Receipt(all[2]), Receipt(all[4])], ""","reason":"no order" """);
+        RestAnswer rejected = await SettleAsync(
+            "refused",
+            "reject",
+            [Receipt(all[0]), Receipt(all[2]), Receipt(all[4])],
+            ""","reason":"no order" """
+        );
 
         Assert.Equal(HttpStatusCode.OK, rejected.Status);
         JsonElement[] dead = [.. (await node.ReadAsync("refused.dlq")).GetProperty("messages").EnumerateArray()];
-        Assert.Equal(["no order refused/0/0", "no order refused/0/2", "no order refused/0/4"], dead.Select(one => $"{Header(one, "reason")} {Header(one, "source")}").Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["no order refused/0/0", "no order refused/0/2", "no order refused/0/4"],
+            dead.Select(one => $"{Header(one, "reason")} {Header(one, "source")}").Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -111,11 +152,23 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync("named");
         await node.PublishAsync("named", """{"value":"x"}""");
         JsonElement first = Assert.Single(await PollAsync("named"));
-        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"2001-01-01T00:00:00Z","delayMs":5""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
-        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"soon" """)).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
-        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"9999-01-01T00:00:00Z" """)).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"2001-01-01T00:00:00Z","delayMs":5""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
+        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"soon" """)).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
+        (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"9999-01-01T00:00:00Z" """)).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
 
-        Assert.Equal(HttpStatusCode.OK, (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"2001-01-01T00:00:00Z" """)).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await SettleAsync("named", "nack", [Receipt(first)], ""","deliverAt":"2001-01-01T00:00:00Z" """)).Status
+        );
         JsonElement second = Assert.Single(await PollAsync("named"));
 
         long at = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
@@ -127,11 +180,18 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task What_has_outlived_its_time_is_dropped_unless_the_topic_keeps_it()
     {
         await node.CreateTopicAsync("dropped");
-        await node.SendAsync("POST", "/v1/topics/dropped/batch", """{"messages":[{"value":"old","headers":{"goqueue-ttl-ms":"0"}},{"value":"new"}]}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/topics/dropped/batch",
+            """{"messages":[{"value":"old","headers":{"goqueue-ttl-ms":"0"}},{"value":"new"}]}"""
+        );
 
         Assert.Equal("new", Assert.Single(await PollAsync("dropped")).GetProperty("value").GetString());
         (await node.SendAsync("GET", "/v1/topics/dropped.dlq")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
-        Assert.Equal(1, (await node.SendAsync("GET", "/v1/groups/dropped")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64());
+        Assert.Equal(
+            1,
+            (await node.SendAsync("GET", "/v1/groups/dropped")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64()
+        );
     }
 
     [Fact]
@@ -139,13 +199,20 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await node.CreateTopicAsync("ttl");
         await node.SendAsync("PATCH", "/v1/topics/ttl", """{"deadLetterExpired":true}""");
-        await node.SendAsync("POST", "/v1/topics/ttl/batch", """{"messages":[{"value":"old","headers":{"goqueue-ttl-ms":"0"}},{"value":"new"},{"value":"old","headers":{"goqueue-ttl-ms":"0"}}]}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/topics/ttl/batch",
+            """{"messages":[{"value":"old","headers":{"goqueue-ttl-ms":"0"}},{"value":"new"},{"value":"old","headers":{"goqueue-ttl-ms":"0"}}]}"""
+        );
 
         JsonElement message = Assert.Single(await PollAsync("ttl"));
 
         Assert.Equal("new", message.GetProperty("value").GetString());
         JsonElement[] dead = [.. (await node.ReadAsync("ttl.dlq")).GetProperty("messages").EnumerateArray()];
-        Assert.Equal(["expired ttl/0/0", "expired ttl/0/2"], dead.Select(one => $"{Header(one, "reason")} {Header(one, "source")}").Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["expired ttl/0/0", "expired ttl/0/2"],
+            dead.Select(one => $"{Header(one, "reason")} {Header(one, "source")}").Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -182,7 +249,13 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         {
             await caller.ConnectAsync(node.Http.BaseAddress!.Host, node.Http.BaseAddress.Port);
             const string Body = """{"topic":"torn","max":12,"maxBytes":33554432}""";
-            await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST /v1/groups/torn/poll HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: {Body.Length}\r\n\r\n{Body}"));
+            await caller
+                .GetStream()
+                .WriteAsync(
+                    Encoding.ASCII.GetBytes(
+                        $"POST /v1/groups/torn/poll HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: {Body.Length}\r\n\r\n{Body}"
+                    )
+                );
             await caller.GetStream().ReadExactlyAsync(new byte[1000]);
             caller.Client.Close(0); // with most of the answer unread
         }
@@ -213,7 +286,8 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task A_wrong_request_is_refused(string call, string body, HttpStatusCode status, string code) =>
         (await node.SendAsync("POST", $"/v1/groups/nobody/{call}", body)).IsRefused(status, code);
 
-    private static string Header(JsonElement message, string name) => message.GetProperty("headers").GetProperty($"goqueue-dlq-{name}").GetString()!;
+    private static string Header(JsonElement message, string name) =>
+        message.GetProperty("headers").GetProperty($"goqueue-dlq-{name}").GetString()!;
 
     private static string Receipt(JsonElement message) => message.GetProperty("receipt").GetString()!;
 
@@ -226,7 +300,11 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     private async Task<JsonElement> PollRangeAsync(string topic, string more = "") =>
-        Assert.Single((await node.SendAsync("POST", $"/v1/groups/{topic}/poll", $$"""{"topic":"{{topic}}"{{more}}}""")).Json.GetProperty("ranges").EnumerateArray());
+        Assert.Single(
+            (await node.SendAsync("POST", $"/v1/groups/{topic}/poll", $$"""{"topic":"{{topic}}"{{more}}}"""))
+                .Json.GetProperty("ranges")
+                .EnumerateArray()
+        );
 
     private Task<RestAnswer> SettleAsync(string group, string call, string[] receipts, string more = "") =>
         node.SendAsync("POST", $"/v1/groups/{group}/{call}", $$"""{"receipts":{{JsonSerializer.Serialize(receipts)}}{{more}}}""");

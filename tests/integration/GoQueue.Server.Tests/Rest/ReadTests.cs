@@ -50,7 +50,10 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         }
 
         JsonElement page = await node.ReadAsync(topic, "?maxBytes=16777216");
-        Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}{value}"), page.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString()));
+        Assert.Equal(
+            Enumerable.Range(0, 20).Select(i => $"{i}{value}"),
+            page.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("value").GetString())
+        );
         Assert.InRange(Offsets(await node.ReadAsync(topic, "?maxBytes=250000")).Length, 1, 3);
         Assert.Single(Offsets(await node.ReadAsync(topic, "?maxBytes=1")));
     }
@@ -61,7 +64,9 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         string topic = await TopicWithAsync(5);
         long third = (await node.ReadAsync(topic)).GetProperty("messages")[3].GetProperty("timestamp").GetInt64();
         JsonElement page = await node.ReadAsync(topic, $"?fromTime={third}");
-        Assert.All(page.GetProperty("messages").EnumerateArray(), message => Assert.True(message.GetProperty("timestamp").GetInt64() >= third));
+        Assert.All(page.GetProperty("messages").EnumerateArray(), message =>
+            Assert.True(message.GetProperty("timestamp").GetInt64() >= third)
+        );
         Assert.Contains(3L, Offsets(page));
         Assert.Equal(5, Offsets(await node.ReadAsync(topic, "?fromTime=1970-01-01T00:00:00Z")).Length);
         Assert.Equal(5, Offsets(await node.ReadAsync(topic, "?offset=earliest")).Length);
@@ -75,11 +80,17 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         string topic = await TopicWithAsync(5);
         RestAnswer answer = await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/offsets");
-        Assert.Equal($$"""{"topic":"{{topic}}","partition":0,"logStartOffset":0,"highWatermark":5,"lastStableOffset":5}""", answer.Json.GetRawText());
+        Assert.Equal(
+            $$"""{"topic":"{{topic}}","partition":0,"logStartOffset":0,"highWatermark":5,"lastStableOffset":5}""",
+            answer.Json.GetRawText()
+        );
         Assert.Equal(0, Long((await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/offsets?time=0")).Json, "offset"));
         answer = await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/offsets?time=9999-01-01T00:00:00Z");
         Assert.Equal(JsonValueKind.Null, answer.Json.GetProperty("offset").ValueKind);
-        (await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/offsets?time=soon")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/offsets?time=soon")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
     }
 
     [Fact]
@@ -107,7 +118,10 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         string topic = await TopicWithAsync(1);
         using CancellationTokenSource leaving = new();
         int before = Polls.Waiting;
-        Task<HttpResponseMessage> waiting = node.Http.GetAsync(new Uri($"/v1/topics/{topic}/partitions/0/messages?offset=1&waitMs=30000", UriKind.Relative), leaving.Token);
+        Task<HttpResponseMessage> waiting = node.Http.GetAsync(
+            new Uri($"/v1/topics/{topic}/partitions/0/messages?offset=1&waitMs=30000", UriKind.Relative),
+            leaving.Token
+        );
         await Eventually.TrueAsync(() => Polls.Waiting > before, "the read waits");
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
@@ -139,7 +153,13 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.PublishAsync(topic, """{"value":"without a key","headers":{"goqueue-ttl-ms":"0"}}""");
         JsonElement page = await node.ReadAsync(topic);
         Assert.Equal((long[])[0L, 1], Offsets(page));
-        Assert.Equal(("ann", JsonValueKind.Null), (page.GetProperty("messages")[1].GetProperty("key").GetString()!, page.GetProperty("messages")[1].GetProperty("value").ValueKind));
+        Assert.Equal(
+            ("ann", JsonValueKind.Null),
+            (
+                page.GetProperty("messages")[1].GetProperty("key").GetString()!,
+                page.GetProperty("messages")[1].GetProperty("value").ValueKind
+            )
+        );
     }
 
     [Fact]
@@ -157,7 +177,10 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         foreach (string known in new[] { $"lastEpoch={Long(page, "lastEpoch")}", $"topicId={id}" })
         {
-            RestAnswer told = await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/messages?offset={Long(page, "nextOffset")}&{known}");
+            RestAnswer told = await node.SendAsync(
+                "GET",
+                $"/v1/topics/{topic}/partitions/0/messages?offset={Long(page, "nextOffset")}&{known}"
+            );
             told.IsRefused(HttpStatusCode.Conflict, "LOG_TRUNCATED");
             Assert.Equal(0, Long(told.Json, "divergingOffset"));
         }
@@ -170,8 +193,11 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     public async Task A_compressed_batch_reads_like_any_other()
     {
         string topic = await TopicWithAsync(0);
-        await PublishRawAsync(topic, builder => builder.Reset(codec: CompressionCodec.Gzip), (builder, now) =>
-            Enumerable.Range(0, 50).All(i => builder.TryAppend(now, "k"u8, "the same text again and again"u8, 1 << 20)));
+        await PublishRawAsync(
+            topic,
+            builder => builder.Reset(codec: CompressionCodec.Gzip),
+            (builder, now) => Enumerable.Range(0, 50).All(i => builder.TryAppend(now, "k"u8, "the same text again and again"u8, 1 << 20))
+        );
         Assert.Equal(50, Offsets(await node.ReadAsync(topic)).Length);
     }
 
@@ -193,7 +219,10 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("?ofset=1")]
     [InlineData("?offset=1&offset=2")]
     public async Task A_wrong_query_is_refused(string query) =>
-        (await node.SendAsync("GET", $"/v1/topics/{await TopicWithAsync(0)}/partitions/0/messages{query}")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("GET", $"/v1/topics/{await TopicWithAsync(0)}/partitions/0/messages{query}")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
 
     [Fact]
     public async Task An_offset_beyond_the_end_is_refused_with_the_range_that_there_is()
@@ -211,11 +240,14 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("/v1/topics/{0}/partitions/x/offsets", HttpStatusCode.BadRequest, "INVALID_ARGUMENT")]
     [InlineData("/v1/topics/{0}/partitions/99999999999/offsets", HttpStatusCode.BadRequest, "INVALID_ARGUMENT")]
     public async Task What_is_not_there_is_refused(string path, HttpStatusCode status, string code) =>
-        (await node.SendAsync("GET", string.Format(System.Globalization.CultureInfo.InvariantCulture, path, await TopicWithAsync(0)))).IsRefused(status, code);
+        (
+            await node.SendAsync("GET", string.Format(System.Globalization.CultureInfo.InvariantCulture, path, await TopicWithAsync(0)))
+        ).IsRefused(status, code);
 
     private LongPolls Polls => node.Polls;
 
-    private static long[] Offsets(JsonElement page) => [.. page.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("offset").GetInt64())];
+    private static long[] Offsets(JsonElement page) =>
+        [.. page.GetProperty("messages").EnumerateArray().Select(message => message.GetProperty("offset").GetInt64())];
 
     private static long Long(JsonElement json, string name) => json.GetProperty(name).GetInt64();
 
@@ -237,7 +269,9 @@ public sealed class ReadTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         using RecordBatchBuilder builder = new();
         start(builder);
         Assert.True(fill(builder, UnixMillis.From(TimeProvider.System)));
-        PublishReceipt receipt = await broker.PublishAsync(new PublishRequest(new TopicPartition(broker.Describe(topic).Value.Id, new PartitionIndex(0)), builder.Build(), Acks.All));
+        PublishReceipt receipt = await broker.PublishAsync(
+            new PublishRequest(new TopicPartition(broker.Describe(topic).Value.Id, new PartitionIndex(0)), builder.Build(), Acks.All)
+        );
         Assert.True(receipt.IsOk, receipt.Error.ToString());
     }
 }

@@ -10,7 +10,8 @@ namespace GoQueue.Server.Tests.Rest;
 public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const string OneField = """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}""";
-    private const string TwoFields = """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"},{"name":"note","type":"string","default":""}]}""";
+    private const string TwoFields =
+        """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"},{"name":"note","type":"string","default":""}]}""";
     private const string OtherType = """{"type":"record","name":"Order","fields":[{"name":"id","type":"string"}]}""";
 
     private readonly TestNode node = fixture.Node;
@@ -19,7 +20,11 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_schema_is_registered_once_and_found_by_its_id()
     {
         const string once = """{"type":"fixed","name":"Once","size":4}""";
-        JsonElement first = await SendAsync("POST", "/subjects/once-value/versions?normalize=False", Body(once, ",\"metadata\":null,\"ruleSet\":null"));
+        JsonElement first = await SendAsync(
+            "POST",
+            "/subjects/once-value/versions?normalize=False",
+            Body(once, ",\"metadata\":null,\"ruleSet\":null")
+        );
         JsonElement again = await SendAsync("POST", "/subjects/once-value/versions", Body(once));
         JsonElement elsewhere = await SendAsync("POST", "/subjects/twice-value/versions", Body(once));
         int id = first.GetProperty("id").GetInt32();
@@ -28,7 +33,10 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Equal(once, (await SendAsync("GET", $"/schemas/ids/{id}?subject=once-value")).GetProperty("schema").GetString());
         Assert.Equal(id, (await SendAsync("GET", $"/schemas/guids/{first.GetProperty("guid").GetString()}")).GetProperty("id").GetInt32());
         Assert.Equal(1, (await SendAsync("POST", "/subjects/once-value?deleted=False", Body(once))).GetProperty("version").GetInt32());
-        Assert.Equal("""[{"subject":"once-value","version":1},{"subject":"twice-value","version":1}]""", (await SendAsync("GET", $"/schemas/ids/{id}/versions")).GetRawText());
+        Assert.Equal(
+            """[{"subject":"once-value","version":1},{"subject":"twice-value","version":1}]""",
+            (await SendAsync("GET", $"/schemas/ids/{id}/versions")).GetRawText()
+        );
     }
 
     [Fact]
@@ -39,10 +47,16 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         JsonElement refused = await SendAsync("POST", "/subjects/strict/versions", Body(OtherType), HttpStatusCode.Conflict);
         JsonElement check = await SendAsync("POST", "/compatibility/subjects/strict/versions/latest?verbose=True", Body(OtherType));
 
-        Assert.Contains("/id/: the writer may write int, but the reader expects string", refused.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "/id/: the writer may write int, but the reader expects string",
+            refused.GetProperty("message").GetString(),
+            StringComparison.Ordinal
+        );
         Assert.False(check.GetProperty("is_compatible").GetBoolean());
         Assert.Contains("the writer may write int", check.GetProperty("messages")[0].GetString(), StringComparison.Ordinal);
-        Assert.True((await SendAsync("POST", "/compatibility/subjects/strict/versions", Body(TwoFields))).GetProperty("is_compatible").GetBoolean());
+        Assert.True(
+            (await SendAsync("POST", "/compatibility/subjects/strict/versions", Body(TwoFields))).GetProperty("is_compatible").GetBoolean()
+        );
 
         await SendAsync("PUT", "/config/strict", """{"compatibility":"NONE"}""");
         Assert.Equal(2, (await SendAsync("POST", "/subjects/strict/versions", Body(OtherType))).GetProperty("version").GetInt32());
@@ -78,11 +92,24 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         using TcpListener other = new(IPAddress.Loopback, 0);
         other.Start();
         string address = $"http://{other.LocalEndpoint}/other.json";
-        foreach (string schema in new[] { $$"""{"$ref":"{{address}}"}""", $$"""{"$schema":"{{address}}","type":"integer"}""", $$"""{"$id":"{{address}}","$ref":"more.json#/a"}""" })
+        foreach (
+            string schema in new[]
+            {
+                $$"""{"$ref":"{{address}}"}""",
+                $$"""{"$schema":"{{address}}","type":"integer"}""",
+                $$"""{"$id":"{{address}}","$ref":"more.json#/a"}""",
+            }
+        )
         {
             using StringContent body = new(Body(schema, ",\"schemaType\":\"JSON\""), Encoding.UTF8, "application/json");
-            using HttpResponseMessage answer = await node.Http.PostAsync(new Uri("/schemas/subjects/remote/versions", UriKind.Relative), body);
-            Assert.True(schema.Contains("$schema", StringComparison.Ordinal) || answer.StatusCode == HttpStatusCode.UnprocessableEntity, await answer.Content.ReadAsStringAsync());
+            using HttpResponseMessage answer = await node.Http.PostAsync(
+                new Uri("/schemas/subjects/remote/versions", UriKind.Relative),
+                body
+            );
+            Assert.True(
+                schema.Contains("$schema", StringComparison.Ordinal) || answer.StatusCode == HttpStatusCode.UnprocessableEntity,
+                await answer.Content.ReadAsStringAsync()
+            );
         }
 
         Assert.False(other.Pending());
@@ -93,7 +120,12 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
     [InlineData(5 << 20, "http.max-body-bytes")]
     public async Task A_huge_schema_is_refused_with_what_is_allowed(int length, string allowed)
     {
-        JsonElement refused = await SendAsync("POST", "/subjects/huge/versions", Body($$"""{"description":"{{new string('x', length)}}"}""", ",\"schemaType\":\"JSON\""), HttpStatusCode.UnprocessableEntity);
+        JsonElement refused = await SendAsync(
+            "POST",
+            "/subjects/huge/versions",
+            Body($$"""{"description":"{{new string('x', length)}}"}""", ",\"schemaType\":\"JSON\""),
+            HttpStatusCode.UnprocessableEntity
+        );
 
         Assert.Contains(allowed, refused.GetProperty("message").GetString(), StringComparison.Ordinal);
     }
@@ -104,7 +136,10 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         await SendAsync("POST", "/subjects/shop%2FOrder%20%C3%BC/versions", Body(OneField));
         await SendAsync("POST", "/subjects/shop%252FOrder/versions", Body(OneField));
 
-        Assert.Equal("shop/Order ü", (await SendAsync("GET", "/subjects/shop%2FOrder%20%C3%BC/versions/latest")).GetProperty("subject").GetString());
+        Assert.Equal(
+            "shop/Order ü",
+            (await SendAsync("GET", "/subjects/shop%2FOrder%20%C3%BC/versions/latest")).GetProperty("subject").GetString()
+        );
         Assert.Equal("""["shop%2FOrder","shop/Order ü"]""", (await SendAsync("GET", "/subjects?subjectPrefix=shop")).GetRawText());
         await SendAsync("GET", "/subjects/shop%2Forder%20%C3%BC/versions", null, HttpStatusCode.NotFound);
     }
@@ -116,7 +151,10 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
 
         Assert.Equal("[1]", (await SendAsync("DELETE", "/subjects/gone")).GetRawText());
         Assert.Equal("\"bytes\"", (await SendAsync("GET", $"/schemas/ids/{id}")).GetProperty("schema").GetString());
-        Assert.Equal(40404, (await SendAsync("DELETE", "/subjects/gone", null, HttpStatusCode.NotFound)).GetProperty("error_code").GetInt32());
+        Assert.Equal(
+            40404,
+            (await SendAsync("DELETE", "/subjects/gone", null, HttpStatusCode.NotFound)).GetProperty("error_code").GetInt32()
+        );
         Assert.Equal(2, (await SendAsync("POST", "/subjects/gone/versions", Body("\"bytes\""))).GetProperty("version").GetInt32());
 
         await SendAsync("DELETE", "/subjects/gone");
@@ -129,11 +167,34 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task What_is_referenced_stays()
     {
         await SendAsync("POST", "/subjects/money/versions", """{"schemaType":"JSON","schema":"{\"type\":\"integer\"}"}""");
-        int user = (await SendAsync("POST", "/subjects/price/versions", """{"schemaType":"JSON","schema":"{\"$ref\":\"money.json\"}","references":[{"name":"money.json","subject":"money","version":1}]}""")).GetProperty("id").GetInt32();
+        int user = (
+            await SendAsync(
+                "POST",
+                "/subjects/price/versions",
+                """{"schemaType":"JSON","schema":"{\"$ref\":\"money.json\"}","references":[{"name":"money.json","subject":"money","version":1}]}"""
+            )
+        )
+            .GetProperty("id")
+            .GetInt32();
 
-        Assert.Equal(42206, (await SendAsync("DELETE", "/subjects/money", null, HttpStatusCode.UnprocessableEntity)).GetProperty("error_code").GetInt32());
+        Assert.Equal(
+            42206,
+            (await SendAsync("DELETE", "/subjects/money", null, HttpStatusCode.UnprocessableEntity)).GetProperty("error_code").GetInt32()
+        );
         Assert.Equal($"[{user}]", (await SendAsync("GET", "/subjects/money/versions/1/referencedby")).GetRawText());
-        Assert.Equal(42201, (await SendAsync("POST", "/subjects/price/versions", """{"schema":"\"a.B\"","references":[{"name":"a.B","subject":"none","version":1}]}""", HttpStatusCode.UnprocessableEntity)).GetProperty("error_code").GetInt32());
+        Assert.Equal(
+            42201,
+            (
+                await SendAsync(
+                    "POST",
+                    "/subjects/price/versions",
+                    """{"schema":"\"a.B\"","references":[{"name":"a.B","subject":"none","version":1}]}""",
+                    HttpStatusCode.UnprocessableEntity
+                )
+            )
+                .GetProperty("error_code")
+                .GetInt32()
+        );
         await SendAsync("DELETE", "/subjects/price");
         await SendAsync("DELETE", "/subjects/money");
     }

@@ -11,11 +11,22 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [Fact]
     public async Task Created_found_listed_changed_and_gone()
     {
-        RestAnswer created = await node.SendAsync("POST", "/v1/topics", """{"name":"life","partitions":2,"settings":{"retentionHours":1.5},"cleanupPolicy":"compact"}""");
+        RestAnswer created = await node.SendAsync(
+            "POST",
+            "/v1/topics",
+            """{"name":"life","partitions":2,"settings":{"retentionHours":1.5},"cleanupPolicy":"compact"}"""
+        );
         Assert.Equal(HttpStatusCode.Created, created.Status);
         Assert.Equal("/v1/topics/life", created.Headers["location"]);
         JsonElement settings = created.Json.GetProperty("settings");
-        Assert.Equal((5_400_000L, 1.5, "compact"), (settings.GetProperty("retentionMs").GetInt64(), settings.GetProperty("retentionHours").GetDouble(), settings.GetProperty("cleanupPolicy").GetString()));
+        Assert.Equal(
+            (5_400_000L, 1.5, "compact"),
+            (
+                settings.GetProperty("retentionMs").GetInt64(),
+                settings.GetProperty("retentionHours").GetDouble(),
+                settings.GetProperty("cleanupPolicy").GetString()
+            )
+        );
         Assert.Equal(2, created.Json.GetProperty("partitions").GetArrayLength());
 
         RestAnswer found = await node.SendAsync("GET", "/v1/topics/life");
@@ -24,7 +35,12 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         RestAnswer list = await node.SendAsync("GET", "/v1/topics");
         Assert.Contains(list.Json.GetProperty("topics").EnumerateArray(), topic => topic.GetProperty("name").GetString() == "life");
 
-        RestAnswer changed = await node.SendAsync("PATCH", "/v1/topics/life", """{"retentionBytes":2097152}""", "application/merge-patch+json");
+        RestAnswer changed = await node.SendAsync(
+            "PATCH",
+            "/v1/topics/life",
+            """{"retentionBytes":2097152}""",
+            "application/merge-patch+json"
+        );
         Assert.Equal(2_097_152, changed.Json.GetProperty("settings").GetProperty("retentionBytes").GetInt64());
         Assert.Equal("compact", changed.Json.GetProperty("settings").GetProperty("cleanupPolicy").GetString());
 
@@ -38,17 +54,41 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await node.CreateTopicAsync("undone");
         await node.SendAsync("POST", "/v1/topics/undone/publish", """{"value":"a"}""");
         await node.SendAsync("DELETE", "/v1/topics/undone");
-        JsonElement deleted = (await node.SendAsync("GET", "/v1/deleted-topics")).Json.GetProperty("topics").EnumerateArray().First(topic => topic.GetProperty("name").GetString() == "undone");
+        JsonElement deleted = (await node.SendAsync("GET", "/v1/deleted-topics"))
+            .Json.GetProperty("topics")
+            .EnumerateArray()
+            .First(topic => topic.GetProperty("name").GetString() == "undone");
         Assert.Equal(86_400_000, deleted.GetProperty("keptUntilMs").GetInt64() - deleted.GetProperty("deletedMs").GetInt64());
 
         string restore = $$"""{"id":"{{deleted.GetProperty("id").GetString()}}","newTopic":"redone","dryRun":true}""";
-        Assert.Equal("redone", (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", restore)).Json.GetProperty("name").GetString());
+        Assert.Equal(
+            "redone",
+            (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", restore)).Json.GetProperty("name").GetString()
+        );
         (await node.SendAsync("GET", "/v1/topics/redone")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
         await node.CreateTopicAsync("undone");
-        (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", "{}")).IsRefused(HttpStatusCode.Conflict, "TOPIC_ALREADY_EXISTS");
-        (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", """{"id":"x"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", restore.Replace("true", "false", StringComparison.Ordinal))).Status);
-        Assert.Equal("a", (await node.SendAsync("GET", "/v1/topics/redone/messages")).Json.GetProperty("messages")[0].GetProperty("value").GetString());
+        (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", "{}")).IsRefused(
+            HttpStatusCode.Conflict,
+            "TOPIC_ALREADY_EXISTS"
+        );
+        (await node.SendAsync("POST", "/v1/deleted-topics/undone/restore", """{"id":"x"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (
+                await node.SendAsync(
+                    "POST",
+                    "/v1/deleted-topics/undone/restore",
+                    restore.Replace("true", "false", StringComparison.Ordinal)
+                )
+            ).Status
+        );
+        Assert.Equal(
+            "a",
+            (await node.SendAsync("GET", "/v1/topics/redone/messages")).Json.GetProperty("messages")[0].GetProperty("value").GetString()
+        );
 
         (await node.SendAsync("DELETE", "/v1/topics/redone?now=perhaps")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", "/v1/topics/redone?now=true")).Status);
@@ -60,7 +100,11 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await node.CreateTopicAsync("same");
         RestAnswer found = await node.SendAsync("GET", "/v1/topics/same");
-        RestAnswer sent = await node.SendAsync("PATCH", "/v1/topics/same", $$"""{"settings":{{found.Json.GetProperty("settings").GetRawText()}}}""");
+        RestAnswer sent = await node.SendAsync(
+            "PATCH",
+            "/v1/topics/same",
+            $$"""{"settings":{{found.Json.GetProperty("settings").GetRawText()}}}"""
+        );
         Assert.Equal(HttpStatusCode.OK, sent.Status);
         Assert.Equal(found.Json.GetProperty("settings").GetRawText(), sent.Json.GetProperty("settings").GetRawText());
     }
@@ -70,11 +114,22 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         JsonElement made = (await node.SendAsync("POST", "/v1/topics", """{"name":"leases"}""")).Json.GetProperty("settings");
         Assert.Equal("3 30000 1000 exponential True False", Leases(made));
-        JsonElement changed = (await node.SendAsync("PATCH", "/v1/topics/leases", """{"maxAttempts":1000,"visibilityMs":43200000,"retryBackoffMs":0,"retryBackoffType":"linear","deadLetter":false,"deadLetterExpired":true}""")).Json.GetProperty("settings");
+        JsonElement changed = (
+            await node.SendAsync(
+                "PATCH",
+                "/v1/topics/leases",
+                """{"maxAttempts":1000,"visibilityMs":43200000,"retryBackoffMs":0,"retryBackoffType":"linear","deadLetter":false,"deadLetterExpired":true}"""
+            )
+        ).Json.GetProperty("settings");
         Assert.Equal("1000 43200000 0 linear False True", Leases(changed));
 
         static string Leases(JsonElement settings) =>
-            string.Join(' ', new[] { "maxAttempts", "visibilityMs", "retryBackoffMs", "retryBackoffType", "deadLetter", "deadLetterExpired" }.Select(name => settings.GetProperty(name).ToString()));
+            string.Join(
+                ' ',
+                new[] { "maxAttempts", "visibilityMs", "retryBackoffMs", "retryBackoffType", "deadLetter", "deadLetterExpired" }.Select(
+                    name => settings.GetProperty(name).ToString()
+                )
+            );
     }
 
     [Fact]
@@ -82,16 +137,43 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await node.CreateTopicAsync("versions");
         string tag = (await node.SendAsync("GET", "/v1/topics/versions")).Headers["etag"];
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":1}""", ifMatch: tag)).Status);
-        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: tag)).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        (await node.SendAsync("PATCH", "/v1/topics/versions", $$"""{"retentionHours":2,"expectedVersion":{{tag.Trim('"')}}}""")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":3}""", ifMatch: "*")).Status);
-        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: "W/\"1\"")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: "7")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":1}""", ifMatch: tag)).Status
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: tag)).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", $$"""{"retentionHours":2,"expectedVersion":{{tag.Trim('"')}}}""")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":3}""", ifMatch: "*")).Status
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: "W/\"1\"")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: "7")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
         string now = (await node.SendAsync("GET", "/v1/topics/versions")).Headers["etag"];
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":4}""", ifMatch: $"\"999999\", {now}")).Status);
-        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: $"\"999999\", {now}")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
-        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2,"expectedVersion":1}""", ifMatch: "\"2\"")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":4}""", ifMatch: $"\"999999\", {now}")).Status
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2}""", ifMatch: $"\"999999\", {now}")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
+        (await node.SendAsync("PATCH", "/v1/topics/versions", """{"retentionHours":2,"expectedVersion":1}""", ifMatch: "\"2\"")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
     }
 
     [Theory]
@@ -122,7 +204,8 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("""{"name":"a\u0000b"}""", "INVALID_TOPIC_NAME")]
     [InlineData("""{"name":"%2e%2e"}""", "INVALID_TOPIC_NAME")]
     [InlineData("""{"name":"ｏrders"}""", "INVALID_TOPIC_NAME")]
-    public async Task A_wrong_topic_is_refused(string body, string code) => (await node.SendAsync("POST", "/v1/topics", body)).IsRefused(HttpStatusCode.BadRequest, code);
+    public async Task A_wrong_topic_is_refused(string body, string code) =>
+        (await node.SendAsync("POST", "/v1/topics", body)).IsRefused(HttpStatusCode.BadRequest, code);
 
     [Theory]
     [InlineData("/v1/topics", """{"name":"r1","partition":3}""", "unknown field 'partition'; did you mean partitions?")]
@@ -158,13 +241,22 @@ public sealed class TopicTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         string longest = new('n', 249);
         await node.CreateTopicAsync(longest);
-        (await node.SendAsync("POST", "/v1/topics", $$"""{"name":"{{longest.ToUpperInvariant()}}"}""")).IsRefused(HttpStatusCode.Conflict, "TOPIC_ALREADY_EXISTS");
-        (await node.SendAsync("POST", "/v1/topics", $$"""{"name":"{{longest}}n"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_TOPIC_NAME");
+        (await node.SendAsync("POST", "/v1/topics", $$"""{"name":"{{longest.ToUpperInvariant()}}"}""")).IsRefused(
+            HttpStatusCode.Conflict,
+            "TOPIC_ALREADY_EXISTS"
+        );
+        (await node.SendAsync("POST", "/v1/topics", $$"""{"name":"{{longest}}n"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_TOPIC_NAME"
+        );
     }
 
     [Fact]
     public async Task A_document_that_is_too_deep_is_refused() =>
-        (await node.SendAsync("POST", "/v1/topics", "{\"name\":\"x\",\"settings\":" + new string('[', 1000))).IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
+        (await node.SendAsync("POST", "/v1/topics", "{\"name\":\"x\",\"settings\":" + new string('[', 1000))).IsRefused(
+            HttpStatusCode.BadRequest,
+            "MALFORMED_REQUEST"
+        );
 
     [Theory]
     [InlineData("GET", "/v1/nothing", HttpStatusCode.NotFound)]

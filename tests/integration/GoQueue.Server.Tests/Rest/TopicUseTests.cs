@@ -20,7 +20,10 @@ public sealed class TopicUseTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await node.PublishAsync("busy-lively", """{"value":"b","partition":0}""");
         await node.PublishAsync("busy-lively", """{"value":"c","partition":1}""");
 
-        Assert.Equal([("busy-lively", 3), ("busy-quiet", 1), ("busy-large", 0)], (await ListAsync("busy")).Select(static topic => (Name(topic), topic.GetProperty("lastHourMessages").GetInt32())));
+        Assert.Equal(
+            [("busy-lively", 3), ("busy-quiet", 1), ("busy-large", 0)],
+            (await ListAsync("busy")).Select(static topic => (Name(topic), topic.GetProperty("lastHourMessages").GetInt32()))
+        );
     }
 
     [Fact]
@@ -50,9 +53,11 @@ public sealed class TopicUseTests(NodeFixture fixture) : IClassFixture<NodeFixtu
             async () =>
             {
                 topics.Clear();
-                for (string? token = string.Empty; token is not null;)
+                for (string? token = string.Empty; token is not null; )
                 {
-                    JsonElement page = (await node.SendAsync("GET", $"/v1/topic/stats?prefix={order}-&sort={order}&pageSize=2{token}")).Json;
+                    JsonElement page = (
+                        await node.SendAsync("GET", $"/v1/topic/stats?prefix={order}-&sort={order}&pageSize=2{token}")
+                    ).Json;
                     if (page.GetProperty("unmeasured").GetInt32() > 0)
                     {
                         return false;
@@ -64,7 +69,8 @@ public sealed class TopicUseTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
                 return true;
             },
-            "every leader has answered");
+            "every leader has answered"
+        );
         return topics;
     }
 
@@ -85,7 +91,9 @@ public sealed class TopicUseTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
     private async Task ConsumeAsync(string topic)
     {
-        JsonElement polled = (await node.SendAsync("POST", $"/v1/groups/{topic}/poll", $$"""{"topic":"{{topic}}","waitMs":30000}""")).Json.GetProperty("messages");
+        JsonElement polled = (
+            await node.SendAsync("POST", $"/v1/groups/{topic}/poll", $$"""{"topic":"{{topic}}","waitMs":30000}""")
+        ).Json.GetProperty("messages");
         await node.SendAsync("POST", $"/v1/groups/{topic}/ack", $$"""{"receipts":["{{polled[0].GetProperty("receipt").GetString()}}"]}""");
     }
 }

@@ -16,20 +16,44 @@ public sealed class TraceTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [Fact]
     public async Task W4_a_message_is_found_by_its_trace_and_its_traceparent_is_delivered_as_it_came()
     {
-        Assert.Equal(HttpStatusCode.Created, (await node.SendAsync("POST", "/v1/topics", """{"name":"traced","partitions":1,"tracing":"100%"}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await node.SendAsync("POST", "/v1/topics", """{"name":"traced","partitions":1,"tracing":"100%"}""")).Status
+        );
         string[] parents = [Parent, Parent.ToUpperInvariant(), "not a traceparent"];
         foreach (string parent in parents)
         {
-            await node.SendAsync("POST", "/v1/topics/traced/publish", $$$"""{"key":"k","value":1,"headers":{"traceparent":"{{{parent}}}","tracestate":"a=b"}}""");
+            await node.SendAsync(
+                "POST",
+                "/v1/topics/traced/publish",
+                $$$"""{"key":"k","value":1,"headers":{"traceparent":"{{{parent}}}","tracestate":"a=b"}}"""
+            );
         }
 
-        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"traced","max":10}""")).Json.GetProperty("messages");
-        Assert.Equal(parents, polled.EnumerateArray().Select(static message => message.GetProperty("headers").GetProperty("traceparent").GetString()));
-        await node.SendAsync("POST", "/v1/groups/billing/nack", $$"""{"receipts":["{{polled[0].GetProperty("receipt").GetString()}}"],"reason":"no stock","delayMs":600000}""");
+        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"traced","max":10}""")).Json.GetProperty(
+            "messages"
+        );
+        Assert.Equal(
+            parents,
+            polled.EnumerateArray().Select(static message => message.GetProperty("headers").GetProperty("traceparent").GetString())
+        );
+        await node.SendAsync(
+            "POST",
+            "/v1/groups/billing/nack",
+            $$"""{"receipts":["{{polled[0].GetProperty("receipt").GetString()}}"],"reason":"no stock","delayMs":600000}"""
+        );
 
-        JsonElement found = Assert.Single((await node.SendAsync("GET", "/v1/traces/4bf92f3577b34da6a3ce929d0e0e4736")).Json.GetProperty("messages").EnumerateArray());
-        Assert.Equal((Parent, "retrying", "k"), (found.GetProperty("traceparent").GetString(), found.GetProperty("status").GetString(), found.GetProperty("key").GetString()));
-        Assert.Equal(["received", "stored", "replicated", "leased", "nacked"], found.GetProperty("events").EnumerateArray().Select(static one => one.GetProperty("step").GetString()));
+        JsonElement found = Assert.Single(
+            (await node.SendAsync("GET", "/v1/traces/4bf92f3577b34da6a3ce929d0e0e4736")).Json.GetProperty("messages").EnumerateArray()
+        );
+        Assert.Equal(
+            (Parent, "retrying", "k"),
+            (found.GetProperty("traceparent").GetString(), found.GetProperty("status").GetString(), found.GetProperty("key").GetString())
+        );
+        Assert.Equal(
+            ["received", "stored", "replicated", "leased", "nacked"],
+            found.GetProperty("events").EnumerateArray().Select(static one => one.GetProperty("step").GetString())
+        );
         Assert.Equal("no stock", found.GetProperty("events")[4].GetProperty("reason").GetString());
 
         Assert.Equal(3, Count(await node.SendAsync("GET", "/v1/traces/search?topic=traced&key=k")));
@@ -61,11 +85,23 @@ public sealed class TraceTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [Fact]
     public async Task A_topic_says_what_is_recorded_in_words_that_are_checked()
     {
-        (await node.SendAsync("POST", "/v1/topics", """{"name":"wrong","tracing":"some"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_CONFIGURATION");
+        (await node.SendAsync("POST", "/v1/topics", """{"name":"wrong","tracing":"some"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_CONFIGURATION"
+        );
         (await node.SendAsync("GET", "/v1/traces/search?topic=nowhere")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
         await node.CreateTopicAsync("quiet");
-        Assert.Equal("failures", (await node.SendAsync("GET", "/v1/topics/quiet")).Json.GetProperty("settings").GetProperty("tracing").GetString());
-        Assert.Equal("flagged+1%", (await node.SendAsync("PATCH", "/v1/topics/quiet", """{"tracing":"1% + flagged"}""")).Json.GetProperty("settings").GetProperty("tracing").GetString());
+        Assert.Equal(
+            "failures",
+            (await node.SendAsync("GET", "/v1/topics/quiet")).Json.GetProperty("settings").GetProperty("tracing").GetString()
+        );
+        Assert.Equal(
+            "flagged+1%",
+            (await node.SendAsync("PATCH", "/v1/topics/quiet", """{"tracing":"1% + flagged"}"""))
+                .Json.GetProperty("settings")
+                .GetProperty("tracing")
+                .GetString()
+        );
     }
 
     private static int Count(RestAnswer answer) => answer.Json.GetProperty("messages").GetArrayLength();

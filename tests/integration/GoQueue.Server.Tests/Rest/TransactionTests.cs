@@ -49,7 +49,8 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await Eventually.TrueAsync(async () => await StateAsync(offset) != "undecided", "the partition has the marker");
         Assert.Equal(("aborted", "missing"), (await StateAsync(offset), await StateAsync(offset + 1)));
 
-        async Task<string?> StateAsync(long at) => (await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/messages/{at}/state")).Json.GetProperty("state").GetString();
+        async Task<string?> StateAsync(long at) =>
+            (await node.SendAsync("GET", $"/v1/topics/{topic}/partitions/0/messages/{at}/state")).Json.GetProperty("state").GetString();
     }
 
     [Fact]
@@ -60,13 +61,27 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         JsonElement[] answers = new JsonElement[3];
         for (int i = 0; i < 3; i++)
         {
-            answers[i] = (await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"{{topic}}","value":"a","messageId":"invoice-1"}""")).Json;
+            answers[i] = (
+                await node.SendAsync(
+                    "POST",
+                    "/v1/transactions/publish",
+                    $$"""{{{transaction}},"topic":"{{topic}}","value":"a","messageId":"invoice-1"}"""
+                )
+            ).Json;
         }
 
-        await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"{{topic}}","value":"b","messageId":"invoice-2"}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/transactions/publish",
+            $$"""{{{transaction}},"topic":"{{topic}}","value":"b","messageId":"invoice-2"}"""
+        );
         await EndAsync("commit", transaction);
         transaction = await BeginAsync("repeats");
-        await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"{{topic}}","value":"of the next","messageId":"invoice-1"}""");
+        await node.SendAsync(
+            "POST",
+            "/v1/transactions/publish",
+            $$"""{{{transaction}},"topic":"{{topic}}","value":"of the next","messageId":"invoice-1"}"""
+        );
         await EndAsync("commit", transaction);
 
         Assert.Single(answers.Select(static answer => answer.GetProperty("offset").GetInt64()).Distinct());
@@ -87,7 +102,11 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
             JsonElement message = (await PollAsync()).EnumerateArray().Single();
             Assert.Equal(end == "abort" ? 1 : 2, message.GetProperty("attempt").GetInt32());
             string transaction = await BeginAsync(group);
-            RestAnswer said = await node.SendAsync("POST", $"/v1/transactions/{call}", $$"""{{{transaction}},"group":"{{group}}","receipts":["{{message.GetProperty("receipt").GetString()}}"],{{more}}}""");
+            RestAnswer said = await node.SendAsync(
+                "POST",
+                $"/v1/transactions/{call}",
+                $$"""{{{transaction}},"group":"{{group}}","receipts":["{{message.GetProperty("receipt").GetString()}}"],{{more}}}"""
+            );
             Assert.Equal(HttpStatusCode.OK, said.Status);
             await EndAsync(end, transaction);
         }
@@ -99,9 +118,16 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         }
 
         await Eventually.TrueAsync(
-            async () => await node.SendAsync("GET", $"/v1/topics/{topic}.dlq/partitions/0/messages?offset=0") is { Status: HttpStatusCode.OK } read && read.Json.GetProperty("messages").GetArrayLength() == 1, "it is a dead letter");
+            async () =>
+                await node.SendAsync("GET", $"/v1/topics/{topic}.dlq/partitions/0/messages?offset=0") is { Status: HttpStatusCode.OK } read
+                && read.Json.GetProperty("messages").GetArrayLength() == 1,
+            "it is a dead letter"
+        );
 
-        async Task<JsonElement> PollAsync() => (await node.SendAsync("POST", $"/v1/groups/{group}/poll", $$"""{"topic":"{{topic}}","start":"earliest","waitMs":10000}""")).Json.GetProperty("messages");
+        async Task<JsonElement> PollAsync() =>
+            (
+                await node.SendAsync("POST", $"/v1/groups/{group}/poll", $$"""{"topic":"{{topic}}","start":"earliest","waitMs":10000}""")
+            ).Json.GetProperty("messages");
     }
 
     [Fact]
@@ -112,15 +138,30 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await PublishAsync(open, topic, "a");
         await node.SendAsync("POST", $"/v1/topics/{topic}/publish", """{"value":"behind it"}""");
 
-        JsonElement listed = (await node.SendAsync("GET", "/v1/transactions")).Json.GetProperty("transactions").EnumerateArray().Single(one => one.GetProperty("transactionalId").GetString() == "stuck");
+        JsonElement listed = (await node.SendAsync("GET", "/v1/transactions"))
+            .Json.GetProperty("transactions")
+            .EnumerateArray()
+            .Single(one => one.GetProperty("transactionalId").GetString() == "stuck");
         Assert.Equal(("ongoing", 60000), (listed.GetProperty("state").GetString(), listed.GetProperty("timeoutMs").GetInt32()));
         Assert.NotEmpty(listed.GetProperty("clientHost").GetString()!);
         Assert.True((await node.SendAsync("GET", "/v1/transactions/stats")).Json.GetProperty("open").GetInt32() >= 1);
-        JsonElement blocked = Assert.Single((await node.SendAsync("GET", "/v1/transactions/stuck")).Json.GetProperty("partitions").EnumerateArray());
-        Assert.Equal((topic, 0, 2), (blocked.GetProperty("topic").GetString(), blocked.GetProperty("readableTo").GetInt64(), blocked.GetProperty("messagesBehind").GetInt64()));
+        JsonElement blocked = Assert.Single(
+            (await node.SendAsync("GET", "/v1/transactions/stuck")).Json.GetProperty("partitions").EnumerateArray()
+        );
+        Assert.Equal(
+            (topic, 0, 2),
+            (
+                blocked.GetProperty("topic").GetString(),
+                blocked.GetProperty("readableTo").GetInt64(),
+                blocked.GetProperty("messagesBehind").GetInt64()
+            )
+        );
 
         // not the one that was looked at
-        (await node.SendAsync("POST", "/v1/transactions/stuck/abort?epoch=30000")).IsRefused(HttpStatusCode.PreconditionFailed, "PRECONDITION_FAILED");
+        (await node.SendAsync("POST", "/v1/transactions/stuck/abort?epoch=30000")).IsRefused(
+            HttpStatusCode.PreconditionFailed,
+            "PRECONDITION_FAILED"
+        );
         Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("POST", "/v1/transactions/stuck/abort")).Status);
 
         Assert.Equal(["behind it"], await ValuesAsync(topic, string.Empty));
@@ -139,10 +180,16 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         RestAnswer made = await node.SendAsync("POST", "/v1/producers/init", """{"transactionalId":"with heartbeats","timeoutMs":10000}""");
         string topic = await FreshTopicAsync();
         string transaction = Named("with heartbeats", made.Json);
-        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/transactions/add-partition", $$"""{{{transaction}},"topic":"{{topic}}"}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync("POST", "/v1/transactions/add-partition", $$"""{{{transaction}},"topic":"{{topic}}"}""")).Status
+        );
         heard = await node.SendAsync("POST", $"/v1/producers/{made.Json.GetProperty("producerId")}/heartbeat", """{"epoch":0}""");
         Assert.Equal("ongoing", heard.Json.GetProperty("state").GetString());
-        (await node.SendAsync("POST", "/v1/producers/987654321/heartbeat", """{"epoch":0}""")).IsRefused(HttpStatusCode.Conflict, "UNKNOWN_PRODUCER");
+        (await node.SendAsync("POST", "/v1/producers/987654321/heartbeat", """{"epoch":0}""")).IsRefused(
+            HttpStatusCode.Conflict,
+            "UNKNOWN_PRODUCER"
+        );
         Assert.Equal(HttpStatusCode.OK, (await EndAsync("commit", transaction)).Status);
     }
 
@@ -154,28 +201,52 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         JsonElement other = (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"other"}""")).Json;
 
         (await PublishAsync(Named("mine", other), topic, "foreign")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TRANSACTION");
-        (await PublishAsync("\"transactionalId\":\"nobody\",\"producerId\":987654321,\"epoch\":0", topic, "unknown")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TRANSACTION");
+        (await PublishAsync("\"transactionalId\":\"nobody\",\"producerId\":987654321,\"epoch\":0", topic, "unknown")).IsRefused(
+            HttpStatusCode.NotFound,
+            "UNKNOWN_TRANSACTION"
+        );
         (await PublishAsync(mine, "no-such-topic", "a")).IsRefused(HttpStatusCode.NotFound, "UNKNOWN_TOPIC");
-        (await node.SendAsync("POST", "/v1/transactions/publish", """{"topic":"a","value":1}""")).IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
-        (await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{mine}},"topic":"{{topic}}","value":1,"epoch":0}""")).IsRefused(HttpStatusCode.BadRequest, "MALFORMED_REQUEST");
-        (await node.SendAsync("POST", "/v1/transactions/begin", $$"""{"transactionalId":"{{new string('x', 10_000)}}"}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
-        (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"a","timeoutMs":900001}""")).IsRefused(HttpStatusCode.BadRequest, "INVALID_ARGUMENT");
+        (await node.SendAsync("POST", "/v1/transactions/publish", """{"topic":"a","value":1}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "MALFORMED_REQUEST"
+        );
+        (await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{mine}},"topic":"{{topic}}","value":1,"epoch":0}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "MALFORMED_REQUEST"
+        );
+        (await node.SendAsync("POST", "/v1/transactions/begin", $$"""{"transactionalId":"{{new string('x', 10_000)}}"}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
+        (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"a","timeoutMs":900001}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
 
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"mine"}""")).Status);
         (await PublishAsync(mine, topic, "fenced")).IsRefused(HttpStatusCode.Conflict, "INVALID_PRODUCER_EPOCH");
     }
 
     /// <summary>The fields of the answer as they are, as a script sends them back with what it adds.</summary>
-    private async Task<string> BeginAsync(string id) => (await node.SendAsync("POST", "/v1/transactions/begin", $$"""{"transactionalId":"{{id}}"}""")).Json.GetRawText().Trim('{', '}');
+    private async Task<string> BeginAsync(string id) =>
+        (await node.SendAsync("POST", "/v1/transactions/begin", $$"""{"transactionalId":"{{id}}"}""")).Json.GetRawText().Trim('{', '}');
 
-    private static string Named(string id, JsonElement answer) => $"\"transactionalId\":\"{id}\",\"producerId\":{answer.GetProperty("producerId")},\"epoch\":{answer.GetProperty("epoch")}";
+    private static string Named(string id, JsonElement answer) =>
+        $"\"transactionalId\":\"{id}\",\"producerId\":{answer.GetProperty("producerId")},\"epoch\":{answer.GetProperty("epoch")}";
 
-    private Task<RestAnswer> PublishAsync(string transaction, string topic, string value) => node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"{{topic}}","value":"{{value}}"}""");
+    private Task<RestAnswer> PublishAsync(string transaction, string topic, string value) =>
+        node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{transaction}},"topic":"{{topic}}","value":"{{value}}"}""");
 
-    private Task<RestAnswer> EndAsync(string how, string transaction) => node.SendAsync("POST", $"/v1/transactions/{how}", $$"""{{{transaction}}}""");
+    private Task<RestAnswer> EndAsync(string how, string transaction) =>
+        node.SendAsync("POST", $"/v1/transactions/{how}", $$"""{{{transaction}}}""");
 
     private async Task<string[]> ValuesAsync(string topic, string query) =>
-        [.. (await node.ReadAsync(topic, query)).GetProperty("messages").EnumerateArray().Select(static message => message.GetProperty("value").GetString()!)];
+        [
+            .. (await node.ReadAsync(topic, query))
+                .GetProperty("messages")
+                .EnumerateArray()
+                .Select(static message => message.GetProperty("value").GetString()!),
+        ];
 
     private async Task<string> FreshTopicAsync()
     {

@@ -23,7 +23,11 @@ public sealed class TtlHeaderTests(NodeFixture fixture) : IClassFixture<NodeFixt
         JsonElement message = (await fixture.Node.ReadAsync(topic, "?waitMs=30000")).GetProperty("messages")[0];
         Assert.Equal("""["1h30m","5400000"]""", message.GetProperty("headers").GetProperty("goqueue-ttl-ms").GetRawText());
 
-        Task<RestAnswer> PublishAsync(string ttl) => fixture.Node.SendAsync(
-            "POST", $"/v1/topics/{topic}/publish", $$"""{"headers":{"goqueue-ttl-ms":"{{ttl}}"},"delay":"{{delay}}","value":"v"}""");
+        Task<RestAnswer> PublishAsync(string ttl) =>
+            fixture.Node.SendAsync(
+                "POST",
+                $"/v1/topics/{topic}/publish",
+                $$"""{"headers":{"goqueue-ttl-ms":"{{ttl}}"},"delay":"{{delay}}","value":"v"}"""
+            );
     }
 }

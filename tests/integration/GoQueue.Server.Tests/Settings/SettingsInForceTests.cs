@@ -37,11 +37,23 @@ public sealed class SettingsInForceTests
     {
         EffectiveConfiguration given = Load(["--log-level", "warning"]).Values;
 
-        EffectiveSettings now = EffectiveSettings.Of(given, [new(null, "log-level", "error"), new(null, "http.idle-timeout", "1m"), new(Self, "log-level", "debug"), new(new NodeId("n2"), "log-level", "trace")], Self);
+        EffectiveSettings now = EffectiveSettings.Of(
+            given,
+            [
+                new(null, "log-level", "error"),
+                new(null, "http.idle-timeout", "1m"),
+                new(Self, "log-level", "debug"),
+                new(new NodeId("n2"), "log-level", "trace"),
+            ],
+            Self
+        );
 
         Assert.Empty(now.Problems);
         Assert.Equal(["information", "warning", "error", "debug"], now.Values.GivenFor(OptionCatalog.LogLevel).Select(value => value.Text));
-        Assert.Equal(("debug", OptionSource.Node), (now.Values.TextOf(OptionCatalog.LogLevel), now.Values.SourceOf(OptionCatalog.LogLevel)));
+        Assert.Equal(
+            ("debug", OptionSource.Node),
+            (now.Values.TextOf(OptionCatalog.LogLevel), now.Values.SourceOf(OptionCatalog.LogLevel))
+        );
         Assert.Equal(OptionSource.Cluster, now.Values.SourceOf(OptionCatalog.HttpIdleTimeout));
         Assert.Equal("warning", given.TextOf(OptionCatalog.LogLevel));
     }
@@ -49,7 +61,11 @@ public sealed class SettingsInForceTests
     [Fact]
     public void Two_settings_that_only_fit_together_are_taken_together()
     {
-        EffectiveSettings now = EffectiveSettings.Of(Load([]).Values, [new(null, "groups.heartbeat-interval", "20s"), new(null, "groups.session-timeout", "1m"), new(null, "log-level", "debug")], Self);
+        EffectiveSettings now = EffectiveSettings.Of(
+            Load([]).Values,
+            [new(null, "groups.heartbeat-interval", "20s"), new(null, "groups.session-timeout", "1m"), new(null, "log-level", "debug")],
+            Self
+        );
 
         Assert.Empty(now.Problems);
         Assert.Equal(TimeSpan.FromSeconds(20), now.Values.Get(OptionCatalog.GroupsHeartbeat));
@@ -60,13 +76,24 @@ public sealed class SettingsInForceTests
     {
         EffectiveSettings now = EffectiveSettings.Of(
             Load(["--set", "http.body-memory=20MiB"]).Values,
-            [new(null, "http.max-body-bytes", "64MiB"), new(null, "log-level", "debug"), new(null, "of.tomorrow", "1"), new(null, "http-port", "1"), new(null, "http.max-connections", "many")],
-            Self);
+            [
+                new(null, "http.max-body-bytes", "64MiB"),
+                new(null, "log-level", "debug"),
+                new(null, "of.tomorrow", "1"),
+                new(null, "http-port", "1"),
+                new(null, "http.max-connections", "many"),
+            ],
+            Self
+        );
 
-        Assert.Equal(["http-port", "http.max-body-bytes", "http.max-connections", "of.tomorrow"], now.Problems.Keys.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["http-port", "http.max-body-bytes", "http.max-connections", "of.tomorrow"],
+            now.Problems.Keys.Order(StringComparer.Ordinal)
+        );
         Assert.Contains("http.body-memory", now.Problems["http.max-body-bytes"], StringComparison.Ordinal);
         Assert.Equal(("16MiB", "debug"), (now.Values.TextOf(OptionCatalog.HttpMaxBody), now.Values.TextOf(OptionCatalog.LogLevel)));
     }
 
-    private static ConfigurationOutcome Load(string[] arguments) => ConfigurationLoader.Load(arguments, new Dictionary<string, string>(StringComparer.Ordinal));
+    private static ConfigurationOutcome Load(string[] arguments) =>
+        ConfigurationLoader.Load(arguments, new Dictionary<string, string>(StringComparer.Ordinal));
 }

@@ -48,7 +48,9 @@ public sealed class KeyPairTests : IDisposable
         own.ImportFromPem(File.ReadAllText(key));
         PbeParameters how = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000);
         StoredFile shown = StoredFile.Read(certificate);
-        StoredFile encrypted = StoredFile.Read(Save("encrypted.key", Encoding.ASCII.GetBytes(own.ExportEncryptedPkcs8PrivateKeyPem("geheim ", how))));
+        StoredFile encrypted = StoredFile.Read(
+            Save("encrypted.key", Encoding.ASCII.GetBytes(own.ExportEncryptedPkcs8PrivateKeyPem("geheim ", how)))
+        );
         StoredFile password = StoredFile.Read(Save("password", "geheim \r\n"u8.ToArray()));
         StoredFile wrong = StoredFile.Read(Save("wrong", "x"u8.ToArray()));
         Assert.True(KeyPair.Read(shown, encrypted, password).Certificate.HasPrivateKey);
@@ -60,7 +62,9 @@ public sealed class KeyPairTests : IDisposable
         Assert.Equal("CN=server", KeyPair.Read(pfx, null, password).Certificate.Subject);
         Assert.Contains("requires a password", Refusal(() => KeyPair.Read(pfx)), StringComparison.Ordinal);
         Assert.Contains("wrong does not decrypt", Refusal(() => KeyPair.Read(pfx, null, wrong)), StringComparison.Ordinal);
-        StoredFile keyless = StoredFile.Read(Save("keyless.pfx", X509CertificateLoader.LoadCertificate(whole.RawData).Export(X509ContentType.Pfx)));
+        StoredFile keyless = StoredFile.Read(
+            Save("keyless.pfx", X509CertificateLoader.LoadCertificate(whole.RawData).Export(X509ContentType.Pfx))
+        );
         Assert.Contains("contains no private key", Refusal(() => KeyPair.Read(keyless)), StringComparison.Ordinal);
     }
 
@@ -69,14 +73,35 @@ public sealed class KeyPairTests : IDisposable
     {
         (_, string other) = authority.Write("other");
         StoredFile shown = StoredFile.Read(certificate);
-        Assert.Contains("does not match the certificate", Refusal(() => KeyPair.Read(shown, StoredFile.Read(other))), StringComparison.Ordinal);
+        Assert.Contains(
+            "does not match the certificate",
+            Refusal(() => KeyPair.Read(shown, StoredFile.Read(other))),
+            StringComparison.Ordinal
+        );
         Assert.Contains("contains no private key", Refusal(() => KeyPair.Read(shown)), StringComparison.Ordinal);
         Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(key), shown)), StringComparison.Ordinal);
-        Assert.Contains("is corrupt", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("cut.key", File.ReadAllBytes(key)[..80])))), StringComparison.Ordinal);
-        Assert.Contains("contains no certificate", Refusal(() => KeyPair.Read(StoredFile.Read(Save("empty.pem", [])))), StringComparison.Ordinal);
+        Assert.Contains(
+            "is corrupt",
+            Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("cut.key", File.ReadAllBytes(key)[..80])))),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "contains no certificate",
+            Refusal(() => KeyPair.Read(StoredFile.Read(Save("empty.pem", [])))),
+            StringComparison.Ordinal
+        );
         Assert.Contains("is a directory", Refusal(() => StoredFile.Read(folder.Path)), StringComparison.Ordinal);
         Assert.Contains("does not exist", Refusal(() => StoredFile.Read(Path.Combine(folder.Path, "none"))), StringComparison.Ordinal);
-        Assert.Contains("legacy encryption format", Refusal(() => KeyPair.Read(shown, StoredFile.Read(Save("old.key", "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"u8.ToArray())))), StringComparison.Ordinal);
+        Assert.Contains(
+            "legacy encryption format",
+            Refusal(() =>
+                KeyPair.Read(
+                    shown,
+                    StoredFile.Read(Save("old.key", "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n"u8.ToArray()))
+                )
+            ),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -88,11 +113,19 @@ public sealed class KeyPairTests : IDisposable
         Assert.Contains("check the clocks", Flaw(trusted, "early", TimeSpan.FromDays(-3), CertificateUse.Client), StringComparison.Ordinal);
         Assert.Contains("not valid for this usage", Flaw(trusted, "server-only", default, CertificateUse.Server), StringComparison.Ordinal);
         using TestAuthority stranger = new(folder.Path, "stranger");
-        Assert.Contains("issued by 'CN=ca'", Flaw(Authorities.Read(StoredFile.Read(stranger.File)), "foreign", default, CertificateUse.Client), StringComparison.Ordinal);
+        Assert.Contains(
+            "issued by 'CN=ca'",
+            Flaw(Authorities.Read(StoredFile.Read(stranger.File)), "foreign", default, CertificateUse.Client),
+            StringComparison.Ordinal
+        );
     }
 
     private string? Flaw(Authorities trusted, string name, TimeSpan age, CertificateUse use) =>
-        trusted.FlawOf(KeyPair.Read(Files(authority.Write(name, age, TimeSpan.FromDays(2), use), out StoredFile own), own).Certificate, [], CertificateUse.Client);
+        trusted.FlawOf(
+            KeyPair.Read(Files(authority.Write(name, age, TimeSpan.FromDays(2), use), out StoredFile own), own).Certificate,
+            [],
+            CertificateUse.Client
+        );
 
     private static StoredFile Files((string Certificate, string Key) files, out StoredFile key)
     {

@@ -47,8 +47,16 @@ public sealed class ListenerTlsTests : IDisposable
             using HttpClient client = Client(version);
             foreach (Version http in new[] { HttpVersion.Version11, HttpVersion.Version20 })
             {
-                Assert.Contains("\"tls\":", await GetAsync(client, $"https://{node.Host.Addresses.Http}/health", http), StringComparison.Ordinal);
-                Assert.Contains("goqueue_tls_certificate_expiration_timestamp_seconds{section=\"tls\"}", await GetAsync(client, $"https://{node.Host.Addresses.Metrics}/metrics", http), StringComparison.Ordinal);
+                Assert.Contains(
+                    "\"tls\":",
+                    await GetAsync(client, $"https://{node.Host.Addresses.Http}/health", http),
+                    StringComparison.Ordinal
+                );
+                Assert.Contains(
+                    "goqueue_tls_certificate_expiration_timestamp_seconds{section=\"tls\"}",
+                    await GetAsync(client, $"https://{node.Host.Addresses.Metrics}/metrics", http),
+                    StringComparison.Ordinal
+                );
             }
 
             using HttpResponseMessage answer = await client.SendAsync(HealthCall(node, "https"));
@@ -77,11 +85,20 @@ public sealed class ListenerTlsTests : IDisposable
     public async Task Each_listener_can_have_a_certificate_of_its_own_or_none()
     {
         (string other, string otherKey) = authority.Write("other");
-        await using TestNode node = await TestNode.StartAsync([.. Secured, $"grpc-tls.certificate={other}", $"grpc-tls.key={otherKey}", "metrics-tls.certificate=none"]);
+        await using TestNode node = await TestNode.StartAsync([
+            .. Secured,
+            $"grpc-tls.certificate={other}",
+            $"grpc-tls.key={otherKey}",
+            "metrics-tls.certificate=none",
+        ]);
         Assert.Equal("CN=server", (await ShownByAsync(node.Host.Addresses.Http)).Subject);
         Assert.Equal("CN=other", (await ShownByAsync(node.Host.Addresses.Grpc)).Subject);
         using HttpClient plain = new();
-        Assert.Contains("{section=\"grpc-tls\"}", await plain.GetStringAsync(new Uri($"http://{node.Host.Addresses.Metrics}/metrics")), StringComparison.Ordinal);
+        Assert.Contains(
+            "{section=\"grpc-tls\"}",
+            await plain.GetStringAsync(new Uri($"http://{node.Host.Addresses.Metrics}/metrics")),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -97,8 +114,16 @@ public sealed class ListenerTlsTests : IDisposable
         LookTwice(source, log);
         Assert.Contains("does not match the certificate", source.Problem, StringComparison.Ordinal);
         Assert.Equal("CN=server", (await ShownByAsync(node.Host.Addresses.Http)).Subject);
-        Assert.Contains("cannot be used, and the certificate in use expires", await GetAsync(client, $"https://{node.Host.Addresses.Http}/health", HttpVersion.Version11), StringComparison.Ordinal);
-        Assert.Contains("goqueue_tls_certificate_refused{section=\"tls\"} 1", await GetAsync(client, $"https://{node.Host.Addresses.Metrics}/metrics", HttpVersion.Version11), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be used, and the certificate in use expires",
+            await GetAsync(client, $"https://{node.Host.Addresses.Http}/health", HttpVersion.Version11),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "goqueue_tls_certificate_refused{section=\"tls\"} 1",
+            await GetAsync(client, $"https://{node.Host.Addresses.Metrics}/metrics", HttpVersion.Version11),
+            StringComparison.Ordinal
+        );
 
         File.Move(renewedKey, key, overwrite: true);
         LookTwice(source, log);
@@ -122,7 +147,11 @@ public sealed class ListenerTlsTests : IDisposable
         using X509Certificate2 foreign = X509Certificate2.CreateFromPemFile(certificate, key);
         foreach (bool isRequired in new[] { false, true })
         {
-            await using TestNode node = await TestNode.StartAsync([.. Secured, $"tls.client-ca={clients.File}", $"tls.client-certificates={(isRequired ? "required" : "optional")}"]);
+            await using TestNode node = await TestNode.StartAsync([
+                .. Secured,
+                $"tls.client-ca={clients.File}",
+                $"tls.client-certificates={(isRequired ? "required" : "optional")}",
+            ]);
             string topics = $"https://{node.Host.Addresses.Http}/v1/topics";
             string metrics = $"https://{node.Host.Addresses.Metrics}/metrics";
             string call = $"https://{node.Host.Addresses.Grpc}/goqueue.v1.GoQueue/ListTopics";
@@ -130,7 +159,10 @@ public sealed class ListenerTlsTests : IDisposable
             {
                 Assert.Null(await RefusalAsync(address, good));
                 Assert.Contains("does not chain to a trusted CA", await RefusalAsync(address, foreign), StringComparison.Ordinal);
-                Assert.Equal(isRequired, (await RefusalAsync(address, null))?.Contains("no certificate was presented", StringComparison.Ordinal) ?? false);
+                Assert.Equal(
+                    isRequired,
+                    (await RefusalAsync(address, null))?.Contains("no certificate was presented", StringComparison.Ordinal) ?? false
+                );
             }
 
             // what watches a node often has no certificate
@@ -180,25 +212,42 @@ public sealed class ListenerTlsTests : IDisposable
     {
         string missing = Path.Combine(folder.Path, "missing.pem");
         IReadOnlyList<string> problems = Problems(
-            "tls.key=" + key, "http-tls.certificate=" + missing, "grpc-tls.password-file=" + key, "tls.client-certificates=required");
+            "tls.key=" + key,
+            "http-tls.certificate=" + missing,
+            "grpc-tls.password-file=" + key,
+            "tls.client-certificates=required"
+        );
         Assert.Equal(4, problems.Count);
         Assert.Contains(problems, problem => problem.StartsWith("tls.key", StringComparison.Ordinal));
-        Assert.Contains(problems, problem => problem.StartsWith("http-tls (flag --set http-tls.certificate)", StringComparison.Ordinal) && problem.Contains("does not exist", StringComparison.Ordinal));
+        Assert.Contains(problems, problem =>
+            problem.StartsWith("http-tls (flag --set http-tls.certificate)", StringComparison.Ordinal)
+            && problem.Contains("does not exist", StringComparison.Ordinal)
+        );
         Assert.Contains(problems, problem => problem.StartsWith("grpc-tls.password-file", StringComparison.Ordinal));
         Assert.Contains(problems, problem => problem.StartsWith("tls.client-certificates", StringComparison.Ordinal));
-        Assert.Contains("client certificates require TLS", Assert.Single(Problems("tls.client-ca=" + authority.File)), StringComparison.Ordinal);
+        Assert.Contains(
+            "client certificates require TLS",
+            Assert.Single(Problems("tls.client-ca=" + authority.File)),
+            StringComparison.Ordinal
+        );
         Assert.Empty(Problems(Secured));
     }
 
-    private static HttpRequestMessage HealthCall(TestNode node, string scheme) => new(HttpMethod.Post, $"{scheme}://{node.Host.Addresses.Grpc}/grpc.health.v1.Health/Check")
-    {
-        Version = HttpVersion.Version20,
-        VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
-    };
+    private static HttpRequestMessage HealthCall(TestNode node, string scheme) =>
+        new(HttpMethod.Post, $"{scheme}://{node.Host.Addresses.Grpc}/grpc.health.v1.Health/Check")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } },
+        };
 
     private static IReadOnlyList<string> Problems(params string[] settings) =>
-        ConfigurationLoader.Load([.. settings.SelectMany(static setting => new[] { "--set", setting })], new Dictionary<string, string>(StringComparer.Ordinal)).Problems;
+        ConfigurationLoader
+            .Load(
+                [.. settings.SelectMany(static setting => new[] { "--set", setting })],
+                new Dictionary<string, string>(StringComparer.Ordinal)
+            )
+            .Problems;
 
     /// <summary>A change counts once two looks have found the same.</summary>
     private static void LookTwice(CertificateSource source, RecordedLog log)
@@ -209,16 +258,21 @@ public sealed class ListenerTlsTests : IDisposable
 
     private HttpClient Client(SslProtocols version) => new(new SocketsHttpHandler { SslOptions = Trusting(version) });
 
-    private SslClientAuthenticationOptions Trusting(SslProtocols version) => new()
-    {
-        TargetHost = "localhost",
-        EnabledSslProtocols = version,
-        CertificateChainPolicy = Authorities.Read(StoredFile.Read(authority.File)).Policy([]),
-    };
+    private SslClientAuthenticationOptions Trusting(SslProtocols version) =>
+        new()
+        {
+            TargetHost = "localhost",
+            EnabledSslProtocols = version,
+            CertificateChainPolicy = Authorities.Read(StoredFile.Read(authority.File)).Policy([]),
+        };
 
     private static async Task<string> GetAsync(HttpClient client, string address, Version http)
     {
-        using HttpRequestMessage request = new(HttpMethod.Get, address) { Version = http, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        using HttpRequestMessage request = new(HttpMethod.Get, address)
+        {
+            Version = http,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
         using HttpResponseMessage answer = await client.SendAsync(request);
         Assert.Equal(http, answer.Version);
         return await answer.Content.ReadAsStringAsync();
@@ -242,8 +296,14 @@ public sealed class ListenerTlsTests : IDisposable
         options.ClientCertificateContext = shown is null ? null : SslStreamCertificateContext.Create(shown, null, offline: true);
         using HttpClient client = new(new SocketsHttpHandler { SslOptions = options });
         bool isCall = address.Contains("goqueue.v1", StringComparison.Ordinal);
-        using HttpRequestMessage request = new(isCall ? HttpMethod.Post : HttpMethod.Get, address) { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        request.Content = isCall ? new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } } : null;
+        using HttpRequestMessage request = new(isCall ? HttpMethod.Post : HttpMethod.Get, address)
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        request.Content = isCall
+            ? new ByteArrayContent(new byte[5]) { Headers = { ContentType = new MediaTypeHeaderValue("application/grpc") } }
+            : null;
         using HttpResponseMessage answer = await client.SendAsync(request);
         string text = await answer.Content.ReadAsStringAsync();
         if (!isCall)
@@ -252,7 +312,9 @@ public sealed class ListenerTlsTests : IDisposable
             return answer.IsSuccessStatusCode ? null : text;
         }
 
-        return answer.Headers.TryGetValues("grpc-status", out IEnumerable<string>? status) && status.Single() == "16" ? answer.Headers.GetValues("grpc-message").Single() : null;
+        return answer.Headers.TryGetValues("grpc-status", out IEnumerable<string>? status) && status.Single() == "16"
+            ? answer.Headers.GetValues("grpc-message").Single()
+            : null;
     }
 
     private static async Task<string> SayAsync(IPEndPoint listener, string text)

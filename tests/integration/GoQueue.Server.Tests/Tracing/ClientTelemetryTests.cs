@@ -17,8 +17,14 @@ public sealed class ClientTelemetryTests
     {
         List<Activity> spans = [];
         List<Metric> metrics = [];
-        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).AddInMemoryExporter(spans).Build();
-        using MeterProvider metering = Sdk.CreateMeterProviderBuilder().AddMeter(GoQueueTelemetry.MeterName).AddInMemoryExporter(metrics).Build();
+        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder()
+            .AddSource(GoQueueTelemetry.SourceName)
+            .AddInMemoryExporter(spans)
+            .Build();
+        using MeterProvider metering = Sdk.CreateMeterProviderBuilder()
+            .AddMeter(GoQueueTelemetry.MeterName)
+            .AddInMemoryExporter(metrics)
+            .Build();
         await using TestNode node = await TestNode.StartAsync();
         await using GoQueueClient client = GoQueueClient.Connect($"http://{node.Host.Addresses.Grpc}");
         await client.Admin.CreateTopicAsync("spans", 1);
@@ -32,7 +38,16 @@ public sealed class ClientTelemetryTests
 
         List<GroupMessage> got = [];
         using CancellationTokenSource stop = new();
-        await using (GoQueueGroupConsumer consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = "readers", Topics = ["spans"], Concurrency = 1 }))
+        await using (
+            GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = "readers",
+                    Topics = ["spans"],
+                    Concurrency = 1,
+                }
+            )
+        )
         {
             await consumer.RunAsync(
                 (message, _) =>
@@ -40,7 +55,8 @@ public sealed class ClientTelemetryTests
                     got.Add(message);
                     return got.Count == 3 ? stop.CancelAsync() : Task.CompletedTask;
                 },
-                stop.Token);
+                stop.Token
+            );
         }
 
         tracing.ForceFlush();
@@ -49,27 +65,44 @@ public sealed class ClientTelemetryTests
 
         Assert.Equal(
             [("send spans", ActivityKind.Producer), ("send spans", ActivityKind.Client), ("create spans", ActivityKind.Producer)],
-            ours.Where(static span => span.DisplayName[0] is 's' or 'c').Select(static span => (span.DisplayName, span.Kind)));
-        Assert.Equal([ours[0].SpanId.ToHexString(), "00f067aa0ba902b7", ours[2].SpanId.ToHexString()], got.Select(static message => message.TraceContext!.Value.SpanId.ToHexString()));
+            ours.Where(static span => span.DisplayName[0] is 's' or 'c').Select(static span => (span.DisplayName, span.Kind))
+        );
+        Assert.Equal(
+            [ours[0].SpanId.ToHexString(), "00f067aa0ba902b7", ours[2].SpanId.ToHexString()],
+            got.Select(static message => message.TraceContext!.Value.SpanId.ToHexString())
+        );
         // W4: never rewritten
         Assert.Equal(other.Value.ToArray(), got[1].Headers.Single(static header => header.Key == "traceparent").Value.ToArray());
 
         Activity[] processed = [.. ours.Where(static span => span.DisplayName == "process spans")];
-        Assert.Equal(got.Select(static message => message.TraceContext!.Value.SpanId), processed.Select(static span => Assert.Single(span.Links).Context.SpanId));
-        Assert.All(processed, static span => Assert.Equal((ActivityKind.Consumer, "readers"), (span.Kind, span.GetTagItem("messaging.consumer.group.name"))));
+        Assert.Equal(
+            got.Select(static message => message.TraceContext!.Value.SpanId),
+            processed.Select(static span => Assert.Single(span.Links).Context.SpanId)
+        );
+        Assert.All(processed, static span =>
+            Assert.Equal((ActivityKind.Consumer, "readers"), (span.Kind, span.GetTagItem("messaging.consumer.group.name")))
+        );
         Assert.Contains(ours, static span => span.DisplayName == "poll spans" && span.Links.Any());
         Assert.Equal("goqueue", ours[0].GetTagItem("messaging.system"));
         Assert.Equal(
-            ["messaging.client.consumed.messages", "messaging.client.operation.duration", "messaging.client.sent.messages", "messaging.process.duration"],
-            metrics.Select(static metric => metric.Name).Distinct().Order());
+            [
+                "messaging.client.consumed.messages",
+                "messaging.client.operation.duration",
+                "messaging.client.sent.messages",
+                "messaging.process.duration",
+            ],
+            metrics.Select(static metric => metric.Name).Distinct().Order()
+        );
     }
 
     [Fact]
     public async Task Every_delayed_publish_has_a_span_and_carries_its_context()
     {
         List<Activity> spans = [];
-        using TracerProvider tracing =
-            Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).AddInMemoryExporter(spans).Build();
+        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder()
+            .AddSource(GoQueueTelemetry.SourceName)
+            .AddInMemoryExporter(spans)
+            .Build();
         await using TestNode node = await TestNode.StartAsync();
         await using GoQueueClient client = GoQueueClient.Connect($"http://{node.Host.Addresses.Grpc}");
         await client.Admin.CreateTopicAsync("later", 1);
@@ -87,13 +120,17 @@ public sealed class ClientTelemetryTests
 
         IReadOnlyList<WaitingMessage> waiting = [];
         await GoQueue.Testing.Eventually.TrueAsync(
-            async () => (waiting = await client.Delayed.ListAsync("later")).Count == 4, "all are scheduled");
+            async () => (waiting = await client.Delayed.ListAsync("later")).Count == 4,
+            "all are scheduled"
+        );
         Activity[] sent = [.. spans.ToArray().Where(static span => span?.DisplayName == "send later")];
         Assert.All(sent, span => Assert.Equal(request.SpanId, span.ParentSpanId));
         Assert.Equal(
             sent.Select(static span => $"00-{span.TraceId}-{span.SpanId}-01").Order(),
-            waiting.Select(static one =>
-                Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span)).Order());
+            waiting
+                .Select(static one => Encoding.UTF8.GetString(one.Headers.Single(static header => header.Key == "traceparent").Value.Span))
+                .Order()
+        );
     }
 
     /// <summary>Method: a request with more baggage than fits sends messages. Their handler gets on with what fits.</summary>
@@ -111,15 +148,30 @@ public sealed class ClientTelemetryTests
 
         List<(string Header, KeyValuePair<string, string?>[] Baggage)> got = [];
         using CancellationTokenSource stop = new();
-        await using (GoQueueGroupConsumer consumer = client.CreateGroupConsumer(new GroupConsumerOptions { Group = "readers", Topics = ["bags"], Concurrency = 1 }))
+        await using (
+            GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+                new GroupConsumerOptions
+                {
+                    Group = "readers",
+                    Topics = ["bags"],
+                    Concurrency = 1,
+                }
+            )
+        )
         {
             await consumer.RunAsync(
                 (message, _) =>
                 {
-                    got.Add((Encoding.UTF8.GetString(message.Headers.Single(static header => header.Key == "baggage").Value.Span), [.. Activity.Current!.Baggage]));
+                    got.Add(
+                        (
+                            Encoding.UTF8.GetString(message.Headers.Single(static header => header.Key == "baggage").Value.Span),
+                            [.. Activity.Current!.Baggage]
+                        )
+                    );
                     return got.Count == 3 ? stop.CancelAsync() : Task.CompletedTask;
                 },
-                stop.Token);
+                stop.Token
+            );
         }
 
         Assert.Equal([64, 8, 1], got.Select(static one => one.Header.Split(',').Length));

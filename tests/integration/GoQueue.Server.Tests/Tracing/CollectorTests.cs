@@ -15,9 +15,15 @@ public sealed class CollectorTests
     public async Task W4_a_collector_gets_the_spans_of_a_message_in_the_trace_of_its_producer(string protocol, string path)
     {
         await using MockCollector collector = await MockCollector.StartAsync(protocol == "grpc");
-        await using TestNode node = await TestNode.StartAsync([$"tracing.otlp-endpoint={collector.Address}", $"tracing.otlp-protocol={protocol}"]);
+        await using TestNode node = await TestNode.StartAsync([
+            $"tracing.otlp-endpoint={collector.Address}",
+            $"tracing.otlp-protocol={protocol}",
+        ]);
         await PublishAsync(node, "orders", $$$"""{"value":1,"headers":{"traceparent":"00-{{{TraceId}}}-00f067aa0ba902b7-01"}}""");
-        string receipt = (await node.SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"orders"}""")).Json.GetProperty("messages")[0].GetProperty("receipt").GetString()!;
+        string receipt = (await node.SendAsync("POST", "/v1/groups/billing/poll", """{"topic":"orders"}"""))
+            .Json.GetProperty("messages")[0]
+            .GetProperty("receipt")
+            .GetString()!;
         await node.SendAsync("POST", "/v1/groups/billing/ack", $$"""{"receipts":["{{receipt}}"]}""");
 
         string trace = Encoding.Latin1.GetString(Convert.FromHexString(TraceId));
@@ -52,7 +58,10 @@ public sealed class CollectorTests
                 Assert.Equal(0, (await node.SendAsync("POST", "/v1/topics/orders/batch", batch)).Json.GetProperty("failed").GetInt32());
             }
 
-            await Eventually.TrueAsync(async () => await MetricAsync(node, "goqueue_tracing_export_dropped_total") > 0, "what did not fit is counted");
+            await Eventually.TrueAsync(
+                async () => await MetricAsync(node, "goqueue_tracing_export_dropped_total") > 0,
+                "what did not fit is counted"
+            );
             // the node has it all the same
             Assert.Equal(1, (await node.SendAsync("GET", "/v1/traces?limit=1")).Json.GetProperty("messages").GetArrayLength());
         }

@@ -36,13 +36,14 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
         }
     }
 
-    private Task ChangeAsync(TopicImage topic) => Random.Below(12) switch
-    {
-        0 when World.Ledger.IsSurelyThere(topic.Name) => CreateAsync(topic.Name), // the name is taken
-        1 or 2 => AddPartitionsAsync(topic),
-        3 when World.Topics.Count > 1 => DeleteAsync(topic),
-        _ => AlterAsync(topic),
-    };
+    private Task ChangeAsync(TopicImage topic) =>
+        Random.Below(12) switch
+        {
+            0 when World.Ledger.IsSurelyThere(topic.Name) => CreateAsync(topic.Name), // the name is taken
+            1 or 2 => AddPartitionsAsync(topic),
+            3 when World.Topics.Count > 1 => DeleteAsync(topic),
+            _ => AlterAsync(topic),
+        };
 
     private async Task CreateAsync(string name)
     {
@@ -53,13 +54,21 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
             RetentionBytes = -1,
             SegmentBytes = 1 << 20,
             SegmentMillis = Random.Coin() ? 1000 : 3_600_000,
-            ReplicationFactor = nodes == 1 ? 1 : Random.Below(4) == 0 ? 2 : 3,
+            ReplicationFactor =
+                nodes == 1 ? 1
+                : Random.Below(4) == 0 ? 2
+                : 3,
             DeduplicationWindowMillis = 30L * 86_400_000, // clocks jump by hours
         };
         settings = World.HasCleaning ? WithCleaning(settings) : settings;
         settings = World.GroupLoad != GroupLoad.None ? settings with { RetryBackoffMillis = 20 } : settings;
         CreateTopic request = new(name, 1 + Random.Below(2), settings);
-        ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(Process, AnyHost(), node => node.Topics.CreateAsync(request, CancellationToken.None), Patience);
+        ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(
+            Process,
+            AnyHost(),
+            node => node.Topics.CreateAsync(request, CancellationToken.None),
+            Patience
+        );
         World.Operations++;
         SimulationFailure.Unless(!isTaken || !(answer.IsKnown && answer.Value.IsOk), "M5", $"topic {name} was created a second time");
         if (answer is { IsKnown: true, Value.IsOk: true })
@@ -73,22 +82,28 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
     }
 
     /// <summary>A third of the topics keep everything, a third of them lose what is old, a third are compacted.</summary>
-    private TopicSettingsPatch WithCleaning(TopicSettingsPatch settings) => Random.Below(3) switch
-    {
-        0 => settings,
-        1 => settings with { RetentionMillis = 1000 + Random.Below(4000), SegmentMillis = 1000 },
-        _ => settings with { CleanupPolicy = CleanupPolicy.Compact, SegmentMillis = 1000 },
-    };
+    private TopicSettingsPatch WithCleaning(TopicSettingsPatch settings) =>
+        Random.Below(3) switch
+        {
+            0 => settings,
+            1 => settings with { RetentionMillis = 1000 + Random.Below(4000), SegmentMillis = 1000 },
+            _ => settings with { CleanupPolicy = CleanupPolicy.Compact, SegmentMillis = 1000 },
+        };
 
     private async Task AlterAsync(TopicImage topic)
     {
-        TopicSettingsPatch settings = Random.Below(4) > 0 || nodes == 1
-            ? new TopicSettingsPatch { SegmentBytes = 1 << (20 + Random.Below(3)) }
-            : new TopicSettingsPatch { MinInSyncReplicas = 1 + Random.Below(2) };
+        TopicSettingsPatch settings =
+            Random.Below(4) > 0 || nodes == 1
+                ? new TopicSettingsPatch { SegmentBytes = 1 << (20 + Random.Below(3)) }
+                : new TopicSettingsPatch { MinInSyncReplicas = 1 + Random.Below(2) };
         long before = World.Ledger.VersionOf(topic.Id);
         long? expected = Random.Coin() ? before : null;
         ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Topics.AlterAsync(topic.Name, settings, expected, CancellationToken.None), Patience);
+            Process,
+            AnyHost(),
+            node => node.Topics.AlterAsync(topic.Name, settings, expected, CancellationToken.None),
+            Patience
+        );
         Take(topic, answer, before, expected);
     }
 
@@ -103,7 +118,11 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
         long? expected = Random.Coin() ? before : null;
         int total = topic.Partitions.Count + 1;
         ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Topics.AddPartitionsAsync(topic.Name, total, expected, CancellationToken.None), Patience);
+            Process,
+            AnyHost(),
+            node => node.Topics.AddPartitionsAsync(topic.Name, total, expected, CancellationToken.None),
+            Patience
+        );
         Take(topic, answer, before, expected);
     }
 
@@ -121,7 +140,12 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
     {
         World.Ledger.AskDeletion(topic.Id);
         ClientHistory.RecordedCall call = World.History.Delete(Number, topic.Id);
-        ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(Process, AnyHost(), node => node.Topics.DeleteAsync(topic.Name, CancellationToken.None), Patience);
+        ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(
+            Process,
+            AnyHost(),
+            node => node.Topics.DeleteAsync(topic.Name, CancellationToken.None),
+            Patience
+        );
         World.Operations++;
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
@@ -139,7 +163,11 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
     private async Task LearnAsync(string name)
     {
         ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => new ValueTask<Result<TopicImage>>(node.Topics.Describe(name)), TimeSpan.FromSeconds(1));
+            Process,
+            AnyHost(),
+            node => new ValueTask<Result<TopicImage>>(node.Topics.Describe(name)),
+            TimeSpan.FromSeconds(1)
+        );
         World.Operations++;
         if (answer is { IsKnown: true, Value.IsOk: true })
         {

@@ -13,9 +13,22 @@ internal sealed partial class ClientHistory
     public const string SharedGroup = "workers";
 
     public RecordedCall Receive(int client, TopicId topic, TimeSpan lease) =>
-        Begin(client, Operation.Receive, new ReceiveValue { Topic = Name(topic), Group = SharedGroup, LeaseMillis = (long)lease.TotalMilliseconds });
+        Begin(
+            client,
+            Operation.Receive,
+            new ReceiveValue
+            {
+                Topic = Name(topic),
+                Group = SharedGroup,
+                LeaseMillis = (long)lease.TotalMilliseconds,
+            }
+        );
 
-    public static OperationValue Received(OperationValue asked, IEnumerable<LeasedMessage> messages) => (ReceiveValue)asked with { Deliveries = [.. messages.Select(Describe)] };
+    public static OperationValue Received(OperationValue asked, IEnumerable<LeasedMessage> messages) =>
+        (ReceiveValue)asked with
+        {
+            Deliveries = [.. messages.Select(Describe)],
+        };
 
     /// <summary>One message of a request that settles many: each has its own outcome.</summary>
     /// <param name="lease">Of an extension.</param>
@@ -28,29 +41,52 @@ internal sealed partial class ClientHistory
             Settlement.Reject => Operation.Reject,
             _ => Operation.Extend,
         };
-        return BeginBeside(operation, new SettleValue
-        {
-            Topic = Name(message.Partition.Topic), Group = SharedGroup, Messages = [new SettledMessage(Id(message.Value), ReceiptOf(message))], LeaseMillis = (long?)lease?.TotalMilliseconds,
-        });
+        return BeginBeside(
+            operation,
+            new SettleValue
+            {
+                Topic = Name(message.Partition.Topic),
+                Group = SharedGroup,
+                Messages = [new SettledMessage(Id(message.Value), ReceiptOf(message))],
+                LeaseMillis = (long?)lease?.TotalMilliseconds,
+            }
+        );
     }
 
     /// <summary>At the end: the group has nothing left there, and these were given up.</summary>
     public void Emptied(TopicId topic, IEnumerable<long> deadLetters)
     {
-        list.Observe(Operation.DeadLetters, new DeadLettersValue { Topic = Name(topic), Group = SharedGroup, Messages = [.. deadLetters.Select(Id)] });
-        list.Observe(Operation.QueueState, new QueueStateValue { Topic = Name(topic), Group = SharedGroup, Messages = [] });
+        list.Observe(
+            Operation.DeadLetters,
+            new DeadLettersValue
+            {
+                Topic = Name(topic),
+                Group = SharedGroup,
+                Messages = [.. deadLetters.Select(Id)],
+            }
+        );
+        list.Observe(
+            Operation.QueueState,
+            new QueueStateValue
+            {
+                Topic = Name(topic),
+                Group = SharedGroup,
+                Messages = [],
+            }
+        );
     }
 
-    private static Delivery Describe(LeasedMessage message) => new()
-    {
-        Message = Id(message.Value),
-        Partition = message.Partition.Partition.Value,
-        Offset = message.Offset.Value,
-        Receipt = ReceiptOf(message),
-        Attempt = message.Attempt,
-        IsRedelivered = message.Attempt > 1,
-        Priority = message.Lane.ToString(),
-    };
+    private static Delivery Describe(LeasedMessage message) =>
+        new()
+        {
+            Message = Id(message.Value),
+            Partition = message.Partition.Partition.Value,
+            Offset = message.Offset.Value,
+            Receipt = ReceiptOf(message),
+            Attempt = message.Attempt,
+            IsRedelivered = message.Attempt > 1,
+            Priority = message.Lane.ToString(),
+        };
 
     private static MessageId Id(long value) => new(MessageValue.ClientOf(value), MessageValue.CounterOf(value));
 

@@ -26,10 +26,15 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
     private readonly Dictionary<int, int> processes = [];
     private readonly SortedDictionary<TopicId, TopicConfiguration> topics = [];
 
-    private RunConfiguration Configuration => new()
-    {
-        Topics = [.. topics.Values], DoLeasesSurviveFaults = false, ObservationBoundMillis = 1000, ClockBoundMillis = 10, RebalanceBoundMillis = 20_000,
-    };
+    private RunConfiguration Configuration =>
+        new()
+        {
+            Topics = [.. topics.Values],
+            DoLeasesSurviveFaults = false,
+            ObservationBoundMillis = 1000,
+            ClockBoundMillis = 10,
+            RebalanceBoundMillis = 20_000,
+        };
 
     /// <summary>Operations that clients asked for.</summary>
     public int Asked { get; private set; }
@@ -39,16 +44,37 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
     {
         TopicConfiguration known = Describe(topic);
         // else messages go unsettled
-        topics.TryAdd(topic.Id, known with { HasOrderedKeys = hasOrderedKeys && known is { Cleanup: TopicCleanup.Delete, RetentionMillis: null } });
+        topics.TryAdd(
+            topic.Id,
+            known with
+            {
+                HasOrderedKeys = hasOrderedKeys && known is { Cleanup: TopicCleanup.Delete, RetentionMillis: null },
+            }
+        );
         Begin(NobodyInParticular, Operation.Create, new TopicValue { Topic = Name(topic.Id), Id = Name(topic.Id) }).Ok();
     }
 
     /// <summary>A batch is to be published, and repeated until its outcome is known.</summary>
-    public RecordedCall Send(int client, TopicPartition partition, long first, int count, bool isCompacted, ProducerIdentity? identity = null, SendAcks acks = SendAcks.All, bool hasIds = false, PriorityLane? lane = null)
+    public RecordedCall Send(
+        int client,
+        TopicPartition partition,
+        long first,
+        int count,
+        bool isCompacted,
+        ProducerIdentity? identity = null,
+        SendAcks acks = SendAcks.All,
+        bool hasIds = false,
+        PriorityLane? lane = null
+    )
     {
         SendValue value = new()
         {
-            Topic = Name(partition.Topic), Partition = partition.Partition.Value, IsIdempotent = identity is not null || hasIds, Producer = identity is { } known ? $"producer {known.Id}" : null, Acks = acks, Priority = lane?.ToString(),
+            Topic = Name(partition.Topic),
+            Partition = partition.Partition.Value,
+            IsIdempotent = identity is not null || hasIds,
+            Producer = identity is { } known ? $"producer {known.Id}" : null,
+            Acks = acks,
+            Priority = lane?.ToString(),
             Records = [.. Enumerable.Range(0, count).Select(i => Record(null, first + i, isCompacted))],
         };
         return Begin(client, Operation.Send, value);
@@ -64,34 +90,48 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
     public RecordedCall EndOffset(int client, TopicPartition partition) =>
         Begin(client, Operation.EndOffset, new EndOffsetValue { Topic = Name(partition.Topic), Partition = partition.Partition.Value });
 
-    public RecordedCall Delete(int client, TopicId topic) => Begin(client, Operation.Delete, new TopicValue { Topic = Name(topic), Id = Name(topic) });
+    public RecordedCall Delete(int client, TopicId topic) =>
+        Begin(client, Operation.Delete, new TopicValue { Topic = Name(topic), Id = Name(topic) });
 
     /// <summary>A partition was read from its start to its end.</summary>
-    public void FinalRead(TopicPartition partition, Offset start, Offset end, IReadOnlyList<HistoryRecord> records) => list.Observe(
-        Operation.FinalRead,
-        new FinalReadValue { Topic = Name(partition.Topic), Partition = partition.Partition.Value, Records = records, Start = start.Value, End = end.Value, IsLast = true });
+    public void FinalRead(TopicPartition partition, Offset start, Offset end, IReadOnlyList<HistoryRecord> records) =>
+        list.Observe(
+            Operation.FinalRead,
+            new FinalReadValue
+            {
+                Topic = Name(partition.Topic),
+                Partition = partition.Partition.Value,
+                Records = records,
+                Start = start.Value,
+                End = end.Value,
+                IsLast = true,
+            }
+        );
 
     /// <summary>
     /// The cluster is not well again within the bound after the last fault, as the harness of a real cluster would have noticed.
     /// </summary>
-    public void NotWell(string what) => list.Record(HistoryProcess.Harness, EventType.Info, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, what);
+    public void NotWell(string what) =>
+        list.Record(HistoryProcess.Harness, EventType.Info, Operation.Phase, new PhaseValue { Phase = RunPhase.Recovered }, what);
 
     /// <summary>What a node says of a partition.</summary>
-    public void Leader(NodeId node, string boot, TopicImage topic, PartitionImage partition) => list.Observe(
-        Operation.Leader,
-        new LeaderValue
-        {
-            Topic = Name(topic.Id),
-            Partition = partition.Index.Value,
-            Leader = partition.Leader?.Value,
-            LeaderEpoch = partition.LeaderEpoch.Value,
-            PartitionEpoch = partition.PartitionEpoch.Value,
-            InSync = [.. partition.InSync.Select(member => member.Value)],
-            Eligible = [.. partition.EligibleLeaders.Select(member => member.Value)],
-            IsUncleanAllowed = topic.Settings.UncleanLeaderElection,
-            Boot = boot,
-        },
-        node.Value);
+    public void Leader(NodeId node, string boot, TopicImage topic, PartitionImage partition) =>
+        list.Observe(
+            Operation.Leader,
+            new LeaderValue
+            {
+                Topic = Name(topic.Id),
+                Partition = partition.Index.Value,
+                Leader = partition.Leader?.Value,
+                LeaderEpoch = partition.LeaderEpoch.Value,
+                PartitionEpoch = partition.PartitionEpoch.Value,
+                InSync = [.. partition.InSync.Select(member => member.Value)],
+                Eligible = [.. partition.EligibleLeaders.Select(member => member.Value)],
+                IsUncleanAllowed = topic.Settings.UncleanLeaderElection,
+                Boot = boot,
+            },
+            node.Value
+        );
 
     /// <summary>
     /// How far a node has applied the metadata, and the term in which it says that it leads the quorum; -1 when it does not.
@@ -105,23 +145,51 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
         }
     }
 
-    public void Audit(NodeId node, ClusterEvent election) => list.Observe(
-        Operation.Audit,
-        new AuditValue { Kind = "unclean-election", Topic = Name(election.Partition.Topic), Partition = election.Partition.Partition.Value, LeaderEpoch = election.LeaderEpoch.Value },
-        node.Value);
+    public void Audit(NodeId node, ClusterEvent election) =>
+        list.Observe(
+            Operation.Audit,
+            new AuditValue
+            {
+                Kind = "unclean-election",
+                Topic = Name(election.Partition.Topic),
+                Partition = election.Partition.Partition.Value,
+                LeaderEpoch = election.LeaderEpoch.Value,
+            },
+            node.Value
+        );
 
     /// <summary>All topics that there are.</summary>
     public void Topics(NodeId node, IReadOnlyList<TopicImage> all) =>
-        list.Observe(Operation.Topics, new TopicsValue { Topics = [.. all.Select(topic => new TopicEntry(Name(topic.Id), Name(topic.Id)))], IsCurrent = true }, node.Value);
+        list.Observe(
+            Operation.Topics,
+            new TopicsValue { Topics = [.. all.Select(topic => new TopicEntry(Name(topic.Id), Name(topic.Id)))], IsCurrent = true },
+            node.Value
+        );
 
     /// <summary>What the history shows; whether it is complete is not asked, for some runs end early.</summary>
-    public Verdict Judge() => HistoryChecker.Check(list.Events, new CheckOptions { Configuration = Configuration, MinimumOk = 0, NeedsFinalPhase = false });
+    public Verdict Judge() =>
+        HistoryChecker.Check(
+            list.Events,
+            new CheckOptions
+            {
+                Configuration = Configuration,
+                MinimumOk = 0,
+                NeedsFinalPhase = false,
+            }
+        );
 
     /// <summary>Keeps it in a file, for <c>goqueue verify check</c> and <c>report</c>.</summary>
     public void Write(string path)
     {
         long now = 0;
-        RunDescription run = new() { Id = $"simulation-{loop.Seed}", Seed = (long)loop.Seed, ProductVersion = "simulated", Started = DateTimeOffset.UnixEpoch, Configuration = Configuration };
+        RunDescription run = new()
+        {
+            Id = $"simulation-{loop.Seed}",
+            Seed = (long)loop.Seed,
+            ProductVersion = "simulated",
+            Started = DateTimeOffset.UnixEpoch,
+            Configuration = Configuration,
+        };
         using HistoryWriter writer = HistoryWriter.Create(path, run, () => now);
         foreach (HistoryEvent one in list.Events)
         {
@@ -148,7 +216,12 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
                 using RecordBatchReader records = RecordBatchReader.Open(batches.Current, RecordReadLimits.Default, out Error? error);
                 if (error is not null)
                 {
-                    read.Add(new HistoryRecord(new RecordBatchHeader(batches.Current).BaseOffset.Value, null) { Damage = "a batch that cannot be read" });
+                    read.Add(
+                        new HistoryRecord(new RecordBatchHeader(batches.Current).BaseOffset.Value, null)
+                        {
+                            Damage = "a batch that cannot be read",
+                        }
+                    );
                     continue;
                 }
 
@@ -172,25 +245,47 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
             return new HistoryRecord(offset, null) { Damage = "a body that nobody makes" };
         }
 
-        return new HistoryRecord(offset, new(MessageValue.ClientOf(value), MessageValue.CounterOf(value))) { Key = MessageValue.KeyOf(value), IsTombstone = isCompacted && MessageValue.IsTombstone(value) };
+        return new HistoryRecord(offset, new(MessageValue.ClientOf(value), MessageValue.CounterOf(value)))
+        {
+            Key = MessageValue.KeyOf(value),
+            IsTombstone = isCompacted && MessageValue.IsTombstone(value),
+        };
     }
 
-    private static PollValue Polled(TopicPartition partition, Offset from, IReadOnlyList<HistoryRecord> records, long? next, bool isFollower) => new()
-    {
-        IsFollower = isFollower,
-        Partitions = [new PolledPartition { Topic = Name(partition.Topic), Partition = partition.Partition.Value, From = from.Value, Records = records, Next = next }],
-    };
+    private static PollValue Polled(
+        TopicPartition partition,
+        Offset from,
+        IReadOnlyList<HistoryRecord> records,
+        long? next,
+        bool isFollower
+    ) =>
+        new()
+        {
+            IsFollower = isFollower,
+            Partitions =
+            [
+                new PolledPartition
+                {
+                    Topic = Name(partition.Topic),
+                    Partition = partition.Partition.Value,
+                    From = from.Value,
+                    Records = records,
+                    Next = next,
+                },
+            ],
+        };
 
     private static string Name(TopicId topic) => topic.ToString();
 
-    private static TopicConfiguration Describe(TopicImage topic) => new()
-    {
-        Name = Name(topic.Id),
-        Partitions = topic.Partitions.Count,
-        Cleanup = topic.Settings.CleanupPolicy == CleanupPolicy.Compact ? TopicCleanup.Compact : TopicCleanup.Delete,
-        RetentionMillis = topic.Settings.RetentionMillis >= 0 ? 0 : null, // clocks jump, so retention may come at any time
-        Queues = [SharedGroup],
-    };
+    private static TopicConfiguration Describe(TopicImage topic) =>
+        new()
+        {
+            Name = Name(topic.Id),
+            Partitions = topic.Partitions.Count,
+            Cleanup = topic.Settings.CleanupPolicy == CleanupPolicy.Compact ? TopicCleanup.Compact : TopicCleanup.Delete,
+            RetentionMillis = topic.Settings.RetentionMillis >= 0 ? 0 : null, // clocks jump, so retention may come at any time
+            Queues = [SharedGroup],
+        };
 
     private int ProcessOf(int client)
     {
@@ -221,11 +316,17 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
         public void Ok(Func<OperationValue, OperationValue>? answer = null) => End(EventType.Ok, answer?.Invoke(asked) ?? asked, null);
 
         /// <summary>A batch stands there, one message behind the other.</summary>
-        public void Stored(Offset baseOffset) => Ok(value =>
-        {
-            SendValue send = (SendValue)value;
-            return send.Acks == SendAcks.None ? send : send with { Records = [.. send.Records.Select((record, i) => record with { Offset = baseOffset.Value + i })] };
-        });
+        public void Stored(Offset baseOffset) =>
+            Ok(value =>
+            {
+                SendValue send = (SendValue)value;
+                return send.Acks == SendAcks.None
+                    ? send
+                    : send with
+                    {
+                        Records = [.. send.Records.Select((record, i) => record with { Offset = baseOffset.Value + i })],
+                    };
+            });
 
         /// <summary>It certainly has no effect.</summary>
         public void Refused(Error error) => End(EventType.Fail, asked, ErrorCodes.Name(error.Code));
@@ -240,6 +341,7 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
             }
         }
 
-        private void End(EventType type, OperationValue value, string? error) => history.list.Record(process, type, operation, value, error);
+        private void End(EventType type, OperationValue value, string? error) =>
+            history.list.Record(process, type, operation, value, error);
     }
 }

@@ -44,14 +44,22 @@ internal sealed class ClientNetwork(SimulationLoop loop, IReadOnlyList<Simulated
         Loop.Schedule(Delay(), null, "call", static state => ((Call<T>)state!).Arrive(), call);
         if (RepeatedPerMillion > 0 && Random.PerMillion(RepeatedPerMillion))
         {
-            Loop.Schedule(Random.Between(MinDelay, TimeSpan.TicksPerSecond), null, "again", static state => ((Call<T>)state!).Arrive(), call);
+            Loop.Schedule(
+                Random.Between(MinDelay, TimeSpan.TicksPerSecond),
+                null,
+                "again",
+                static state => ((Call<T>)state!).Arrive(),
+                call
+            );
         }
 
         Loop.ScheduleTimer(timeout.Ticks, client, new Deadline<T>(call));
         return call.Task;
     }
 
-    private long Delay() => Random.Between(MinDelay, MaxDelay) + (LatePerMillion > 0 && Random.PerMillion(LatePerMillion) ? Random.Between(0, 2 * TimeSpan.TicksPerSecond) : 0);
+    private long Delay() =>
+        Random.Between(MinDelay, MaxDelay)
+        + (LatePerMillion > 0 && Random.PerMillion(LatePerMillion) ? Random.Between(0, 2 * TimeSpan.TicksPerSecond) : 0);
 
     /// <summary>The end of a client's patience. The call itself goes on: it may still arrive and be done.</summary>
     private sealed class Deadline<T>(Call<T> call) : ICancellableEvent
@@ -87,7 +95,10 @@ internal sealed class ClientNetwork(SimulationLoop loop, IReadOnlyList<Simulated
             try
             {
                 T value = await work(program);
-                if (process.HasDied?.Invoke() != true && (network.LostPerMillion == 0 || !network.Random.PerMillion(network.LostPerMillion)))
+                if (
+                    process.HasDied?.Invoke() != true
+                    && (network.LostPerMillion == 0 || !network.Random.PerMillion(network.LostPerMillion))
+                )
                 {
                     network.Loop.Schedule(network.Delay(), client, "answer", _ => Finish(new ClientAnswer<T>(true, value)), null);
                 }

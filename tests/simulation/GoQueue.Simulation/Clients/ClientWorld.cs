@@ -97,8 +97,15 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     {
         if (!histories.TryGetValue(partition, out PartitionHistory? history))
         {
-            bool isCompacted = NewestImage().TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
-            histories.Add(partition, history = new PartitionHistory(partition, isCompacted, () => CommittedEnd(partition), CommittedOf(partition)) { IsJudging = IsJudging });
+            bool isCompacted =
+                NewestImage().TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
+            histories.Add(
+                partition,
+                history = new PartitionHistory(partition, isCompacted, () => CommittedEnd(partition), CommittedOf(partition))
+                {
+                    IsJudging = IsJudging,
+                }
+            );
         }
 
         return history;
@@ -135,11 +142,14 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     }
 
     /// <summary>Its topic was deleted, as somebody wished.</summary>
-    public bool IsGone(TopicPartition partition) => Ledger.IsDeletionAsked(partition.Topic) && !NewestImage().TryGetTopic(partition.Topic, out _);
+    public bool IsGone(TopicPartition partition) =>
+        Ledger.IsDeletionAsked(partition.Topic) && !NewestImage().TryGetTopic(partition.Topic, out _);
 
     /// <summary>Who leads by the newest image that any node ever had.</summary>
     public int? TrueLeader(TopicPartition partition) =>
-        NewestImage().TryGetPartition(partition, out PartitionImage? image) ? hosts.FirstOrDefault(host => host.Node == image.Leader)?.Index : null;
+        NewestImage().TryGetPartition(partition, out PartitionImage? image)
+            ? hosts.FirstOrDefault(host => host.Node == image.Leader)?.Index
+            : null;
 
     public int? LeaderHint(TopicPartition partition) => leaders.TryGetValue(partition, out int host) ? host : null;
 

@@ -58,7 +58,11 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         int host = HostFor(partition);
         ClientHistory.RecordedCall call = World.History.EndOffset(Number, partition);
         ClientAnswer<Result<PartitionOffsets>> answer = await World.Network.CallAsync(
-            Process, host, node => node.Partitions.OffsetsAsync(partition, CancellationToken.None), TimeSpan.FromSeconds(1));
+            Process,
+            host,
+            node => node.Partitions.OffsetsAsync(partition, CancellationToken.None),
+            TimeSpan.FromSeconds(1)
+        );
         World.Operations++;
         if (answer is not { IsKnown: true, Value.IsOk: true })
         {
@@ -68,17 +72,34 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         }
 
         PartitionOffsets now = answer.Value.Value;
-        call.Ok(asked => (EndOffsetValue)asked with { Start = now.LogStart.Value, End = now.HighWatermark.Value, LastStable = now.LastStable.Value });
-        World.Unless(now.HighWatermark.Value >= acknowledged, "L11", $"{Process.Name} is told that {partition} ends at {now.HighWatermark}, and {acknowledged} was acknowledged before it asked");
+        call.Ok(asked =>
+            (EndOffsetValue)asked with
+            {
+                Start = now.LogStart.Value,
+                End = now.HighWatermark.Value,
+                LastStable = now.LastStable.Value,
+            }
+        );
+        World.Unless(
+            now.HighWatermark.Value >= acknowledged,
+            "L11",
+            $"{Process.Name} is told that {partition} ends at {now.HighWatermark}, and {acknowledged} was acknowledged before it asked"
+        );
         World.Unless(
             now.HighWatermark >= before.HighWatermark && now.LogStart >= before.LogStart,
             "L12",
-            $"{Process.Name} is told that {partition} goes from {now.LogStart} to {now.HighWatermark}; before it was {before.LogStart} to {before.HighWatermark}");
+            $"{Process.Name} is told that {partition} goes from {now.LogStart} to {now.HighWatermark}; before it was {before.LogStart} to {before.HighWatermark}"
+        );
         seen[partition] = now;
     }
 
     /// <param name="last">Epoch of the record before the position, as this reader was told (E7); null when it is not known.</param>
-    private async Task<(Offset Position, LeaderEpoch? Last)> PollAsync(TopicPartition partition, Offset position, LeaderEpoch? last, bool isFirst)
+    private async Task<(Offset Position, LeaderEpoch? Last)> PollAsync(
+        TopicPartition partition,
+        Offset position,
+        LeaderEpoch? last,
+        bool isFirst
+    )
     {
         PartitionHistory history = World.HistoryOf(partition);
         long acknowledged = history.AcknowledgedEnd;
@@ -88,7 +109,15 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         int maxBytes = 200 + Random.Below(4000);
         ClientHistory.RecordedCall call = World.History.Poll(Number, partition, position, mayFollow);
         ClientAnswer<FetchResult> answer = await World.Network.CallAsync(
-            Process, host, node => node.Partitions.FetchAsync(new FetchRequest(partition, position, maxBytes, wait) { MayReadFromFollower = mayFollow, LastEpoch = last }, CancellationToken.None), TimeSpan.FromSeconds(1));
+            Process,
+            host,
+            node =>
+                node.Partitions.FetchAsync(
+                    new FetchRequest(partition, position, maxBytes, wait) { MayReadFromFollower = mayFollow, LastEpoch = last },
+                    CancellationToken.None
+                ),
+            TimeSpan.FromSeconds(1)
+        );
         World.Operations++;
         if (answer is not { IsKnown: true, Value: { } result })
         {
@@ -104,7 +133,9 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
             // also of one that was deposed: it has to find out before it says so (ADR 0013)
             CheckRefusal(result, partition, position, acknowledged);
             TryAnotherHost(partition);
-            return result.Error.Code == ErrorCode.OffsetOutOfRange && position < result.LogStartOffset ? (result.LogStartOffset, null) : (position, last);
+            return result.Error.Code == ErrorCode.OffsetOutOfRange && position < result.LogStartOffset
+                ? (result.LogStartOffset, null)
+                : (position, last);
         }
 
         call.Ok(_ => ClientHistory.Polled(partition, position, result, history.IsCompacted, mayFollow));
@@ -114,8 +145,16 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         }
 
         Offset behind = history.Reads(position, result.Slices, Process.Name, isNextPoll: !isFirst);
-        World.Unless(result.NextOffset == behind || (history.IsCompacted && result.NextOffset > behind), "L8", $"{Process.Name} read {partition} from {position} up to {behind}, and is told to go on at {result.NextOffset}");
-        World.Unless(result.HighWatermark >= behind, "R1", $"{Process.Name} read {partition} up to {behind}, above the high watermark {result.HighWatermark}");
+        World.Unless(
+            result.NextOffset == behind || (history.IsCompacted && result.NextOffset > behind),
+            "L8",
+            $"{Process.Name} read {partition} from {position} up to {behind}, and is told to go on at {result.NextOffset}"
+        );
+        World.Unless(
+            result.HighWatermark >= behind,
+            "R1",
+            $"{Process.Name} read {partition} up to {behind}, above the high watermark {result.HighWatermark}"
+        );
         return (result.NextOffset, result.LastEpoch == LeaderEpoch.None ? null : result.LastEpoch);
     }
 
@@ -127,7 +166,12 @@ internal sealed class ConsumerClient(ClientWorld world, int number) : SimulatedC
         World.Unless(
             result.Error.Code != ErrorCode.OffsetOutOfRange || position.Value > acknowledged || position < World.StartOf(partition),
             "L2",
-            $"{Process.Name} asked for {position}, which was acknowledged or read before: {result.Error}");
-        World.Unless(result.Error.Code != ErrorCode.LogTruncated, "E7", $"{Process.Name} is told that what it read before {position} was taken back: {result.Error}");
+            $"{Process.Name} asked for {position}, which was acknowledged or read before: {result.Error}"
+        );
+        World.Unless(
+            result.Error.Code != ErrorCode.LogTruncated,
+            "E7",
+            $"{Process.Name} is told that what it read before {position} was taken back: {result.Error}"
+        );
     }
 }

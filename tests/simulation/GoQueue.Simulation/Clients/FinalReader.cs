@@ -29,7 +29,12 @@ internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClie
             }
         }
 
-        settler = World.GroupLoad switch { GroupLoad.Shared => new GroupSettler(World, Number + 1), GroupLoad.Exclusive => new MemberSettler(World, Number + 1), _ => null };
+        settler = World.GroupLoad switch
+        {
+            GroupLoad.Shared => new GroupSettler(World, Number + 1),
+            GroupLoad.Exclusive => new MemberSettler(World, Number + 1),
+            _ => null,
+        };
         settler?.Start();
         while (settler is { IsDone: false })
         {
@@ -58,8 +63,12 @@ internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClie
             ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(
                 Process,
                 host,
-                node => node.Partitions.PublishAsync(new PublishRequest(partition, MessageValue.Batch(builder, time, value, 1, ProducerId.None, -1, -1), Acks.All)),
-                TimeSpan.FromSeconds(1));
+                node =>
+                    node.Partitions.PublishAsync(
+                        new PublishRequest(partition, MessageValue.Batch(builder, time, value, 1, ProducerId.None, -1, -1), Acks.All)
+                    ),
+                TimeSpan.FromSeconds(1)
+            );
             if (answer is { IsKnown: true, Value.IsOk: true })
             {
                 call.Stored(answer.Value.BaseOffset);
@@ -88,7 +97,11 @@ internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClie
             int host = HostFor(partition);
             Offset from = position;
             ClientAnswer<FetchResult> answer = await World.Network.CallAsync(
-                Process, host, node => node.Partitions.FetchAsync(new FetchRequest(partition, from, 1 << 20, TimeSpan.Zero), CancellationToken.None), TimeSpan.FromSeconds(2));
+                Process,
+                host,
+                node => node.Partitions.FetchAsync(new FetchRequest(partition, from, 1 << 20, TimeSpan.Zero), CancellationToken.None),
+                TimeSpan.FromSeconds(2)
+            );
             if (answer is not { IsKnown: true, Value: { IsOk: true } result })
             {
                 if (World.IsGone(partition))
@@ -96,14 +109,16 @@ internal sealed class FinalReader(ClientWorld world, int number) : SimulatedClie
                     return;
                 }
 
-                bool isRetired = answer is { IsKnown: true, Value.Error.Code: ErrorCode.OffsetOutOfRange } && position < World.StartOf(partition);
+                bool isRetired =
+                    answer is { IsKnown: true, Value.Error.Code: ErrorCode.OffsetOutOfRange } && position < World.StartOf(partition);
                 if (isRetired && answer.Value!.LogStartOffset > position)
                 {
                     start = position = answer.Value.LogStartOffset;
                     continue;
                 }
 
-                stuckOn = $"reading {partition} at {from} on host {host}: {(answer.IsKnown ? answer.Value!.Error.ToString() : "no answer")}";
+                stuckOn =
+                    $"reading {partition} at {from} on host {host}: {(answer.IsKnown ? answer.Value!.Error.ToString() : "no answer")}";
                 TryAnotherHost(partition);
                 await PauseAsync(50);
                 continue;

@@ -10,7 +10,8 @@ namespace GoQueue.Simulation.Clients;
 /// Takes nodes out of the cluster for good and brings machines in, the way an operator does: drains a node, stops it, has it forgotten, and
 /// starts it again with an empty disk, as another member (M7). Three nodes always stay.
 /// </summary>
-internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyList<SimulatedHost> hosts) : SimulatedClient(world, number, "membership")
+internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyList<SimulatedHost> hosts)
+    : SimulatedClient(world, number, "membership")
 {
     private const int FewestNodes = 3;
 
@@ -67,7 +68,10 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
     }
 
     private bool IsEmpty(NodeId node) =>
-        World.NewestImage() is { } image && image.TryGetBroker(node, out BrokerImage? broker) && broker.IsDraining && !image.TopicsOn(node).Any();
+        World.NewestImage() is { } image
+        && image.TryGetBroker(node, out BrokerImage? broker)
+        && broker.IsDraining
+        && !image.TopicsOn(node).Any();
 
     private async Task<bool> AwaitHealthAsync()
     {
@@ -115,7 +119,12 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
         victim.Wipe();
     }
 
-    private Task BeginDrainAsync(NodeId node) => AskAsync(async cluster => (await cluster.DrainAsync(node, CancellationToken.None)).IsOk ? null : (Error?)new Error(ErrorCode.PreconditionFailed, "not now"));
+    private Task BeginDrainAsync(NodeId node) =>
+        AskAsync(async cluster =>
+            (await cluster.DrainAsync(node, CancellationToken.None)).IsOk
+                ? null
+                : (Error?)new Error(ErrorCode.PreconditionFailed, "not now")
+        );
 
     private async Task<ClientAnswer<Error?>> AskAsync(Func<IClusterRequests, ValueTask<Error?>> ask)
     {

@@ -24,7 +24,8 @@ internal static class MessageValue
     public static long CounterOf(long value) => value & ((1L << 40) - 1);
 
     /// <summary>As a text: who and which of its keys.</summary>
-    public static string KeyOf(long value) => $"{ClientOf(value)}.{(CounterOf(value) < FirstWithOwnKey ? CounterOf(value) % KeysOfClient : CounterOf(value))}";
+    public static string KeyOf(long value) =>
+        $"{ClientOf(value)}.{(CounterOf(value) < FirstWithOwnKey ? CounterOf(value) % KeysOfClient : CounterOf(value))}";
 
     /// <summary>Where there are tombstones, this is one.</summary>
     public static bool IsTombstone(long value) => CounterOf(value) % 7 == 3;
@@ -66,7 +67,18 @@ internal static class MessageValue
     /// <param name="hasIds">Each has an id by which a repeat is recognised.</param>
     /// <param name="hasPriorities">The batch has one of the priorities, and its messages belong to three customers.</param>
     public static SharedBuffer Batch(
-        RecordBatchBuilder builder, UnixMillis time, long firstValue, int count, ProducerId producer, short epoch, int sequence, bool hasTombstones = false, bool hasIds = false, bool hasPriorities = false, bool isTransactional = false)
+        RecordBatchBuilder builder,
+        UnixMillis time,
+        long firstValue,
+        int count,
+        ProducerId producer,
+        short epoch,
+        int sequence,
+        bool hasTombstones = false,
+        bool hasIds = false,
+        bool hasPriorities = false,
+        bool isTransactional = false
+    )
     {
         Span<byte> body = stackalloc byte[Size];
         Span<byte> key = stackalloc byte[2];
@@ -81,7 +93,16 @@ internal static class MessageValue
             bool isTombstone = hasTombstones && IsTombstone(value);
             RecordHeader[] headers = isTombstone ? [new RecordHeader("v", body.ToArray())] : [];
             headers = hasPriorities ? [.. headers, new RecordHeader(FairnessKey.HeaderName, new[] { (byte)(value % 3) })] : headers;
-            builder.TryAppend(time, key, keyIsNull: false, isTombstone ? [] : body, valueIsNull: isTombstone, headers, int.MaxValue, hasIds ? body : []);
+            builder.TryAppend(
+                time,
+                key,
+                keyIsNull: false,
+                isTombstone ? [] : body,
+                valueIsNull: isTombstone,
+                headers,
+                int.MaxValue,
+                hasIds ? body : []
+            );
         }
 
         return builder.Build(producer, epoch, sequence);

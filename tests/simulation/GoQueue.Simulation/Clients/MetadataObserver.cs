@@ -64,7 +64,11 @@ internal sealed class MetadataObserver(SimulationLoop loop, IReadOnlyList<Simula
             foreach (PartitionImage partition in topic.Partitions)
             {
                 TopicPartition id = new(topic.Id, partition.Index);
-                if (!told.TryGetValue((host.Index, id), out (int Boot, PartitionImage Image) before) || before.Boot != host.Boots || before.Image != partition)
+                if (
+                    !told.TryGetValue((host.Index, id), out (int Boot, PartitionImage Image) before)
+                    || before.Boot != host.Boots
+                    || before.Image != partition
+                )
                 {
                     told[(host.Index, id)] = (host.Boots, partition);
                     history.Leader(host.Node, boot, topic, partition);

@@ -40,7 +40,9 @@ internal sealed class OperatorClient(ClientWorld world, int number) : SimulatedC
             5 => AskAsync(cluster => cluster.TransferToPreferredAsync(CancellationToken.None)),
             6 or 7 => ReassignAsync(topic, partition),
             8 => AskAsync(cluster => cluster.CancelReassignmentAsync(Random.Coin() ? null : [topic.Name], CancellationToken.None)),
-            _ => Random.Coin() ? AskAsync(cluster => cluster.DrainAsync(World.NodeOf(AnyHost()), CancellationToken.None)) : UndrainAsync(World.NodeOf(AnyHost())),
+            _ => Random.Coin()
+                ? AskAsync(cluster => cluster.DrainAsync(World.NodeOf(AnyHost()), CancellationToken.None))
+                : UndrainAsync(World.NodeOf(AnyHost())),
         };
     }
 
@@ -74,7 +76,12 @@ internal sealed class OperatorClient(ClientWorld world, int number) : SimulatedC
         foreach (int leader in (int[])[second, first])
         {
             NodeId to = World.NodeOf(leader);
-            await World.Network.CallAsync(Process, second, node => node.Cluster.TransferLeaderAsync(topic.Name, partition, to, isForced: false, CancellationToken.None), Patience);
+            await World.Network.CallAsync(
+                Process,
+                second,
+                node => node.Cluster.TransferLeaderAsync(topic.Name, partition, to, isForced: false, CancellationToken.None),
+                Patience
+            );
             World.LeaderIs(id, leader);
             World.Operations++;
             await PauseAsync(400);
@@ -97,7 +104,8 @@ internal sealed class OperatorClient(ClientWorld world, int number) : SimulatedC
         return AskAsync(cluster => cluster.StartReassignmentAsync([move], Random.Coin() ? 0 : 100_000, CancellationToken.None));
     }
 
-    private Task UndrainAsync(NodeId node) => AskAsync<bool>(async cluster => await cluster.UndrainAsync(node, CancellationToken.None) is { } refused ? refused : true);
+    private Task UndrainAsync(NodeId node) =>
+        AskAsync<bool>(async cluster => await cluster.UndrainAsync(node, CancellationToken.None) is { } refused ? refused : true);
 
     private async Task AskAsync<T>(Func<IClusterRequests, ValueTask<Result<T>>> ask)
     {

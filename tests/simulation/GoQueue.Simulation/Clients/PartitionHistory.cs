@@ -52,14 +52,19 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
     public long ValueAt(long offset) => valueAt[(int)offset];
 
     /// <summary>Offsets at which messages are known to stand, in order.</summary>
-    public IEnumerable<long> MessageOffsets => Enumerable.Range(0, valueAt.Count).Where(offset => valueAt[offset] >= 0).Select(static offset => (long)offset);
+    public IEnumerable<long> MessageOffsets =>
+        Enumerable.Range(0, valueAt.Count).Where(offset => valueAt[offset] >= 0).Select(static offset => (long)offset);
 
     /// <summary>The value was refused and can never appear (L6).</summary>
     public void Failed(long firstValue, int count)
     {
         for (int i = 0; i < count; i++)
         {
-            Unless(!offsetOf.ContainsKey(firstValue + i), "L6", $"{Name(firstValue + i)} was refused, but stands at {At(firstValue + i)} of {Partition}");
+            Unless(
+                !offsetOf.ContainsKey(firstValue + i),
+                "L6",
+                $"{Name(firstValue + i)} was refused, but stands at {At(firstValue + i)} of {Partition}"
+            );
             failed.Add(firstValue + i);
         }
     }
@@ -87,7 +92,11 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
         int client = MessageValue.ClientOf(firstValue);
         if (lastAcknowledged.TryGetValue(client, out long before))
         {
-            Unless(baseOffset.Value > before, "L10", $"{Name(firstValue)} was acknowledged at {baseOffset} of {Partition}, behind an earlier one at {before}");
+            Unless(
+                baseOffset.Value > before,
+                "L10",
+                $"{Name(firstValue)} was acknowledged at {baseOffset} of {Partition}, behind an earlier one at {before}"
+            );
         }
 
         lastAcknowledged[client] = baseOffset.Value + count - 1;
@@ -140,8 +149,16 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
     private Offset ReadsBatch(Offset from, ReadOnlySpan<byte> batch, string reader, string rule)
     {
         RecordBatchHeader header = new(batch);
-        Unless(header.NextOffset > from, rule, $"{reader} asked {Partition} for {from} and got a batch of {header.BaseOffset} to {header.LastOffset}");
-        Unless(header.BaseOffset <= from || IsCompacted, rule, $"{reader} asked {Partition} for {from} and the next batch begins at {header.BaseOffset}");
+        Unless(
+            header.NextOffset > from,
+            rule,
+            $"{reader} asked {Partition} for {from} and got a batch of {header.BaseOffset} to {header.LastOffset}"
+        );
+        Unless(
+            header.BaseOffset <= from || IsCompacted,
+            rule,
+            $"{reader} asked {Partition} for {from} and the next batch begins at {header.BaseOffset}"
+        );
         if (header.IsControl || IsHidden(header))
         {
             for (long at = Math.Max(header.BaseOffset.Value, from.Value); at < header.NextOffset.Value; at++)
@@ -189,7 +206,11 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
         if (end > checkedEnd)
         {
             checkedEnd = committedEnd().Value;
-            Unless(end <= checkedEnd, "R1", $"{how}: {Partition} up to {end}, and no leader ever counted more than {checkedEnd} as committed");
+            Unless(
+                end <= checkedEnd,
+                "R1",
+                $"{how}: {Partition} up to {end}, and no leader ever counted more than {checkedEnd} as committed"
+            );
         }
     }
 
@@ -220,8 +241,12 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
         valueAt[(int)offset] = value;
     }
 
-    private void CheckClaim(long value, long seen, long claim) => Unless(
-        seen == claim || mayRepeat.Contains(value), "L4", $"{Name(value)} stands at {seen} of {Partition}, and its leader acknowledged it at {claim}");
+    private void CheckClaim(long value, long seen, long claim) =>
+        Unless(
+            seen == claim || mayRepeat.Contains(value),
+            "L4",
+            $"{Name(value)} stands at {seen} of {Partition}, and its leader acknowledged it at {claim}"
+        );
 
     private void Unless(bool holds, string rule, [InterpolatedStringHandlerArgument(nameof(holds))] ref FailureText detail)
     {
@@ -231,13 +256,16 @@ internal sealed class PartitionHistory(TopicPartition partition, bool isCompacte
         }
     }
 
-    private string At(long valueOrOffset) => offsetOf.TryGetValue(valueOrOffset, out long offset) ? offset.ToString()
-        : valueOrOffset >= 0 && valueOrOffset < valueAt.Count ? Name(valueAt[(int)valueOrOffset]) : "?";
+    private string At(long valueOrOffset) =>
+        offsetOf.TryGetValue(valueOrOffset, out long offset) ? offset.ToString()
+        : valueOrOffset >= 0 && valueOrOffset < valueAt.Count ? Name(valueAt[(int)valueOrOffset])
+        : "?";
 
-    private static string Name(long value) => value switch
-    {
-        Unknown => "nothing",
-        NoRecord => "a state record",
-        _ => $"message {MessageValue.CounterOf(value)} of client {MessageValue.ClientOf(value)}",
-    };
+    private static string Name(long value) =>
+        value switch
+        {
+            Unknown => "nothing",
+            NoRecord => "a state record",
+            _ => $"message {MessageValue.CounterOf(value)} of client {MessageValue.ClientOf(value)}",
+        };
 }

@@ -13,7 +13,8 @@ namespace GoQueue.Simulation.Clients;
 /// promised but that a message stands where it was acknowledged, if it is there; they leave ends of logs behind that no other replica has.
 /// With message ids it repeats as with an identity, and also what was acknowledged long ago (U2, U3).
 /// </summary>
-internal sealed class ProducerClient(ClientWorld world, int number, bool isIdempotent, Acks acks, bool hasIds = false) : SimulatedClient(world, number, "producer")
+internal sealed class ProducerClient(ClientWorld world, int number, bool isIdempotent, Acks acks, bool hasIds = false)
+    : SimulatedClient(world, number, "producer")
 {
     private readonly RecordBatchBuilder builder = new();
     private readonly List<(TopicPartition Partition, long First, int Count, Offset Offset)> stored = []; // the last ones, with ids
@@ -68,7 +69,11 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
     private async Task<ProducerIdentity?> InitAsync()
     {
         ClientAnswer<Result<ProducerIdentity>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Producers.InitProducerAsync(CancellationToken.None), TimeSpan.FromSeconds(1));
+            Process,
+            AnyHost(),
+            node => node.Producers.InitProducerAsync(CancellationToken.None),
+            TimeSpan.FromSeconds(1)
+        );
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
             return answer.Value.Value;
@@ -90,7 +95,17 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
             history.MayRepeat(first, count);
         }
 
-        ClientHistory.RecordedCall call = World.History.Send(Number, partition, first, count, history.IsCompacted, identity, Promised(mayBeStored && !IsRepeatable), hasIds, World.HasPriorities ? MessageValue.LaneOf(first) : null);
+        ClientHistory.RecordedCall call = World.History.Send(
+            Number,
+            partition,
+            first,
+            count,
+            history.IsCompacted,
+            identity,
+            Promised(mayBeStored && !IsRepeatable),
+            hasIds,
+            World.HasPriorities ? MessageValue.LaneOf(first) : null
+        );
         while (true)
         {
             int host = HostFor(partition);
@@ -98,8 +113,15 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
             ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(
                 Process,
                 host,
-                node => node.Partitions.PublishAsync(new PublishRequest(partition, Encode(time, first, count, identity, sequence, history.IsCompacted), acks) { KnownPartitions = known }),
-                TimeSpan.FromMilliseconds(200 + Random.Below(1500)));
+                node =>
+                    node.Partitions.PublishAsync(
+                        new PublishRequest(partition, Encode(time, first, count, identity, sequence, history.IsCompacted), acks)
+                        {
+                            KnownPartitions = known,
+                        }
+                    ),
+                TimeSpan.FromMilliseconds(200 + Random.Below(1500))
+            );
             World.Operations++;
             PublishReceipt receipt = answer.Value;
             if (answer.IsKnown && receipt.IsOk)
@@ -155,11 +177,19 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
             return;
         }
 
-        World.Unless(topic.Partitions[partition.Partition.Value].Origin is not { End.IsNone: true }, "Z4", $"{partition} took a message before its parent had said where its keys end");
+        World.Unless(
+            topic.Partitions[partition.Partition.Value].Origin is not { End.IsNone: true },
+            "Z4",
+            $"{partition} took a message before its parent had said where its keys end"
+        );
         foreach (PartitionImage added in topic.Partitions.Skip(known))
         {
             bool isBehind = added.Origin is { End.IsNone: false } origin && origin.Parent == partition.Partition && offset >= origin.End;
-            World.Unless(!isBehind, "Z4", $"{partition} took a message at {offset} from who knew {known} partitions: its key may be in {added.Index} by then");
+            World.Unless(
+                !isBehind,
+                "Z4",
+                $"{partition} took a message at {offset} from who knew {known} partitions: its key may be in {added.Index} by then"
+            );
         }
     }
 
@@ -177,13 +207,21 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
         ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(
             Process,
             host,
-            node => node.Partitions.PublishAsync(new PublishRequest(partition, Encode(time, first, count, null, 0, World.HistoryOf(partition).IsCompacted), acks)),
-            TimeSpan.FromMilliseconds(1000));
+            node =>
+                node.Partitions.PublishAsync(
+                    new PublishRequest(partition, Encode(time, first, count, null, 0, World.HistoryOf(partition).IsCompacted), acks)
+                ),
+            TimeSpan.FromMilliseconds(1000)
+        );
         World.Operations++;
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
             StoredMessage seen = answer.Value.Find(0);
-            World.Unless(seen.IsDuplicate && seen.Offset == offset, "U3", $"{Process.Name} was told that its message at {offset} of {partition} is {(seen.IsDuplicate ? "a repeat of" : "new, at")} {seen.Offset}");
+            World.Unless(
+                seen.IsDuplicate && seen.Offset == offset,
+                "U3",
+                $"{Process.Name} was told that its message at {offset} of {partition} is {(seen.IsDuplicate ? "a repeat of" : "new, at")} {seen.Offset}"
+            );
         }
     }
 
@@ -202,7 +240,10 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
     /// <summary>
     /// An acknowledgement of the leader alone, of a message that may arrive twice, says nothing: one copy may be lost and the other stay.
     /// </summary>
-    private SendAcks Promised(bool mayRepeat) => acks == Acks.All ? SendAcks.All : acks == Acks.Leader && !mayRepeat ? SendAcks.Leader : SendAcks.None;
+    private SendAcks Promised(bool mayRepeat) =>
+        acks == Acks.All ? SendAcks.All
+        : acks == Acks.Leader && !mayRepeat ? SendAcks.Leader
+        : SendAcks.None;
 
     private void Take(PartitionHistory history, long first, int count, in PublishReceipt receipt)
     {
@@ -217,11 +258,28 @@ internal sealed class ProducerClient(ClientWorld world, int number, bool isIdemp
     }
 
     private SharedBuffer Encode(UnixMillis time, long first, int count, ProducerIdentity? identity, int sequence, bool hasTombstones) =>
-        MessageValue.Batch(builder, time, first, count, identity?.Id ?? ProducerId.None, identity?.Epoch ?? -1, identity is null ? -1 : sequence, hasTombstones, hasIds, World.HasPriorities);
+        MessageValue.Batch(
+            builder,
+            time,
+            first,
+            count,
+            identity?.Id ?? ProducerId.None,
+            identity?.Epoch ?? -1,
+            identity is null ? -1 : sequence,
+            hasTombstones,
+            hasIds,
+            World.HasPriorities
+        );
 
-    private static bool IsUnknown(ErrorCode code) => code is ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.Timeout;
+    private static bool IsUnknown(ErrorCode code) =>
+        code is ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.Timeout;
 
     /// <summary>A producer that sends one batch at a time and repeats it until it is stored never meets these (T11).</summary>
     private static bool IsBreach(Error error) =>
-        error.Code is ErrorCode.OutOfOrderSequence or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducer or ErrorCode.CorruptBatch or ErrorCode.InvalidArgument;
+        error.Code
+            is ErrorCode.OutOfOrderSequence
+                or ErrorCode.InvalidProducerEpoch
+                or ErrorCode.UnknownProducer
+                or ErrorCode.CorruptBatch
+                or ErrorCode.InvalidArgument;
 }

@@ -19,13 +19,15 @@ internal abstract class SimulatedClient(ClientWorld world, int number, string na
 
     protected SeededStream Random { get; } = new(world.Loop.Seed, $"{name}-{number}");
 
-    public void Start() => Process.Start(
-        async () =>
-        {
-            await WorkAsync();
-            IsDone = true;
-        },
-        "client");
+    public void Start() =>
+        Process.Start(
+            async () =>
+            {
+                await WorkAsync();
+                IsDone = true;
+            },
+            "client"
+        );
 
     protected abstract Task WorkAsync();
 

@@ -36,14 +36,23 @@ internal sealed class TopicLedger
     public void Changed(TopicImage topic, long before, long? expected)
     {
         Entry entry = topics[topic.Id];
-        SimulationFailure.Unless(!entry.IsDeleted, "M6", $"topic {topic.Name} was changed to version {topic.Version} after its deletion was answered");
-        SimulationFailure.Unless(topic.Version >= before, "M5", $"a change of topic {topic.Name} gave version {topic.Version}; when it was asked for, {before} had been answered");
+        SimulationFailure.Unless(
+            !entry.IsDeleted,
+            "M6",
+            $"topic {topic.Name} was changed to version {topic.Version} after its deletion was answered"
+        );
+        SimulationFailure.Unless(
+            topic.Version >= before,
+            "M5",
+            $"a change of topic {topic.Name} gave version {topic.Version}; when it was asked for, {before} had been answered"
+        );
         if (expected is { } based)
         {
             SimulationFailure.Unless(
                 entry.Based.TryAdd(based, topic.Version) || entry.Based[based] == topic.Version,
                 "M5",
-                $"two changes of topic {topic.Name} based on version {based} succeeded: {topic.Version} and {entry.Based.GetValueOrDefault(based)}");
+                $"two changes of topic {topic.Name} based on version {based} succeeded: {topic.Version} and {entry.Based.GetValueOrDefault(based)}"
+            );
         }
 
         entry.Version = Math.Max(entry.Version, topic.Version);
@@ -58,7 +67,11 @@ internal sealed class TopicLedger
     {
         Entry entry = topics[topic];
         bool isThere = image.TryGetTopic(topic, out _);
-        SimulationFailure.Unless(isThere || namesToDelete.Contains(entry.Name), "M6", $"topic {entry.Name} is gone, and nobody asked for that");
+        SimulationFailure.Unless(
+            isThere || namesToDelete.Contains(entry.Name),
+            "M6",
+            $"topic {entry.Name} is gone, and nobody asked for that"
+        );
         SimulationFailure.Unless(!isThere || !entry.IsDeleted, "M6", $"topic {entry.Name} is there after its deletion was answered");
         return isThere;
     }
@@ -68,7 +81,11 @@ internal sealed class TopicLedger
     {
         foreach ((TopicId topic, Entry entry) in topics)
         {
-            SimulationFailure.Unless(!entry.IsDeleted || !image.TryGetTopic(topic, out _), "M6", $"topic {entry.Name} is there after its deletion was answered");
+            SimulationFailure.Unless(
+                !entry.IsDeleted || !image.TryGetTopic(topic, out _),
+                "M6",
+                $"topic {entry.Name} is there after its deletion was answered"
+            );
         }
     }
 

@@ -12,6 +12,7 @@ internal sealed class ClockSlips(SimulationLoop loop, IReadOnlyList<SimulatedHos
 {
     private readonly SeededStream random = new(loop.Seed, "clock-slips");
     private readonly TimeSpan[] slips = new TimeSpan[hosts.Count];
+
     // the process that runs now: where its clock was once, it may return at once
     private readonly bool[] beganWrong = new bool[hosts.Count];
     private bool isOver;
@@ -51,7 +52,11 @@ internal sealed class ClockSlips(SimulationLoop loop, IReadOnlyList<SimulatedHos
         {
             // What a clock may be corrected by at once (5 s) is no jump ahead. By one that is minutes behind, runs that begin there would
             // be missed ones later.
-            TimeSpan slip = TimeSpan.FromMilliseconds(random.Coin() && (!IsAnyAhead || !beganWrong.Contains(true)) ? random.Between(6000, 3_600_000) : -random.Between(1, random.Coin() ? 5000 : 200_000));
+            TimeSpan slip = TimeSpan.FromMilliseconds(
+                random.Coin() && (!IsAnyAhead || !beganWrong.Contains(true))
+                    ? random.Between(6000, 3_600_000)
+                    : -random.Between(1, random.Coin() ? 5000 : 200_000)
+            );
             slips[host.Index] = slip;
             host.Clock.JumpWall(slip);
             loop.Schedule(random.Between(0, 8 * TimeSpan.TicksPerSecond), null, "clock", _ => SetRight(host), null);

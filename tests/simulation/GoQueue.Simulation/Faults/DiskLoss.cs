@@ -29,7 +29,12 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
         HasHappened = false;
     }
 
-    public bool MayHappen() => !HasHappened && Victim is { IsUp: true, IsStopping: false } && hosts.All(host => !host.IsRetired) && IsWhole() && PartitionsAreWhole();
+    public bool MayHappen() =>
+        !HasHappened
+        && Victim is { IsUp: true, IsStopping: false }
+        && hosts.All(host => !host.IsRetired)
+        && IsWhole()
+        && PartitionsAreWhole();
 
     /// <summary>
     /// Every node that is in service is there under its present disk, and nothing of the quorum is under way: it bears that one of them
@@ -45,7 +50,9 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
     }
 
     /// <summary>The cluster counts on the lost disk no more.</summary>
-    public bool IsKnown() => HasHappened && (!newest().TryGetBroker(Victim!.Node, out BrokerImage? broker) || broker.IsFenced || broker.Incarnation == Victim.Incarnation);
+    public bool IsKnown() =>
+        HasHappened
+        && (!newest().TryGetBroker(Victim!.Node, out BrokerImage? broker) || broker.IsFenced || broker.Incarnation == Victim.Incarnation);
 
     private bool AllAreThere()
     {
@@ -57,8 +64,12 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
                 continue;
             }
 
-            bool isRegistered = image.TryGetBroker(host.Node, out BrokerImage? broker)
-                && !broker.IsFenced && broker.Incarnation == host.Incarnation && host.Program is ClusterBroker program && program.Registration == broker.Epoch;
+            bool isRegistered =
+                image.TryGetBroker(host.Node, out BrokerImage? broker)
+                && !broker.IsFenced
+                && broker.Incarnation == host.Incarnation
+                && host.Program is ClusterBroker program
+                && program.Registration == broker.Epoch;
             if (!isRegistered || host is not { IsUp: true, Process.IsPaused: false, IsStopping: false })
             {
                 return false;
@@ -83,10 +94,17 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
                 continue;
             }
 
-            if (host.Program is not ClusterBroker { Quorum.Status: { } status, OpenProposals: 0 }
+            if (
+                host.Program is not ClusterBroker { Quorum.Status: { } status, OpenProposals: 0 }
                 || status.Members.Count(member => member.Role == QuorumRole.Voter) < 3
-                || !status.Members.All(member => hosts.Any(known => known.Node == member.Member.Node && known.Incarnation == member.Member.Incarnation))
-                || (status.IsLeader && !(status.AppliedIndex == status.CommitIndex && status.Members.All(member => member.MatchIndex == status.CommitIndex))))
+                || !status.Members.All(member =>
+                    hosts.Any(known => known.Node == member.Member.Node && known.Incarnation == member.Member.Incarnation)
+                )
+                || (
+                    status.IsLeader
+                    && !(status.AppliedIndex == status.CommitIndex && status.Members.All(member => member.MatchIndex == status.CommitIndex))
+                )
+            )
             {
                 return false;
             }
@@ -102,8 +120,12 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
     /// ISR of itself alone, where the minimum is one, may be the only one in it before anybody sees that: with its disk the partition is
     /// gone then, and stays offline, as it has to (ADR 0009).
     /// </summary>
-    private bool HasOpen(NodeId node, TopicPartition partition) => hosts.Any(host =>
-        host.Node == node && host.Program is ClusterBroker { Broker: { } broker } && broker.Replicas.Any(loop => loop.Partition == partition && !loop.HasEnded && loop.Replica.PendingProposal is null));
+    private bool HasOpen(NodeId node, TopicPartition partition) =>
+        hosts.Any(host =>
+            host.Node == node
+            && host.Program is ClusterBroker { Broker: { } broker }
+            && broker.Replicas.Any(loop => loop.Partition == partition && !loop.HasEnded && loop.Replica.PendingProposal is null)
+        );
 
     private bool PartitionsAreWhole()
     {
@@ -111,8 +133,12 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
         {
             foreach (PartitionImage partition in topic.Partitions)
             {
-                bool isWhole = !partition.IsReassigning && partition.Replicas.Count > 1 && partition.InSync.Count == partition.Replicas.Count;
-                if (partition.Replicas.Contains(Victim!.Node) && !(isWhole && partition.InSync.All(node => HasOpen(node, new TopicPartition(topic.Id, partition.Index)))))
+                bool isWhole =
+                    !partition.IsReassigning && partition.Replicas.Count > 1 && partition.InSync.Count == partition.Replicas.Count;
+                if (
+                    partition.Replicas.Contains(Victim!.Node)
+                    && !(isWhole && partition.InSync.All(node => HasOpen(node, new TopicPartition(topic.Id, partition.Index))))
+                )
                 {
                     return false;
                 }

@@ -65,39 +65,45 @@ internal sealed record FaultMix
     /// <summary>Longest pause between two faults, in milliseconds.</summary>
     public int MaxMillisBetween { get; init; }
 
-    public static FaultMix Draw(SeededStream random) => new()
-    {
-        Kill = random.Coin(),
-        PowerLoss = random.Coin(),
-        CrashInOperation = random.Coin(),
-        Pause = random.Coin(),
-        FlushFailure = random.Below(3) == 0,
-        DiskFull = random.Below(3) == 0,
-        SlowDisk = random.Below(3) == 0,
-        ClockJump = random.Coin(),
-        CutBothWays = random.Coin(),
-        CutOneWay = random.Coin(),
-        Reset = random.Coin(),
-        LossyNetwork = random.Below(3) == 0,
-        SlowNetwork = random.Below(3) == 0,
-        FullQueues = random.Below(4) == 0,
-        Administration = random.Coin(),
-        Majority = random.Below(3) == 0,
-        MaxMillisBetween = 50 << random.Below(6),
-    };
+    public static FaultMix Draw(SeededStream random) =>
+        new()
+        {
+            Kill = random.Coin(),
+            PowerLoss = random.Coin(),
+            CrashInOperation = random.Coin(),
+            Pause = random.Coin(),
+            FlushFailure = random.Below(3) == 0,
+            DiskFull = random.Below(3) == 0,
+            SlowDisk = random.Below(3) == 0,
+            ClockJump = random.Coin(),
+            CutBothWays = random.Coin(),
+            CutOneWay = random.Coin(),
+            Reset = random.Coin(),
+            LossyNetwork = random.Below(3) == 0,
+            SlowNetwork = random.Below(3) == 0,
+            FullQueues = random.Below(4) == 0,
+            Administration = random.Coin(),
+            Majority = random.Below(3) == 0,
+            MaxMillisBetween = 50 << random.Below(6),
+        };
 
     /// <summary>The faults that only worlds of whole brokers have.</summary>
-    public FaultMix WithBrokerFaults(SeededStream random) => this with
-    {
-        OrderlyStop = random.Coin(),
-        WipedDisk = random.Below(3) == 0,
-        LateRequests = random.Below(3) == 0,
-        RepeatedRequests = random.Below(3) == 0,
-        LostAnswers = random.Below(3) == 0,
-    };
+    public FaultMix WithBrokerFaults(SeededStream random) =>
+        this with
+        {
+            OrderlyStop = random.Coin(),
+            WipedDisk = random.Below(3) == 0,
+            LateRequests = random.Below(3) == 0,
+            RepeatedRequests = random.Below(3) == 0,
+            LostAnswers = random.Below(3) == 0,
+        };
 
-    public override string ToString() => string.Join(
-        ' ',
-        typeof(FaultMix).GetProperties().Where(property => property.PropertyType == typeof(bool) && (bool)property.GetValue(this)!).Select(property => property.Name))
-        + $" every {MaxMillisBetween} ms at most";
+    public override string ToString() =>
+        string.Join(
+            ' ',
+            typeof(FaultMix)
+                .GetProperties()
+                .Where(property => property.PropertyType == typeof(bool) && (bool)property.GetValue(this)!)
+                .Select(property => property.Name)
+        ) + $" every {MaxMillisBetween} ms at most";
 }

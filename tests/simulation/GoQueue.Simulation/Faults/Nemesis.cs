@@ -82,7 +82,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
                         host.Crash(CrashMode.KeepAll);
                         host.Boot();
                     },
-                    null);
+                    null
+                );
             }
 
             host.Boot();
@@ -118,24 +119,26 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         }
     }
 
-    private void Next() => loop.Schedule(
-        Rest() + random.Between(TimeSpan.TicksPerMillisecond, mix.MaxMillisBetween * TimeSpan.TicksPerMillisecond),
-        null,
-        "fault",
-        _ =>
-        {
-            if (!isOver)
+    private void Next() =>
+        loop.Schedule(
+            Rest() + random.Between(TimeSpan.TicksPerMillisecond, mix.MaxMillisBetween * TimeSpan.TicksPerMillisecond),
+            null,
+            "fault",
+            _ =>
             {
-                if (DiskLoss is not { IsUnderWay: true })
+                if (!isOver)
                 {
-                    RestartStopped();
-                    random.Pick(faults)();
-                }
+                    if (DiskLoss is not { IsUnderWay: true })
+                    {
+                        RestartStopped();
+                        random.Pick(faults)();
+                    }
 
-                Next();
-            }
-        },
-        null);
+                    Next();
+                }
+            },
+            null
+        );
 
     /// <summary>How long everything works from now on, in ticks; mostly not at all.</summary>
     private long Rest()
@@ -202,12 +205,14 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         }
     }
 
-    private void RestartLater(SimulatedHost host) => loop.Schedule(
-        random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 200 : 5000) * TimeSpan.TicksPerMillisecond),
-        null,
-        "restart",
-        _ => host.Boot(),
-        null);
+    private void RestartLater(SimulatedHost host) =>
+        loop.Schedule(
+            random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 200 : 5000) * TimeSpan.TicksPerMillisecond),
+            null,
+            "restart",
+            _ => host.Boot(),
+            null
+        );
 
     private void Pause()
     {
@@ -228,7 +233,13 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         if (PickUp() is { } host)
         {
             host.Disk.FailFlush = host.Disk.Flushes + random.Between(1, 5);
-            loop.Schedule(random.Between(TimeSpan.TicksPerMillisecond, 3000 * TimeSpan.TicksPerMillisecond), null, "operator", _ => Replace(host), null);
+            loop.Schedule(
+                random.Between(TimeSpan.TicksPerMillisecond, 3000 * TimeSpan.TicksPerMillisecond),
+                null,
+                "operator",
+                _ => Replace(host),
+                null
+            );
         }
     }
 
@@ -260,7 +271,13 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         if (host.Disk.Capacity == long.MaxValue)
         {
             host.Disk.Capacity = used + random.Below(2000);
-            loop.Schedule(random.Between(TimeSpan.TicksPerMillisecond, 3000 * TimeSpan.TicksPerMillisecond), null, "room", _ => host.Disk.Capacity = long.MaxValue, null);
+            loop.Schedule(
+                random.Between(TimeSpan.TicksPerMillisecond, 3000 * TimeSpan.TicksPerMillisecond),
+                null,
+                "room",
+                _ => host.Disk.Capacity = long.MaxValue,
+                null
+            );
         }
     }
 
@@ -269,7 +286,12 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         SimulatedHost host = random.Pick(hosts);
         host.SlowDown(random.Between(1, 300) * TimeSpan.TicksPerMillisecond);
         loop.Schedule(
-            random.Between(TimeSpan.TicksPerMillisecond, 5000 * TimeSpan.TicksPerMillisecond), null, "fast", _ => host.SlowDown(TimeSpan.TicksPerMillisecond / 2), null);
+            random.Between(TimeSpan.TicksPerMillisecond, 5000 * TimeSpan.TicksPerMillisecond),
+            null,
+            "fast",
+            _ => host.SlowDown(TimeSpan.TicksPerMillisecond / 2),
+            null
+        );
     }
 
     /// <summary>After a clean stop everything that counts is on the device: the power may go as well.</summary>
@@ -300,41 +322,43 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         }
     }
 
-    private void AwaitLoss(DiskLoss loss, long deadline) => loop.Schedule(
-        20 * TimeSpan.TicksPerMillisecond,
-        null,
-        "disk-loss",
-        _ =>
-        {
-            if (isOver || (loop.Now > deadline && !loss.HasHappened))
+    private void AwaitLoss(DiskLoss loss, long deadline) =>
+        loop.Schedule(
+            20 * TimeSpan.TicksPerMillisecond,
+            null,
+            "disk-loss",
+            _ =>
             {
-                loss.End();
-            }
-            else if (loss.MayHappen())
-            {
-                SimulatedHost victim = loss.Victim!;
-                loss.Happen(random.Coin() ? CrashMode.KeepAll : CrashMode.DropUnflushed);
-                RestartLater(victim);
-                int other = (victim.Index + 1 + random.Below(hosts.Count - 1)) % hosts.Count;
-                if (random.Coin())
+                if (isOver || (loop.Now > deadline && !loss.HasHappened))
                 {
-                    // It comes back and registers, and one of the others knows that and has not heard of it: what its old disk proved there
-                    // counts no more (R6).
-                    CutFor(victim.Index, other, isOneWay: false, random.Between(2, 10) * TimeSpan.TicksPerSecond);
+                    loss.End();
                 }
-            }
+                else if (loss.MayHappen())
+                {
+                    SimulatedHost victim = loss.Victim!;
+                    loss.Happen(random.Coin() ? CrashMode.KeepAll : CrashMode.DropUnflushed);
+                    RestartLater(victim);
+                    int other = (victim.Index + 1 + random.Below(hosts.Count - 1)) % hosts.Count;
+                    if (random.Coin())
+                    {
+                        // It comes back and registers, and one of the others knows that and has not heard of it: what its old disk proved there
+                        // counts no more (R6).
+                        CutFor(victim.Index, other, isOneWay: false, random.Between(2, 10) * TimeSpan.TicksPerSecond);
+                    }
+                }
 
-            if (loss.IsUnderWay && loss.IsKnown())
-            {
-                loss.End();
-            }
+                if (loss.IsUnderWay && loss.IsKnown())
+                {
+                    loss.End();
+                }
 
-            if (loss.IsUnderWay)
-            {
-                AwaitLoss(loss, deadline);
-            }
-        },
-        null);
+                if (loss.IsUnderWay)
+                {
+                    AwaitLoss(loss, deadline);
+                }
+            },
+            null
+        );
 
     private void JumpClock()
     {
@@ -397,7 +421,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
                 network.Heal(from, to);
                 network.Heal(to, from);
             },
-            null);
+            null
+        );
     }
 
     private long Duration() => random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 8000) * TimeSpan.TicksPerMillisecond);

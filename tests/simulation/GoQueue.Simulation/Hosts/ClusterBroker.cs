@@ -143,13 +143,30 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Groups = shape.Groups,
         };
         node = await BrokerNode.OpenAsync(options, brokerSide, launch.Data, used);
-        FaultSource fault = new(shape.Fault, new SeededStream(launch.Process.Loop.Seed, $"fault-{launch.Host.Index}-life-{launch.Host.Boots}").AsRandom(), launch.Process.Time);
+        FaultSource fault = new(
+            shape.Fault,
+            new SeededStream(launch.Process.Loop.Seed, $"fault-{launch.Host.Index}-life-{launch.Host.Boots}").AsRandom(),
+            launch.Process.Time
+        );
         partitions = fault.Around(node.Api.Partitions);
         groups = fault.Around(node.Api.Groups);
         delayed = fault.Around(node.Api.Delayed);
         Endpoint here = new("sim", launch.Host.Index + 1);
-        RegistrationOptions registration = new() { Incarnation = launch.Host.Incarnation, Endpoints = new BrokerEndpoints(here, here, here) };
-        member = ClusterMember.Start(launch.Host.Node, registration, shape.Controller, brokerSide, launch.Data, used, metadata, launch.Peers);
+        RegistrationOptions registration = new()
+        {
+            Incarnation = launch.Host.Incarnation,
+            Endpoints = new BrokerEndpoints(here, here, here),
+        };
+        member = ClusterMember.Start(
+            launch.Host.Node,
+            registration,
+            shape.Controller,
+            brokerSide,
+            launch.Data,
+            used,
+            metadata,
+            launch.Peers
+        );
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         BrokerNode opened = node;
         launch.Peers.OnLinkChange(change =>
@@ -188,7 +205,12 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
     private async Task JoinAsync(Microsoft.Extensions.Logging.ILogger log)
     {
         SimulatedHost host = launch.Host;
-        if (host.HasJoined || shape.Genesis.Voters.Concat(shape.Genesis.Learners).Any(known => known.Node == host.Node && known.Incarnation == host.Incarnation))
+        if (
+            host.HasJoined
+            || shape
+                .Genesis.Voters.Concat(shape.Genesis.Learners)
+                .Any(known => known.Node == host.Node && known.Incarnation == host.Incarnation)
+        )
         {
             return;
         }

@@ -37,16 +37,25 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
         }
     }
 
-    public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) => (fault, command) switch
-    {
-        (MetadataFault.DropDeletion, DeleteTopicCommand delete) when log.Image.TryGetTopic(delete.Id, out TopicImage? topic) =>
-            new(new MetadataOutcome.TopicDeleted(topic)),
-        (MetadataFault.DeleteUnasked, AlterTopicCommand alter) when alter.ExpectedVersion % UnaskedEvery == 0 =>
-            log.ProposeAsync(new DeleteTopicCommand(alter.Id), cancellationToken),
-        (MetadataFault.ElectAnyReplica, AlterPartitionsCommand alter) =>
-            log.ProposeAsync(alter with { Changes = [.. alter.Changes.Select(ElectAny)] }, cancellationToken),
-        _ => log.ProposeAsync(command, cancellationToken),
-    };
+    public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
+        (fault, command) switch
+        {
+            (MetadataFault.DropDeletion, DeleteTopicCommand delete) when log.Image.TryGetTopic(delete.Id, out TopicImage? topic) => new(
+                new MetadataOutcome.TopicDeleted(topic)
+            ),
+            (MetadataFault.DeleteUnasked, AlterTopicCommand alter) when alter.ExpectedVersion % UnaskedEvery == 0 => log.ProposeAsync(
+                new DeleteTopicCommand(alter.Id),
+                cancellationToken
+            ),
+            (MetadataFault.ElectAnyReplica, AlterPartitionsCommand alter) => log.ProposeAsync(
+                alter with
+                {
+                    Changes = [.. alter.Changes.Select(ElectAny)],
+                },
+                cancellationToken
+            ),
+            _ => log.ProposeAsync(command, cancellationToken),
+        };
 
     /// <summary>
     /// Completes with the log; only whoever looks at <see cref="Image"/> is shown an old one, or he would be woken for it for ever.
@@ -59,14 +68,15 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
 
     public ValueTask DisposeAsync() => log.DisposeAsync();
 
-    private MetadataImage Show(MetadataImage now) => fault switch
-    {
-        MetadataFault.SecondLeader => Claim(now),
-        MetadataFault.OldImage => GoBack(now),
-        MetadataFault.ElectAnyReplica => now with { EventHistory = EventHistory.Empty },
-        MetadataFault.ForgetTopic => Forget(now),
-        _ => now,
-    };
+    private MetadataImage Show(MetadataImage now) =>
+        fault switch
+        {
+            MetadataFault.SecondLeader => Claim(now),
+            MetadataFault.OldImage => GoBack(now),
+            MetadataFault.ElectAnyReplica => now with { EventHistory = EventHistory.Empty },
+            MetadataFault.ForgetTopic => Forget(now),
+            _ => now,
+        };
 
     /// <summary>The last of the ISR takes the partition, without a new epoch.</summary>
     private MetadataImage Claim(MetadataImage now)
@@ -76,7 +86,9 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
         {
             PartitionImage[] claimed =
             [
-                .. topic.Partitions.Where(partition => partition.Leader is { } leader && leader != self && partition.InSync[^1] == self).Select(partition => partition with { Leader = self }),
+                .. topic
+                    .Partitions.Where(partition => partition.Leader is { } leader && leader != self && partition.InSync[^1] == self)
+                    .Select(partition => partition with { Leader = self }),
             ];
             if (claimed.Length > 0)
             {
@@ -97,7 +109,9 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
     private static MetadataImage Forget(MetadataImage now)
     {
         TopicRegistry.Builder rest = new();
-        foreach (TopicImage topic in now.Topics.Where(topic => topic.Partitions.All(partition => partition.LeaderEpoch == LeaderEpoch.Zero)))
+        foreach (
+            TopicImage topic in now.Topics.Where(topic => topic.Partitions.All(partition => partition.LeaderEpoch == LeaderEpoch.Zero))
+        )
         {
             rest.TryAdd(topic);
         }
@@ -107,7 +121,10 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
             rest.TryAddDeleted(deleted);
         }
 
-        return now with { Registry = rest.Build(0) ?? rest.Build(now.PartitionCount)! };
+        return now with
+        {
+            Registry = rest.Build(0) ?? rest.Build(now.PartitionCount)!,
+        };
     }
 
     /// <summary>
@@ -116,7 +133,12 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
     /// </summary>
     private PartitionChange ElectAny(PartitionChange change)
     {
-        if (change.Election != ElectionKind.Clean || change.Leader is null || !log.Image.TryGetPartition(change.Partition, out PartitionImage? before) || change.Leader == before.Leader)
+        if (
+            change.Election != ElectionKind.Clean
+            || change.Leader is null
+            || !log.Image.TryGetPartition(change.Partition, out PartitionImage? before)
+            || change.Leader == before.Leader
+        )
         {
             return change;
         }
@@ -133,15 +155,19 @@ internal sealed class FaultyMetadata(IMetadataLog log, MetadataFault fault, Node
         return change;
     }
 
-    private static TopicImage With(TopicImage topic, IReadOnlyList<PartitionImage> changed) => new()
-    {
-        Id = topic.Id,
-        Name = topic.Name,
-        Settings = topic.Settings,
-        Partitions = [.. topic.Partitions.Select(partition => changed.FirstOrDefault(other => other.Index == partition.Index) ?? partition)],
-        Version = topic.Version,
-        LastChange = topic.LastChange,
-        FlushedSince = topic.FlushedSince,
-        Created = topic.Created,
-    };
+    private static TopicImage With(TopicImage topic, IReadOnlyList<PartitionImage> changed) =>
+        new()
+        {
+            Id = topic.Id,
+            Name = topic.Name,
+            Settings = topic.Settings,
+            Partitions =
+            [
+                .. topic.Partitions.Select(partition => changed.FirstOrDefault(other => other.Index == partition.Index) ?? partition),
+            ],
+            Version = topic.Version,
+            LastChange = topic.LastChange,
+            FlushedSince = topic.FlushedSince,
+            Created = topic.Created,
+        };
 }

@@ -16,17 +16,36 @@ internal sealed class ProcessLogger(SimulatedProcess process) : ILogger
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= process.Loop.LogLevel;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         SimulationLoop loop = process.Loop;
         if (logLevel >= loop.LogLevel)
         {
-            loop.Trace.Note(loop.Now, "log", process.Index, $"{logLevel}: {formatter(state, exception)}{(exception is null ? "" : " <- " + exception)}");
+            loop.Trace.Note(
+                loop.Now,
+                "log",
+                process.Index,
+                $"{logLevel}: {formatter(state, exception)}{(exception is null ? "" : " <- " + exception)}"
+            );
         }
 
         if (exception is not (null or IOException or OperationCanceledException or ObjectDisposedException or VirtualCrashException))
         {
-            loop.ReportFailure(process, new SimulationFailure(exception is InvariantViolationException ? "invariant" : "unhandled", $"{process.Name} logged: {formatter(state, exception)}: {exception.Message}", exception), "log");
+            loop.ReportFailure(
+                process,
+                new SimulationFailure(
+                    exception is InvariantViolationException ? "invariant" : "unhandled",
+                    $"{process.Name} logged: {formatter(state, exception)}: {exception.Message}",
+                    exception
+                ),
+                "log"
+            );
         }
     }
 }

@@ -200,7 +200,8 @@ internal sealed class SimulatedHost
                     stopped();
                 }
             },
-            null);
+            null
+        );
     }
 
     private void Exit(SimulatedProcess process, CrashMode mode)

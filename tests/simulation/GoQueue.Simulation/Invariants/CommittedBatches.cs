@@ -33,7 +33,10 @@ internal sealed class CommittedBatches(TopicPartition partition, bool isCompacte
         {
             (uint known, int length, string first) = batches[at];
             SimulationFailure.Unless(
-                known == checksum && length == batch.Length, rule, $"the batch at {at} of {partition} is not the same for {where} ({batch.Length} bytes) as for {first} ({length} bytes), and both are committed");
+                known == checksum && length == batch.Length,
+                rule,
+                $"the batch at {at} of {partition} is not the same for {where} ({batch.Length} bytes) as for {first} ({length} bytes), and both are committed"
+            );
         }
     }
 
@@ -48,7 +51,8 @@ internal sealed class CommittedBatches(TopicPartition partition, bool isCompacte
                 SimulationFailure.Unless(
                     retentionMillis >= 0 && now.Value - arrivals.Of(at) > retentionMillis,
                     "L13",
-                    $"{where} removed the batch at {at} at {now}, which came in at {arrivals.Of(at)}; records are kept for {retentionMillis} ms");
+                    $"{where} removed the batch at {at} at {now}, which came in at {arrivals.Of(at)}; records are kept for {retentionMillis} ms"
+                );
             }
         }
     }
@@ -59,7 +63,11 @@ internal sealed class CommittedBatches(TopicPartition partition, bool isCompacte
         ulong digest = ((ulong)Crc32C.Compute(state) << 32) | (uint)state.Length;
         if (!states.TryAdd(position, (digest, where)))
         {
-            SimulationFailure.Unless(states[position].Digest == digest, "state", $"the state of {partition} at {position} is another on {where} than on {states[position].Where}");
+            SimulationFailure.Unless(
+                states[position].Digest == digest,
+                "state",
+                $"the state of {partition} at {position} is another on {where} than on {states[position].Where}"
+            );
         }
     }
 }

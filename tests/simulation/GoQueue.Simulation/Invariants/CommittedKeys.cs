@@ -19,7 +19,11 @@ internal sealed class CommittedKeys(TopicPartition partition)
     {
         RecordBatchHeader header = new(batch);
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
-        SimulationFailure.Unless(error is null, rule, $"the batch at {header.BaseOffset} of {partition} cannot be read on {where}: {error}");
+        SimulationFailure.Unless(
+            error is null,
+            rule,
+            $"the batch at {header.BaseOffset} of {partition} cannot be read on {where}: {error}"
+        );
         foreach (Record record in reader)
         {
             if (header.IsControl)
@@ -29,7 +33,11 @@ internal sealed class CommittedKeys(TopicPartition partition)
 
             (int Key, long Value, bool IsTombstone) seen = Read(record);
             bool isKnown = records.TryGetValue(record.Offset.Value, out (int Key, long Value, bool IsTombstone) known);
-            SimulationFailure.Unless(isKnown ? known == seen : record.Offset.Value >= seenEnd, rule, $"{where} has {seen} at {record.Offset} of {partition}, where {(isKnown ? known.ToString() : "nothing")} was committed");
+            SimulationFailure.Unless(
+                isKnown ? known == seen : record.Offset.Value >= seenEnd,
+                rule,
+                $"{where} has {seen} at {record.Offset} of {partition}, where {(isKnown ? known.ToString() : "nothing")} was committed"
+            );
             records.TryAdd(record.Offset.Value, seen);
         }
 
@@ -70,9 +78,14 @@ internal sealed class CommittedKeys(TopicPartition partition)
         {
             long last = found.TryGetValue(key, out long there) ? there : -1;
             bool mayBeGone = records[offset].IsTombstone && last < 0;
-            SimulationFailure.Unless(last == offset || mayBeGone, "L13", $"{where} has the last record of key {key} of {partition} at {last} below {end}; it is {records[offset]} at {offset}");
+            SimulationFailure.Unless(
+                last == offset || mayBeGone,
+                "L13",
+                $"{where} has the last record of key {key} of {partition} at {last} below {end}; it is {records[offset]} at {offset}"
+            );
         }
     }
 
-    private static (int Key, long Value, bool IsTombstone) Read(in Record record) => ((record.Key[0] << 8) | record.Key[1], MessageValue.Read(record), record.ValueIsNull);
+    private static (int Key, long Value, bool IsTombstone) Read(in Record record) =>
+        ((record.Key[0] << 8) | record.Key[1], MessageValue.Read(record), record.ValueIsNull);
 }

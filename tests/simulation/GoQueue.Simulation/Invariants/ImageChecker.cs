@@ -28,13 +28,20 @@ internal sealed class ImageChecker(SimulationLoop loop)
         applied[host] = image;
         SimulationFailure.Unless(
             // transactions change it without a new version
-            before is null || image.Version > before.Version || (image.Version == before.Version && image.NextProducerId.Value >= before.NextProducerId.Value),
+            before is null
+                || image.Version > before.Version
+                || (image.Version == before.Version && image.NextProducerId.Value >= before.NextProducerId.Value),
             "M2",
-            $"the image of node {host} goes from version {before?.Version} to {image.Version}, and the next producer id from {before?.NextProducerId} to {image.NextProducerId}");
+            $"the image of node {host} goes from version {before?.Version} to {image.Version}, and the next producer id from {before?.NextProducerId} to {image.NextProducerId}"
+        );
         ulong digest = DigestOf(image);
         if (!digests.TryAdd(image.Version, digest))
         {
-            SimulationFailure.Unless(digests[image.Version] == digest, "M4", $"the image of node {host} at version {image.Version} differs from that of others");
+            SimulationFailure.Unless(
+                digests[image.Version] == digest,
+                "M4",
+                $"the image of node {host} at version {image.Version} differs from that of others"
+            );
         }
 
         if (image.Version > Newest.Version)
@@ -63,7 +70,8 @@ internal sealed class ImageChecker(SimulationLoop loop)
                         loop.Now,
                         "image",
                         host,
-                        $"{after.Version}: {id} led by {partition.Leader} e{partition.LeaderEpoch} p{partition.PartitionEpoch} isr {partition.InSync} elr {partition.EligibleLeaders} of {partition.Replicas} adding {partition.Adding} min {topic.Settings.MinInSyncReplicas}");
+                        $"{after.Version}: {id} led by {partition.Leader} e{partition.LeaderEpoch} p{partition.PartitionEpoch} isr {partition.InSync} elr {partition.EligibleLeaders} of {partition.Replicas} adding {partition.Adding} min {topic.Settings.MinInSyncReplicas}"
+                    );
                 }
             }
         }
@@ -71,7 +79,11 @@ internal sealed class ImageChecker(SimulationLoop loop)
 
     private static void CheckChange(MetadataImage before, MetadataImage after)
     {
-        SimulationFailure.Unless(after.NextProducerId.Value >= before.NextProducerId.Value, "M2", $"the next producer id falls from {before.NextProducerId} to {after.NextProducerId}");
+        SimulationFailure.Unless(
+            after.NextProducerId.Value >= before.NextProducerId.Value,
+            "M2",
+            $"the next producer id falls from {before.NextProducerId} to {after.NextProducerId}"
+        );
         foreach (TopicImage topic in before.Topics)
         {
             if (!after.TryGetTopic(topic.Id, out TopicImage? now))
@@ -98,9 +110,13 @@ internal sealed class ImageChecker(SimulationLoop loop)
         SimulationFailure.Unless(
             after.LeaderEpoch >= before.LeaderEpoch && after.PartitionEpoch.Value >= before.PartitionEpoch.Value,
             "M2",
-            $"{name} goes from epochs {before.LeaderEpoch}/{before.PartitionEpoch} to {after.LeaderEpoch}/{after.PartitionEpoch}");
+            $"{name} goes from epochs {before.LeaderEpoch}/{before.PartitionEpoch} to {after.LeaderEpoch}/{after.PartitionEpoch}"
+        );
         SimulationFailure.Unless(
-            after.Leader == before.Leader || after.LeaderEpoch > before.LeaderEpoch, "E1", $"the leader of {name} changes from {before.Leader} to {after.Leader} within epoch {after.LeaderEpoch}");
+            after.Leader == before.Leader || after.LeaderEpoch > before.LeaderEpoch,
+            "E1",
+            $"the leader of {name} changes from {before.Leader} to {after.Leader} within epoch {after.LeaderEpoch}"
+        );
 
         // A step of one: what lies between two images that are farther apart was not seen.
         if (after.PartitionEpoch.Value == before.PartitionEpoch.Value + 1 && after.Leader is { } leader && before.Leader != after.Leader)
@@ -108,7 +124,8 @@ internal sealed class ImageChecker(SimulationLoop loop)
             SimulationFailure.Unless(
                 before.InSync.Contains(leader) || before.EligibleLeaders.Contains(leader) || hasEvent,
                 "M3",
-                $"{leader} leads {name} from epoch {after.LeaderEpoch} on; it was neither in the ISR {before.InSync} nor in the ELR {before.EligibleLeaders}");
+                $"{leader} leads {name} from epoch {after.LeaderEpoch} on; it was neither in the ISR {before.InSync} nor in the ELR {before.EligibleLeaders}"
+            );
         }
     }
 

@@ -97,7 +97,14 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
 
         PartitionReplica replica = loop.Replica;
         Seen before = seen[host];
-        Seen now = new(loop.FlushedOffset.Value, replica.Role, replica.Epoch.Value, replica.HighWatermark.Value, loop.EndOffset.Value, IsLive: !loop.HasEnded)
+        Seen now = new(
+            loop.FlushedOffset.Value,
+            replica.Role,
+            replica.Epoch.Value,
+            replica.HighWatermark.Value,
+            loop.EndOffset.Value,
+            IsLive: !loop.HasEnded
+        )
         {
             Promised = replica.PromisedStart.Value,
             Start = replica.KnowsStart ? replica.LogStart.Value : -1,
@@ -108,14 +115,27 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         }
 
         seen[host] = now;
-        SimulationFailure.Unless(now.Epoch >= before.Epoch, "M2", $"{Name(host)} goes from leader epoch {before.Epoch} back to {now.Epoch}");
+        SimulationFailure.Unless(
+            now.Epoch >= before.Epoch,
+            "M2",
+            $"{Name(host)} goes from leader epoch {before.Epoch} back to {now.Epoch}"
+        );
         long known = Math.Max(before.HighWatermark, counts[host].End.Value);
         SimulationFailure.Unless(
-            now.HighWatermark >= known, "rule 5", $"{Name(host)} takes back what it knew to be committed: its high watermark falls from {known} to {now.HighWatermark}");
+            now.HighWatermark >= known,
+            "rule 5",
+            $"{Name(host)} takes back what it knew to be committed: its high watermark falls from {known} to {now.HighWatermark}"
+        );
         SimulationFailure.Unless(
-            now.HighWatermark <= CommittedEnd.Value, "R1", $"{Name(host)} takes everything below {now.HighWatermark} for committed, and no leader ever counted more than {CommittedEnd}");
+            now.HighWatermark <= CommittedEnd.Value,
+            "R1",
+            $"{Name(host)} takes everything below {now.HighWatermark} for committed, and no leader ever counted more than {CommittedEnd}"
+        );
         SimulationFailure.Unless(
-            now.HighWatermark <= now.Durable, "rule 1", $"{Name(host)} counts everything below {now.HighWatermark} as committed and has flushed up to {now.Durable}");
+            now.HighWatermark <= now.Durable,
+            "rule 1",
+            $"{Name(host)} counts everything below {now.HighWatermark} as committed and has flushed up to {now.Durable}"
+        );
         // opened anew it may be another log; whether it keeps what counts is looked at
         SeesStart(host, isReopened ? before with { Promised = 0 } : before, now, newest);
         if (now.Role == ReplicaRole.Leader)
@@ -181,12 +201,26 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         checkedImage = image;
         foreach (NodeId node in image.InSync)
         {
-            CheckHolds(-1, CommittedEnd, image.LeaderEpoch, node, EpochOf(newest, node), $"which is in the ISR {image.InSync} of partition epoch {image.PartitionEpoch}");
+            CheckHolds(
+                -1,
+                CommittedEnd,
+                image.LeaderEpoch,
+                node,
+                EpochOf(newest, node),
+                $"which is in the ISR {image.InSync} of partition epoch {image.PartitionEpoch}"
+            );
         }
 
         foreach (NodeId node in image.EligibleLeaders)
         {
-            CheckHolds(-1, CommittedEnd, image.LeaderEpoch, node, EpochOf(newest, node), $"which is in the ELR {image.EligibleLeaders} of partition epoch {image.PartitionEpoch}");
+            CheckHolds(
+                -1,
+                CommittedEnd,
+                image.LeaderEpoch,
+                node,
+                EpochOf(newest, node),
+                $"which is in the ELR {image.EligibleLeaders} of partition epoch {image.PartitionEpoch}"
+            );
         }
 
         CheckPromises(newest);
@@ -198,7 +232,11 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         long from = starts[host];
         long to = loop.FirstKept.Value;
         starts[host] = to;
-        SimulationFailure.Unless(to >= from && to <= Start.Value, "L13", $"the log of {Name(host)} begins at {to} instead of {from}; no leader knew a higher start than {Start}");
+        SimulationFailure.Unless(
+            to >= from && to <= Start.Value,
+            "L13",
+            $"the log of {Name(host)} begins at {to} instead of {from}; no leader knew a higher start than {Start}"
+        );
     }
 
     /// <summary>
@@ -212,19 +250,41 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
             return;
         }
 
-        SimulationFailure.Unless(now.Promised >= before.Promised, "L12", $"{Name(host)} had promised to begin at {before.Promised} or behind, and promises {now.Promised}");
+        SimulationFailure.Unless(
+            now.Promised >= before.Promised,
+            "L12",
+            $"{Name(host)} had promised to begin at {before.Promised} or behind, and promises {now.Promised}"
+        );
         bool leads = before.Role == ReplicaRole.Leader && now.Role == ReplicaRole.Leader && before.Epoch == now.Epoch;
-        if (leads && now.Promised > before.Promised && newest.TryGetTopic(partition.Topic, out TopicImage? topic) && hosts[host].Process is { } process)
+        if (
+            leads
+            && now.Promised > before.Promised
+            && newest.TryGetTopic(partition.Topic, out TopicImage? topic)
+            && hosts[host].Process is { } process
+        )
         {
             SimulationFailure.Unless(
                 now.Promised <= Math.Max(now.HighWatermark, CommittedEnd.Value) && topic.Settings.CleanupPolicy == CleanupPolicy.Delete,
                 "L13",
-                $"{Name(host)} wants to begin at {now.Promised} instead of {before.Promised}; its high watermark is {now.HighWatermark}, its topic is cleaned by {topic.Settings.CleanupPolicy}");
-            Committed.CheckExpired(before.Promised, now.Promised, topic.Settings.RetentionMillis, UnixMillis.From(process.Time), arrivals[host], Name(host));
+                $"{Name(host)} wants to begin at {now.Promised} instead of {before.Promised}; its high watermark is {now.HighWatermark}, its topic is cleaned by {topic.Settings.CleanupPolicy}"
+            );
+            Committed.CheckExpired(
+                before.Promised,
+                now.Promised,
+                topic.Settings.RetentionMillis,
+                UnixMillis.From(process.Time),
+                arrivals[host],
+                Name(host)
+            );
         }
 
-        bool isNewest = now.Start >= 0 && newest.TryGetPartition(partition, out PartitionImage? image) && image.LeaderEpoch.Value == now.Epoch;
-        SimulationFailure.Unless(!isNewest || now.Start >= Start.Value, "L12", $"{Name(host)} begins at {now.Start} in epoch {now.Epoch}; a leader knew the start {Start} before");
+        bool isNewest =
+            now.Start >= 0 && newest.TryGetPartition(partition, out PartitionImage? image) && image.LeaderEpoch.Value == now.Epoch;
+        SimulationFailure.Unless(
+            !isNewest || now.Start >= Start.Value,
+            "L12",
+            $"{Name(host)} begins at {now.Start} in epoch {now.Epoch}; a leader knew the start {Start} before"
+        );
         CheckPromises(newest);
     }
 
@@ -246,7 +306,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                 SimulationFailure.Unless(
                     !isMeant || seen[host].Promised >= Start.Value,
                     "L12",
-                    $"a leader of {partition} began at {Start}; {node}, in the ISR {image.InSync} or the ELR {image.EligibleLeaders} of partition epoch {image.PartitionEpoch}, has promised {seen[host].Promised}");
+                    $"a leader of {partition} began at {Start}; {node}, in the ISR {image.InSync} or the ELR {image.EligibleLeaders} of partition epoch {image.PartitionEpoch}, has promised {seen[host].Promised}"
+                );
             }
         }
     }
@@ -309,7 +370,11 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                 break; // compaction left nothing there
             }
 
-            SimulationFailure.Unless(read.Error is null && read.Slices.Count > 0, "L14", $"{Name(host)} cannot be read at {from}, below its high watermark {end}: {read.Error}");
+            SimulationFailure.Unless(
+                read.Error is null && read.Slices.Count > 0,
+                "L14",
+                $"{Name(host)} cannot be read at {from}, below its high watermark {end}: {read.Error}"
+            );
             foreach (BufferSlice slice in read.Slices)
             {
                 RecordBatchSequence batches = new(slice.Span);
@@ -327,7 +392,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         compared[host] = Math.Max(compared[host], from.Value);
     }
 
-    private static BrokerEpoch EpochOf(MetadataImage image, NodeId node) => image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : BrokerEpoch.None;
+    private static BrokerEpoch EpochOf(MetadataImage image, NodeId node) =>
+        image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : BrokerEpoch.None;
 
     private void Leads(int host, in Seen before, in Seen now, PartitionView view, MetadataImage newest)
     {
@@ -336,7 +402,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         SimulationFailure.Unless(
             !isSameLeadership || now.HighWatermark >= before.HighWatermark,
             "R7",
-            $"the high watermark of {Name(host)} falls from {before.HighWatermark} to {now.HighWatermark} in epoch {now.Epoch}");
+            $"the high watermark of {Name(host)} falls from {before.HighWatermark} to {now.HighWatermark} in epoch {now.Epoch}"
+        );
         if (!isSameLeadership)
         {
             CheckHolders(host, new CommitCount(view, new Offset(now.HighWatermark)));
@@ -371,7 +438,14 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         {
             foreach (NodeId node in image.InSync)
             {
-                CheckHolds(leader, counted.End, counted.View.LeaderEpoch, node, EpochOf(newest, node), $"which is in the ISR {image.InSync} of partition epoch {image.PartitionEpoch}");
+                CheckHolds(
+                    leader,
+                    counted.End,
+                    counted.View.LeaderEpoch,
+                    node,
+                    EpochOf(newest, node),
+                    $"which is in the ISR {image.InSync} of partition epoch {image.PartitionEpoch}"
+                );
             }
         }
     }
@@ -386,7 +460,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                 SimulationFailure.Unless(
                     seen[host].Durable >= committed.Value,
                     "R1",
-                    $"{(leader < 0 ? partition.ToString() : Name(leader))} counts everything below {committed} as committed in epoch {epoch}; {node}, {why}, has flushed up to {seen[host].Durable}");
+                    $"{(leader < 0 ? partition.ToString() : Name(leader))} counts everything below {committed} as committed in epoch {epoch}; {node}, {why}, has flushed up to {seen[host].Durable}"
+                );
             }
         }
     }

@@ -32,14 +32,21 @@ internal sealed class QuorumChecker
         foreach (QuorumMemberStatus member in status.Members)
         {
             SimulationFailure.Unless(
-                !removed.Contains((member.Member.Node, member.Member.Incarnation)), "M7", $"host {host} leads the metadata quorum in term {status.Term} and still counts {member.Member}, which was removed");
+                !removed.Contains((member.Member.Node, member.Member.Incarnation)),
+                "M7",
+                $"host {host} leads the metadata quorum in term {status.Term} and still counts {member.Member}, which was removed"
+            );
         }
 
         if (before is { IsLeader: true } && before.Term == status.Term)
         {
             int added = Voters(status).Except(Voters(before)).Count();
             int gone = Voters(before).Except(Voters(status)).Count();
-            SimulationFailure.Unless(added + gone <= 1, "M7", $"host {host} leads term {status.Term}: {gone} voters leave and {added} come at once");
+            SimulationFailure.Unless(
+                added + gone <= 1,
+                "M7",
+                $"host {host} leads term {status.Term}: {gone} voters leave and {added} come at once"
+            );
         }
     }
 

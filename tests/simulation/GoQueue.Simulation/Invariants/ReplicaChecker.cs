@@ -27,10 +27,12 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
     public CommittedBatches CommittedOf(TopicPartition partition) => FactsOf(partition).Committed;
 
     /// <summary>Highest offset that any leader ever counted as committed, and one more.</summary>
-    public Offset CommittedEnd(TopicPartition partition) => partitions.TryGetValue(partition, out PartitionFacts? facts) ? facts.CommittedEnd : Offset.Zero;
+    public Offset CommittedEnd(TopicPartition partition) =>
+        partitions.TryGetValue(partition, out PartitionFacts? facts) ? facts.CommittedEnd : Offset.Zero;
 
     /// <summary>The highest start that some leader knew the partition to have.</summary>
-    public Offset StartOf(TopicPartition partition) => partitions.TryGetValue(partition, out PartitionFacts? facts) ? facts.Start : Offset.Zero;
+    public Offset StartOf(TopicPartition partition) =>
+        partitions.TryGetValue(partition, out PartitionFacts? facts) ? facts.Start : Offset.Zero;
 
     /// <summary>The cluster said that it has forgotten this disk.</summary>
     public void Removed(NodeId node, Guid incarnation) => quorum.Removed(node, incarnation);
@@ -47,7 +49,11 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
     /// <summary>Called after a step of a process; null for the world's own steps, which touch no replica.</summary>
     public void AfterStep(SimulatedProcess? process)
     {
-        if (process is null || process.Index >= hosts.Count || hosts[process.Index] is not { Program: ClusterBroker { Image: { } image } program } host)
+        if (
+            process is null
+            || process.Index >= hosts.Count
+            || hosts[process.Index] is not { Program: ClusterBroker { Image: { } image } program } host
+        )
         {
             return;
         }
@@ -103,7 +109,11 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
     /// <summary>A process whose disk crashed inside this step: what it counted before that it may have told.</summary>
     public void Dying(SimulatedProcess process)
     {
-        if (process.Index < hosts.Count && hosts[process.Index] is { Program: ClusterBroker { Broker: { } broker } } host && ReferenceEquals(processes[host.Index], process))
+        if (
+            process.Index < hosts.Count
+            && hosts[process.Index] is { Program: ClusterBroker { Broker: { } broker } } host
+            && ReferenceEquals(processes[host.Index], process)
+        )
         {
             foreach (PartitionFacts facts in partitions.Values)
             {
@@ -121,7 +131,8 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
     {
         if (!partitions.TryGetValue(partition, out PartitionFacts? facts))
         {
-            bool isCompacted = Newest.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
+            bool isCompacted =
+                Newest.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
             partitions.Add(partition, facts = new PartitionFacts(partition, isCompacted, hosts) { Disks = disks });
         }
 
@@ -133,7 +144,11 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
     {
         for (int host = 0; host < hosts.Count; host++)
         {
-            if (disks[host].Value == long.MaxValue && Newest.TryGetBroker(hosts[host].Node, out BrokerImage? broker) && broker.Incarnation == hosts[host].Incarnation)
+            if (
+                disks[host].Value == long.MaxValue
+                && Newest.TryGetBroker(hosts[host].Node, out BrokerImage? broker)
+                && broker.Incarnation == hosts[host].Incarnation
+            )
             {
                 disks[host] = broker.Epoch;
             }

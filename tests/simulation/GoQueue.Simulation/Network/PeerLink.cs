@@ -22,7 +22,8 @@ internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
 
     public bool IsUp { get; private set; }
 
-    public void Begin() => network.Loop.Schedule(network.Random.Between(1, retry), null, "link", static state => ((PeerLink)state!).Beat(), this);
+    public void Begin() =>
+        network.Loop.Schedule(network.Random.Between(1, retry), null, "link", static state => ((PeerLink)state!).Beat(), this);
 
     /// <summary>Whether this end believes the link stands.</summary>
     public bool IsUpFor(int host) => EndOf(host).Believes == PeerLinkState.Up;
@@ -37,7 +38,8 @@ internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
     }
 
     public bool HasRoom(int from, PeerChannel channel) =>
-        EndOf(from).Queued[(int)channel] < network.Options.MaxQueued && EndOf(from).QueuedBytes[(int)channel] < network.Options.MaxQueuedBytes;
+        EndOf(from).Queued[(int)channel] < network.Options.MaxQueued
+        && EndOf(from).QueuedBytes[(int)channel] < network.Options.MaxQueuedBytes;
 
     public void Enqueued(int from, PeerChannel channel, int bytes)
     {
@@ -155,7 +157,15 @@ internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
         SimulatedPeerTransport? one = network.Host(Low);
         SimulatedPeerTransport? two = network.Host(High);
         bool carries = network.Carries(Low, High) && network.Carries(High, Low);
-        if (one is not null && two is not null && carries && !one.Process.IsPaused && !two.Process.IsPaused && one.Knows(High) && two.Knows(Low))
+        if (
+            one is not null
+            && two is not null
+            && carries
+            && !one.Process.IsPaused
+            && !two.Process.IsPaused
+            && one.Knows(High)
+            && two.Knows(Low)
+        )
         {
             Up(one, two);
             return;
@@ -169,7 +179,13 @@ internal sealed class PeerLink(SimulatedNetwork network, int low, int high)
     private void Refuse(int host, SimulatedPeerTransport? self, bool carries)
     {
         End own = EndOf(host);
-        if (self is { Process.IsPaused: false } && carries && self.Knows(Other(host)) && network.RefusesConnections(Other(host)) && own.Believes != PeerLinkState.Refused)
+        if (
+            self is { Process.IsPaused: false }
+            && carries
+            && self.Knows(Other(host))
+            && network.RefusesConnections(Other(host))
+            && own.Believes != PeerLinkState.Refused
+        )
         {
             Tell(host, PeerLinkState.Refused);
         }

@@ -15,7 +15,15 @@ internal sealed partial class SimulatedPeerTransport
         private readonly bool isReply;
         private SimulatedPeerTransport receiver = null!;
 
-        public Delivery(SimulatedPeerTransport sender, int host, PeerLink link, PeerChannel channel, PeerMessageKind kind, SharedBuffer payload, PendingCall? call)
+        public Delivery(
+            SimulatedPeerTransport sender,
+            int host,
+            PeerLink link,
+            PeerChannel channel,
+            PeerMessageKind kind,
+            SharedBuffer payload,
+            PendingCall? call
+        )
         {
             Sender = sender;
             Host = host;
@@ -27,7 +35,15 @@ internal sealed partial class SimulatedPeerTransport
             Generation = link.Generation;
         }
 
-        public Delivery(SimulatedPeerTransport sender, int host, PeerLink link, PeerChannel channel, PeerMessageKind kind, Result<SharedBuffer> answer, PendingCall call)
+        public Delivery(
+            SimulatedPeerTransport sender,
+            int host,
+            PeerLink link,
+            PeerChannel channel,
+            PeerMessageKind kind,
+            Result<SharedBuffer> answer,
+            PendingCall call
+        )
         {
             Sender = sender;
             Host = host;

@@ -8,7 +8,8 @@ namespace GoQueue.Simulation.Network;
 /// The peer port of one simulated process. What it sends is copied, so that no two nodes ever share memory, and arrives as an event of the
 /// receiver: late, in the order of its channel, or not at all.
 /// </summary>
-internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, SimulatedProcess process, NodeId self, Guid incarnation) : IPeerTransport
+internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, SimulatedProcess process, NodeId self, Guid incarnation)
+    : IPeerTransport
 {
     private readonly SortedDictionary<PeerMessageKind, Action<PeerMessage>> messages = [];
     private readonly SortedDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls = [];
@@ -70,7 +71,14 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
         return true;
     }
 
-    public ValueTask<Result<SharedBuffer>> CallAsync(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
+    public ValueTask<Result<SharedBuffer>> CallAsync(
+        NodeId to,
+        PeerMessageKind kind,
+        PeerChannel channel,
+        SharedBuffer payload,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         if (!TryFind(to, out int host, out PeerLink? link))
         {
@@ -99,7 +107,8 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
 
     public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => messages.Add(kind, handler);
 
-    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) => calls.Add(kind, handler);
+    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
+        calls.Add(kind, handler);
 
     public void OnLinkChange(Action<PeerLinkChange> observer)
     {
@@ -236,7 +245,8 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
         return copy;
     }
 
-    private void Trace(string kind, long first, long second, object what) => network.Loop.Trace.Add(network.Loop.Now, kind, Process.Index, first, second, what);
+    private void Trace(string kind, long first, long second, object what) =>
+        network.Loop.Trace.Add(network.Loop.Now, kind, Process.Index, first, second, what);
 
     /// <summary>A call of this process that has no answer yet.</summary>
     private sealed class PendingCall(SimulatedPeerTransport owner, int host) : ICancellableEvent
@@ -264,7 +274,8 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
                     call.Forget();
                     call.answer.TrySetCanceled(token);
                 },
-                this);
+                this
+            );
         }
 
         public void Run() => Finish(new Error(ErrorCode.Timeout, "no reply in time"));

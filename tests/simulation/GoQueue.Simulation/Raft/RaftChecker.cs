@@ -48,7 +48,11 @@ internal sealed class RaftChecker
         RaftCore core = member.Core!;
         if (!leaders.TryAdd(core.Term, core.Self))
         {
-            SimulationFailure.Unless(leaders[core.Term] == core.Self, "M1", $"{core.Self} and {leaders[core.Term]} both lead term {core.Term}");
+            SimulationFailure.Unless(
+                leaders[core.Term] == core.Self,
+                "M1",
+                $"{core.Self} and {leaders[core.Term]} both lead term {core.Term}"
+            );
             return;
         }
 
@@ -58,7 +62,8 @@ internal sealed class RaftChecker
             SimulationFailure.Unless(
                 core.Log.TermAt(index) == decided[(int)index].Term || decidedIn[(int)index] >= core.Term,
                 "M4",
-                $"{core.Self} leads term {core.Term} without entry {index} of term {decided[(int)index].Term}, which was decided in term {decidedIn[(int)index]} (leader completeness)");
+                $"{core.Self} leads term {core.Term} without entry {index} of term {decided[(int)index].Term}, which was decided in term {decidedIn[(int)index]} (leader completeness)"
+            );
         }
     }
 
@@ -67,7 +72,11 @@ internal sealed class RaftChecker
     {
         if (!votes.TryAdd((voter, term), candidate))
         {
-            SimulationFailure.Unless(votes[(voter, term)] == candidate, "M4", $"{voter} votes in term {term} for {candidate}, and did so for {votes[(voter, term)]}");
+            SimulationFailure.Unless(
+                votes[(voter, term)] == candidate,
+                "M4",
+                $"{voter} votes in term {term} for {candidate}, and did so for {votes[(voter, term)]}"
+            );
         }
     }
 
@@ -79,11 +88,16 @@ internal sealed class RaftChecker
         if (!written.TryAdd((entry.Index, entry.Term), (previous, content)))
         {
             (long knownPrevious, ulong known) = written[(entry.Index, entry.Term)];
-            SimulationFailure.Unless(known == content, "M4", $"{member.Core.Self} writes another entry {entry.Index} of term {entry.Term} than somebody before");
+            SimulationFailure.Unless(
+                known == content,
+                "M4",
+                $"{member.Core.Self} writes another entry {entry.Index} of term {entry.Term} than somebody before"
+            );
             SimulationFailure.Unless(
                 previous < 0 || knownPrevious < 0 || knownPrevious == previous,
                 "M4",
-                $"{member.Core.Self} writes entry {entry.Index} of term {entry.Term} behind one of term {previous}, others have it behind term {knownPrevious}");
+                $"{member.Core.Self} writes entry {entry.Index} of term {entry.Term} behind one of term {previous}, others have it behind term {knownPrevious}"
+            );
         }
     }
 
@@ -97,7 +111,8 @@ internal sealed class RaftChecker
         SimulationFailure.Unless(
             core.Role != RaftRole.Leader || core.Log.TermAt(to) == core.Term || core.Configuration.Voters.Count == 1,
             "M4",
-            $"{core.Self} leads term {core.Term} and decides up to {to}, an entry of term {core.Log.TermAt(to)}: counting decides entries of the own term only (paper 5.4.2)");
+            $"{core.Self} leads term {core.Term} and decides up to {to}, an entry of term {core.Log.TermAt(to)}: counting decides entries of the own term only (paper 5.4.2)"
+        );
         for (long index = from; index <= to; index++)
         {
             if (!core.Log.Holds(index))
@@ -111,7 +126,8 @@ internal sealed class RaftChecker
                 SimulationFailure.Unless(
                     decided[(int)index] == (entry.Term, ContentOf(entry)),
                     "M4",
-                    $"{core.Self} takes entry {index} of term {entry.Term} for decided; it was decided with term {decided[(int)index].Term} or another content");
+                    $"{core.Self} takes entry {index} of term {entry.Term} for decided; it was decided with term {decided[(int)index].Term} or another content"
+                );
                 continue;
             }
 
@@ -141,7 +157,11 @@ internal sealed class RaftChecker
             applied.Add(after);
         }
 
-        SimulationFailure.Unless(index < applied.Count && applied[(int)index] == after, "M4", $"{member.Core.Self} applies {index} and gets another state than others did");
+        SimulationFailure.Unless(
+            index < applied.Count && applied[(int)index] == after,
+            "M4",
+            $"{member.Core.Self} applies {index} and gets another state than others did"
+        );
         return after;
     }
 
@@ -152,8 +172,12 @@ internal sealed class RaftChecker
     }
 
     /// <summary>A read sees everything that anybody was told of before it was asked for (linearizable reads, thesis 6.4).</summary>
-    public void Reads(RaftMember member, long index, long toldBefore) => SimulationFailure.Unless(
-        index >= toldBefore, "M5", $"{member.Core!.Self} serves a read at {index}; when it was asked for, {toldBefore} was known to be decided (stale read)");
+    public void Reads(RaftMember member, long index, long toldBefore) =>
+        SimulationFailure.Unless(
+            index >= toldBefore,
+            "M5",
+            $"{member.Core!.Self} serves a read at {index}; when it was asked for, {toldBefore} was known to be decided (stale read)"
+        );
 
     /// <summary>
     /// M7: one voter more or less at a time, and every majority of the new members meets every majority of those that were decided last
@@ -168,11 +192,14 @@ internal sealed class RaftChecker
         SimulationFailure.Unless(added + removed <= 1, "M7", $"{before} becomes {after}: more than one voter at once");
 
         // Of a leader that does not know that others lead, only what its own log has in common with what is decided.
-        (long at, RaftConfiguration? decidedBefore) = decidedMembers.FindLast(known => known.Index < index && core.Log.TermAt(known.Index) == decided[(int)known.Index].Term);
+        (long at, RaftConfiguration? decidedBefore) = decidedMembers.FindLast(known =>
+            known.Index < index && core.Log.TermAt(known.Index) == decided[(int)known.Index].Term
+        );
         SimulationFailure.Unless(
             decidedBefore is null || MajoritiesMeet(decidedBefore, after),
             "M7",
-            $"{core.Self} changes to {after} at {index} in term {core.Term}; the last that were decided, at {at}, are {decidedBefore}: a majority of each can do without the other");
+            $"{core.Self} changes to {after} at {index} in term {core.Term}; the last that were decided, at {at}, are {decidedBefore}: a majority of each can do without the other"
+        );
     }
 
     /// <summary>No majority of one is without a member of every majority of the other.</summary>
@@ -201,7 +228,8 @@ internal sealed class RaftChecker
         throw new SimulationFailure(
             isOfOldMembers ? "M7" : "M4",
             $"{core.Self} decides entry {entry.Index} of term {entry.Term}; {holders} of {core.Configuration.Voters.Count} voters have it on their devices"
-            + (isOfOldMembers ? $": {core.Configuration} are the members, and {before} were counted" : ""));
+                + (isOfOldMembers ? $": {core.Configuration} are the members, and {before} were counted" : "")
+        );
     }
 
     private static int Holders(RaftConfiguration configuration, RaftEntry entry, IReadOnlyList<RaftMember> members)

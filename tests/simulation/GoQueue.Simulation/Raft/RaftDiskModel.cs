@@ -131,7 +131,12 @@ internal sealed class RaftDiskModel
 
         for (int i = 0; i < entries; i++)
         {
-            Invariant.Check(write.Entries[i].Index == LastIndex + 1, "the model of a disk appends without a gap", LastIndex + 1, write.Entries[i].Index);
+            Invariant.Check(
+                write.Entries[i].Index == LastIndex + 1,
+                "the model of a disk appends without a gap",
+                LastIndex + 1,
+                write.Entries[i].Index
+            );
             Entries.Add(write.Entries[i]);
         }
     }

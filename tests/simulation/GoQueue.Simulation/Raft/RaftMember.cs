@@ -155,9 +155,10 @@ internal sealed class RaftMember
         }
     }
 
-    public override string ToString() => Core is not { } core
-        ? $"{Node} is down"
-        : $"{Node} {core.Role} term {core.Term} log {core.Log.BaseIndex}-{core.Log.LastIndex} durable {core.Durable} commit {core.Commit} leader {core.Leader} {core.Configuration}{(Disk.HasVote ? "" : " no vote")}{(IsDamaged ? " damaged" : "")}";
+    public override string ToString() =>
+        Core is not { } core
+            ? $"{Node} is down"
+            : $"{Node} {core.Role} term {core.Term} log {core.Log.BaseIndex}-{core.Log.LastIndex} durable {core.Durable} commit {core.Commit} leader {core.Leader} {core.Configuration}{(Disk.HasVote ? "" : " no vote")}{(IsDamaged ? " damaged" : "")}";
 
     public void Step(RaftInput input)
     {
@@ -221,7 +222,13 @@ internal sealed class RaftMember
                 readsAskedAt.Remove(refused.Ticket);
                 break;
             case RaftEffect.InstallSnapshot install:
-                Process!.Loop.Schedule(Random.Between(1, 5 * TimeSpan.TicksPerMillisecond), Process, "install", _ => Installed(install.Snapshot), null);
+                Process!.Loop.Schedule(
+                    Random.Between(1, 5 * TimeSpan.TicksPerMillisecond),
+                    Process,
+                    "install",
+                    _ => Installed(install.Snapshot),
+                    null
+                );
                 break;
             case RaftEffect.SetTimer set:
                 SetTimer(set.Deadline);
@@ -233,7 +240,11 @@ internal sealed class RaftMember
     {
         if (core.Role == RaftRole.Leader)
         {
-            SimulationFailure.Unless(seenRole != RaftRole.Leader || truncatedFrom == long.MaxValue, "M4", $"{Id} leads and cuts its log from {truncatedFrom} (leader append-only)");
+            SimulationFailure.Unless(
+                seenRole != RaftRole.Leader || truncatedFrom == long.MaxValue,
+                "M4",
+                $"{Id} leads and cuts its log from {truncatedFrom} (leader append-only)"
+            );
             if (seenRole != RaftRole.Leader)
             {
                 world.Loop.Trace.Add(world.Loop.Now, "leads", Index, core.Term);
@@ -251,7 +262,11 @@ internal sealed class RaftMember
 
     private void NoteDecided(RaftCore core)
     {
-        SimulationFailure.Unless(core.Commit >= seenCommit, "M2", $"what {Id} knows to be decided falls from {seenCommit} to {core.Commit}");
+        SimulationFailure.Unless(
+            core.Commit >= seenCommit,
+            "M2",
+            $"what {Id} knows to be decided falls from {seenCommit} to {core.Commit}"
+        );
         if (core.Commit > seenCommit)
         {
             world.Checker.Decides(this, seenCommit + 1, core.Commit, world.Members);
@@ -330,7 +345,8 @@ internal sealed class RaftMember
                     Step(new RaftInput.SnapshotTaken(taken, Math.Max(compactTo, Core!.Log.BaseIndex)));
                 }
             },
-            null);
+            null
+        );
     }
 
     private void Installed(RaftSnapshot snapshot)
@@ -339,7 +355,11 @@ internal sealed class RaftMember
         isFlushing = false;
         applied = snapshot.Index;
         digest = BitConverter.ToUInt64(snapshot.State.Span);
-        SimulationFailure.Unless(digest == world.Checker.DigestAt(applied), "M4", $"{Id} installs a snapshot of {applied} with another state than others had");
+        SimulationFailure.Unless(
+            digest == world.Checker.DigestAt(applied),
+            "M4",
+            $"{Id} installs a snapshot of {applied} with another state than others had"
+        );
         world.SnapshotsInstalled++;
         Step(new RaftInput.SnapshotInstalled(snapshot));
     }
@@ -368,7 +388,8 @@ internal sealed class RaftMember
                     Step(new RaftInput.Flushed(disk.LastIndex, disk.LastTerm));
                 }
             },
-            null);
+            null
+        );
     }
 
     private void SetTimer(TimeSpan deadline)

@@ -63,19 +63,21 @@ internal sealed class RaftNemesis
         }
     }
 
-    private void Next() => world.Loop.Schedule(
-        random.Between(TimeSpan.TicksPerMillisecond, mix.MaxMillisBetween * TimeSpan.TicksPerMillisecond),
-        null,
-        "fault",
-        _ =>
-        {
-            if (!isOver)
+    private void Next() =>
+        world.Loop.Schedule(
+            random.Between(TimeSpan.TicksPerMillisecond, mix.MaxMillisBetween * TimeSpan.TicksPerMillisecond),
+            null,
+            "fault",
+            _ =>
             {
-                random.Pick(faults)();
-                Next();
-            }
-        },
-        null);
+                if (!isOver)
+                {
+                    random.Pick(faults)();
+                    Next();
+                }
+            },
+            null
+        );
 
     private RaftMember Victim() => random.Below(3) == 0 && world.Leader is { } leader ? leader : random.Pick(world.Members);
 
@@ -111,8 +113,14 @@ internal sealed class RaftNemesis
         }
     }
 
-    private void RestartLater(RaftMember member) => world.Loop.Schedule(
-        random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 100 : 3000) * TimeSpan.TicksPerMillisecond), null, "restart", _ => member.Boot(), null);
+    private void RestartLater(RaftMember member) =>
+        world.Loop.Schedule(
+            random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 100 : 3000) * TimeSpan.TicksPerMillisecond),
+            null,
+            "restart",
+            _ => member.Boot(),
+            null
+        );
 
     private void Pause()
     {
@@ -120,7 +128,12 @@ internal sealed class RaftNemesis
         {
             process.Pause();
             world.Loop.Schedule(
-                random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 5000) * TimeSpan.TicksPerMillisecond), null, "continue", _ => process.Resume(), null);
+                random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 5000) * TimeSpan.TicksPerMillisecond),
+                null,
+                "continue",
+                _ => process.Resume(),
+                null
+            );
         }
     }
 
@@ -128,7 +141,12 @@ internal sealed class RaftNemesis
     {
         int from = random.Below(world.Members.Count);
         int to = random.Below(world.Members.Count);
-        CutFor(from, to, isOneWay, random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 5000) * TimeSpan.TicksPerMillisecond));
+        CutFor(
+            from,
+            to,
+            isOneWay,
+            random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 5000) * TimeSpan.TicksPerMillisecond)
+        );
     }
 
     private void IsolateLeader()
@@ -156,7 +174,8 @@ internal sealed class RaftNemesis
                 world.Cut(from, to, false);
                 world.Cut(to, from, false);
             },
-            null);
+            null
+        );
     }
 
     /// <summary>
@@ -166,13 +185,18 @@ internal sealed class RaftNemesis
     private void LoseDisk()
     {
         RefreshDamage();
-        if (!mix.Administration || world.Members.Any(member => member.IsDamaged) || world.Leader is not { Core: { HasCommittedInTerm: true } core })
+        if (
+            !mix.Administration
+            || world.Members.Any(member => member.IsDamaged)
+            || world.Leader is not { Core: { HasCommittedInTerm: true } core }
+        )
         {
             return;
         }
 
         RaftConfiguration now = core.Configuration;
-        bool isSettled = core.ConfigurationAt(core.Commit) == now
+        bool isSettled =
+            core.ConfigurationAt(core.Commit) == now
             && now.Voters.Count >= 3
             && now.Voters.All(voter => core.ProgressOf(MemberId.Of(voter)) is not { } progress || progress.Match >= core.Commit);
         RaftMember victim = random.Pick(world.Members);

@@ -147,46 +147,50 @@ internal sealed class RaftWorld
         Loop.Schedule(delay, process, "message", _ => receiver.Receive(sender, bytes), null);
     }
 
-    private void Work() => Loop.Schedule(
-        work.Between(1, 4 * TimeSpan.TicksPerMillisecond),
-        null,
-        "work",
-        _ =>
-        {
-            if (!IsStopping)
+    private void Work() =>
+        Loop.Schedule(
+            work.Between(1, 4 * TimeSpan.TicksPerMillisecond),
+            null,
+            "work",
+            _ =>
             {
-                RaftMember member = work.Below(3) == 0 ? work.Pick(Members) : Leader ?? work.Pick(Members);
-                if (work.Below(3) == 0)
+                if (!IsStopping)
                 {
-                    member.Read();
-                }
-                else
-                {
-                    member.TryPropose(1 + work.Below(3));
-                }
+                    RaftMember member = work.Below(3) == 0 ? work.Pick(Members) : Leader ?? work.Pick(Members);
+                    if (work.Below(3) == 0)
+                    {
+                        member.Read();
+                    }
+                    else
+                    {
+                        member.TryPropose(1 + work.Below(3));
+                    }
 
-                Work();
-            }
-        },
-        null);
+                    Work();
+                }
+            },
+            null
+        );
 
-    private void Administer() => Loop.Schedule(
-        work.Between(1, 400 * TimeSpan.TicksPerMillisecond),
-        null,
-        "admin",
-        _ =>
-        {
-            if (!IsStopping)
+    private void Administer() =>
+        Loop.Schedule(
+            work.Between(1, 400 * TimeSpan.TicksPerMillisecond),
+            null,
+            "admin",
+            _ =>
             {
-                if (Leader is { Process.IsPaused: false } leader)
+                if (!IsStopping)
                 {
-                    Administer(leader);
-                }
+                    if (Leader is { Process.IsPaused: false } leader)
+                    {
+                        Administer(leader);
+                    }
 
-                Administer();
-            }
-        },
-        null);
+                    Administer();
+                }
+            },
+            null
+        );
 
     private void Administer(RaftMember leader)
     {

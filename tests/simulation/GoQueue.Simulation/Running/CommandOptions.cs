@@ -55,12 +55,17 @@ internal sealed record CommandOptions
             };
             if (next is null)
             {
-                Console.Error.WriteLine($"'{args[i]} {value}' is not understood; scenarios are {string.Join(", ", AllScenarios.List.Select(scenario => scenario.Name))}");
+                Console.Error.WriteLine(
+                    $"'{args[i]} {value}' is not understood; scenarios are {string.Join(", ", AllScenarios.List.Select(scenario => scenario.Name))}"
+                );
                 return null;
             }
 
             options = next;
-            i += args[i].StartsWith("--", StringComparison.Ordinal) && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside") ? 1 : 0;
+            i +=
+                args[i].StartsWith("--", StringComparison.Ordinal) && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside")
+                    ? 1
+                    : 0;
         }
 
         return options;
@@ -70,6 +75,12 @@ internal sealed record CommandOptions
     {
         int dash = text.LastIndexOf('-');
         IReadOnlyList<Scenario> scenarios = dash > 0 ? AllScenarios.Named(text[..dash]) : options.Scenarios;
-        return ulong.TryParse(text[(dash + 1)..], out ulong seed) && scenarios.Count > 0 ? options with { Seed = seed, Scenarios = scenarios } : null;
+        return ulong.TryParse(text[(dash + 1)..], out ulong seed) && scenarios.Count > 0
+            ? options with
+            {
+                Seed = seed,
+                Scenarios = scenarios,
+            }
+            : null;
     }
 }

@@ -23,7 +23,8 @@ internal sealed class SeedBatch(IReadOnlyList<Scenario> scenarios, ulong from, i
     private readonly Dictionary<string, BatchTally> tallies = [];
     private long next;
 
-    public IEnumerable<BatchTally> Tallies => scenarios.Where(scenario => tallies.ContainsKey(scenario.Name)).Select(scenario => tallies[scenario.Name]);
+    public IEnumerable<BatchTally> Tallies =>
+        scenarios.Where(scenario => tallies.ContainsKey(scenario.Name)).Select(scenario => tallies[scenario.Name]);
 
     /// <param name="seen">Called for every outcome, by one thread at a time.</param>
     public void Run(Action<SeedOutcome> seen)
@@ -52,7 +53,11 @@ internal sealed class SeedBatch(IReadOnlyList<Scenario> scenarios, ulong from, i
                 return;
             }
 
-            SeedOutcome outcome = SeedRunner.Run(scenarios[(int)(index % scenarios.Count)], from + (ulong)(index / scenarios.Count), options);
+            SeedOutcome outcome = SeedRunner.Run(
+                scenarios[(int)(index % scenarios.Count)],
+                from + (ulong)(index / scenarios.Count),
+                options
+            );
             lock (gate)
             {
                 Count(outcome);
@@ -73,7 +78,9 @@ internal sealed class SeedBatch(IReadOnlyList<Scenario> scenarios, ulong from, i
             Steps = before.Steps + (outcome.Report?.Steps ?? 0),
             SimulatedTime = before.SimulatedTime + (outcome.Report?.SimulatedTime ?? TimeSpan.Zero),
             Failures = before.Failures + (outcome.Failure is null ? 0 : 1),
-            SettledUnderFaults = outcome.Report?.SettledUnderFaults is { } settled ? settled + (before.SettledUnderFaults ?? 0) : before.SettledUnderFaults,
+            SettledUnderFaults = outcome.Report?.SettledUnderFaults is { } settled
+                ? settled + (before.SettledUnderFaults ?? 0)
+                : before.SettledUnderFaults,
             Lingered = outcome.Report?.Lingered is { } lingered ? lingered + (before.Lingered ?? 0) : before.Lingered,
         };
     }

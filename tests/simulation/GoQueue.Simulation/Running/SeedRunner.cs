@@ -3,7 +3,14 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Running;
 
 /// <summary>The outcome of one seed: a report, or the failure with the last events before it.</summary>
-internal sealed record SeedOutcome(string Scenario, ulong Seed, RunOptions Options, RunReport? Report, SimulationFailure? Failure, string LastEvents)
+internal sealed record SeedOutcome(
+    string Scenario,
+    ulong Seed,
+    RunOptions Options,
+    RunReport? Report,
+    SimulationFailure? Failure,
+    string LastEvents
+)
 {
     /// <summary>The one command that runs this again.</summary>
     public string Command => Arguments.Contains(' ') ? $"make sim SEED=\"{Arguments}\"" : $"make sim SEED={Arguments}";
@@ -29,14 +36,11 @@ internal static class SeedRunner
         SimulationLoop? loop = null;
         try
         {
-            RunReport report = scenario.Run(
-                seed,
-                options,
-                built =>
-                {
-                    loop = built;
-                    loop.Trace.Keep(lines);
-                });
+            RunReport report = scenario.Run(seed, options, built =>
+            {
+                loop = built;
+                loop.Trace.Keep(lines);
+            });
             return new SeedOutcome(scenario.Name, seed, options, report, null, "");
         }
         catch (SimulationFailure failure)
@@ -45,7 +49,14 @@ internal static class SeedRunner
         }
         catch (Exception failure)
         {
-            return new SeedOutcome(scenario.Name, seed, options, null, new SimulationFailure("harness", failure.ToString(), failure), Last(loop, lines));
+            return new SeedOutcome(
+                scenario.Name,
+                seed,
+                options,
+                null,
+                new SimulationFailure("harness", failure.ToString(), failure),
+                Last(loop, lines)
+            );
         }
     }
 

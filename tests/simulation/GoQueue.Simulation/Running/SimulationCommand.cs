@@ -31,10 +31,15 @@ internal static class SimulationCommand
             SeedOutcome outcome = SeedRunner.Run(scenario, seed, options.Run, options.Lines);
             Print(outcome, watch.Elapsed);
             SeedOutcome again = SeedRunner.Run(scenario, seed, options.Run, options.Lines);
-            bool isSame = again.Report?.Digest == outcome.Report?.Digest && again.Failure?.Message == outcome.Failure?.Message && again.LastEvents == outcome.LastEvents;
+            bool isSame =
+                again.Report?.Digest == outcome.Report?.Digest
+                && again.Failure?.Message == outcome.Failure?.Message
+                && again.LastEvents == outcome.LastEvents;
             if (!isSame)
             {
-                Console.WriteLine($"NOT DETERMINISTIC: the second run of seed {scenario.Name}-{seed} went another way ({again.Failure?.Message ?? again.Report!.Digest.ToString("x16")})");
+                Console.WriteLine(
+                    $"NOT DETERMINISTIC: the second run of seed {scenario.Name}-{seed} went another way ({again.Failure?.Message ?? again.Report!.Digest.ToString("x16")})"
+                );
             }
 
             failures += outcome.Failure is null && isSame ? 0 : 1;
@@ -54,7 +59,12 @@ internal static class SimulationCommand
 
         if (options.IsFresh)
         {
-            failures += RunBatch(options, (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 1000, int.MaxValue, options.Time ?? TimeSpan.FromSeconds(60));
+            failures += RunBatch(
+                options,
+                (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 1000,
+                int.MaxValue,
+                options.Time ?? TimeSpan.FromSeconds(60)
+            );
         }
 
         return failures == 0 ? 0 : 1;
@@ -76,7 +86,9 @@ internal static class SimulationCommand
             string verdict = tally.Failures == 0 && !tally.ProvesNothing ? "ok   " : "FAIL ";
             string settled = tally.SettledUnderFaults is { } messages ? $", {messages:N0} messages of groups settled under faults" : "";
             string lingered = tally.Lingered is { } times ? $", lingered {times:N0} times" : "";
-            Console.WriteLine($"{verdict} simulation {tally.Scenario,-12} seeds {tally.First} to {tally.Last}: {tally.Steps:N0} steps, {tally.SimulatedTime.TotalMinutes:0} simulated minutes, {tally.Failures} failures{settled}{lingered}");
+            Console.WriteLine(
+                $"{verdict} simulation {tally.Scenario, -12} seeds {tally.First} to {tally.Last}: {tally.Steps:N0} steps, {tally.SimulatedTime.TotalMinutes:0} simulated minutes, {tally.Failures} failures{settled}{lingered}"
+            );
         }
 
         Console.WriteLine($"      {batch.Tallies.Sum(tally => tally.Runs)} runs in {watch.Elapsed.TotalSeconds:0} s");
@@ -98,7 +110,9 @@ internal static class SimulationCommand
         }
         else if (outcome.Report is { } report)
         {
-            Console.WriteLine($"ok {report.Scenario}-{report.Seed} {report.Digest:x16} {report.Steps} steps {report.SimulatedTime.TotalSeconds:0.0} s{(time > TimeSpan.Zero ? $" in {time.TotalMilliseconds:0} ms" : "")}: {report.Summary}");
+            Console.WriteLine(
+                $"ok {report.Scenario}-{report.Seed} {report.Digest:x16} {report.Steps} steps {report.SimulatedTime.TotalSeconds:0.0} s{(time > TimeSpan.Zero ? $" in {time.TotalMilliseconds:0} ms" : "")}: {report.Summary}"
+            );
         }
     }
 }

@@ -10,32 +10,45 @@ namespace GoQueue.Simulation.Scenarios;
 /// <summary>The scenarios of whole brokers.</summary>
 internal static class BrokerScenarios
 {
-    public static readonly Scenario Lone = new("lone", "one broker, its disk and its process fail", (seed, options, built) => Run("lone", 1, seed, options, built));
+    public static readonly Scenario Lone = new("lone", "one broker, its disk and its process fail", (seed, options, built) =>
+        Run("lone", 1, seed, options, built)
+    );
 
-    public static readonly Scenario Cluster = new(
-        "cluster",
-        "three whole brokers, replicated topics",
-        (seed, options, built) => Run("cluster", 3, seed, options, built));
+    public static readonly Scenario Cluster = new("cluster", "three whole brokers, replicated topics", (seed, options, built) =>
+        Run("cluster", 3, seed, options, built)
+    );
 
-    public static readonly Scenario Large = new(
-        "large",
-        "four to seven whole brokers, replicated topics",
-        (seed, options, built) => Run("large", 4 + (int)(seed % 4), seed, options, built));
+    public static readonly Scenario Large = new("large", "four to seven whole brokers, replicated topics", (seed, options, built) =>
+        Run("large", 4 + (int)(seed % 4), seed, options, built)
+    );
 
     public static readonly Scenario Disks = new(
         "disks",
         "three whole brokers, of which one after the other loses its disk",
-        (seed, options, built) => Run("disks", 3, seed, options, built, mix => mix with { WipedDisk = true, Majority = false, PowerLoss = false, SlowDisk = false, MaxMillisBetween = 200 }));
+        (seed, options, built) =>
+            Run("disks", 3, seed, options, built, mix =>
+                mix with
+                {
+                    WipedDisk = true,
+                    Majority = false,
+                    PowerLoss = false,
+                    SlowDisk = false,
+                    MaxMillisBetween = 200,
+                }
+            )
+    );
 
     public static readonly Scenario Groups = new(
         "groups",
         "three whole brokers, workers share the messages of their topics",
-        (seed, options, built) => Run("groups", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Shared));
+        (seed, options, built) => Run("groups", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Shared)
+    );
 
     public static readonly Scenario Members = new(
         "members",
         "three whole brokers, members of a group have partitions of their own",
-        (seed, options, built) => Run("members", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Exclusive));
+        (seed, options, built) => Run("members", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Exclusive)
+    );
 
     /// <summary>
     /// Clocks stay right: by one that is wrong for long, messages come early. What a jump does is a matter of the clock that they are due
@@ -44,20 +57,46 @@ internal static class BrokerScenarios
     public static readonly Scenario Delays = new(
         "delays",
         "three whole brokers, messages are published for later",
-        (seed, options, built) => Run("delays", 3, seed, options with { Steps = 2 * options.Steps }, built, mix => mix with { ClockJump = false, RepeatedRequests = false }, hasDelays: true));
+        (seed, options, built) =>
+            Run(
+                "delays",
+                3,
+                seed,
+                options with
+                {
+                    Steps = 2 * options.Steps,
+                },
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                hasDelays: true
+            )
+    );
 
     public static readonly Scenario Transactions = new(
         "transactions",
         "three whole brokers, producers write to several partitions at once",
-        (seed, options, built) => Run("transactions", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Few));
+        (seed, options, built) =>
+            Run("transactions", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Few)
+    );
 
     public static readonly Scenario Lingering = new(
         "lingering",
         "three whole brokers with busy CPUs, many small transactions share flushes",
         (seed, options, built) =>
-            Run("lingering", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Many));
+            Run("lingering", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Many)
+    );
 
-    private static RunReport Run(string name, int nodes, ulong seed, RunOptions options, Action<SimulationLoop> built, Func<FaultMix, FaultMix>? change = null, GroupLoad groups = GroupLoad.None, bool hasDelays = false, TransactionLoad transactions = TransactionLoad.None)
+    private static RunReport Run(
+        string name,
+        int nodes,
+        ulong seed,
+        RunOptions options,
+        Action<SimulationLoop> built,
+        Func<FaultMix, FaultMix>? change = null,
+        GroupLoad groups = GroupLoad.None,
+        bool hasDelays = false,
+        TransactionLoad transactions = TransactionLoad.None
+    )
     {
         SimulationLoop loop = new(seed);
         built(loop);

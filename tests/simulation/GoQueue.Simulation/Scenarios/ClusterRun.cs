@@ -59,7 +59,15 @@ internal sealed class ClusterRun
     /// <param name="change">What the scenario wants of the mix of faults.</param>
     /// <param name="hasDelays">Messages are published for later.</param>
     /// <param name="transactions">How many producers write within transactions.</param>
-    public ClusterRun(SimulationLoop loop, int nodes, RunOptions options, Func<FaultMix, FaultMix> change, GroupLoad groups, bool hasDelays, TransactionLoad transactions)
+    public ClusterRun(
+        SimulationLoop loop,
+        int nodes,
+        RunOptions options,
+        Func<FaultMix, FaultMix> change,
+        GroupLoad groups,
+        bool hasDelays,
+        TransactionLoad transactions
+    )
     {
         this.loop = loop;
         this.groups = groups;
@@ -73,7 +81,12 @@ internal sealed class ClusterRun
         ClusterShape? cluster = null;
         for (int i = 0; i < nodes; i++)
         {
-            hosts.Add(new SimulatedHost(loop, network, i, new NodeId($"n{i}"), launch => new ClusterBroker(launch, cluster!)) { Neighbours = hosts });
+            hosts.Add(
+                new SimulatedHost(loop, network, i, new NodeId($"n{i}"), launch => new ClusterBroker(launch, cluster!))
+                {
+                    Neighbours = hosts,
+                }
+            );
         }
 
         // the newest value of a key may be an aborted one; and whether retention might take a record is known from inside only
@@ -104,7 +117,11 @@ internal sealed class ClusterRun
         }
 
         hosts.ForEach(host => host.Wiped = checker.Wiped);
-        nemesis = new Nemesis(loop, network, hosts, mix) { DiskLoss = new DiskLoss(hosts, () => checker.Newest), HasRests = groups != GroupLoad.None };
+        nemesis = new Nemesis(loop, network, hosts, mix)
+        {
+            DiskLoss = new DiskLoss(hosts, () => checker.Newest),
+            HasRests = groups != GroupLoad.None,
+        };
         loop.Died = nemesis.Died;
         loop.Describe = Describe;
         world.IsLosingDisk = () => nemesis.DiskLoss is { IsUnderWay: true };
@@ -151,7 +168,13 @@ internal sealed class ClusterRun
 
         if (mix.Administration && nodes > 3 && new SeededStream(loop.Seed, "membership").Coin())
         {
-            clients.Add(new MembershipClient(world, clients.Count, hosts) { Removed = checker.Removed, IsHealthy = () => nemesis.DiskLoss is { IsUnderWay: false } loss && loss.IsWhole() });
+            clients.Add(
+                new MembershipClient(world, clients.Count, hosts)
+                {
+                    Removed = checker.Removed,
+                    IsHealthy = () => nemesis.DiskLoss is { IsUnderWay: false } loss && loss.IsWhole(),
+                }
+            );
         }
     }
 
@@ -185,13 +208,24 @@ internal sealed class ClusterRun
         }
 
         Judge();
-        SimulationFailure.Unless(groups == GroupLoad.None || world.Settled > 0 || world.Partitions.TrueForAll(world.IsGone), "harness", $"no message of a group was acknowledged: the run proves nothing");
+        SimulationFailure.Unless(
+            groups == GroupLoad.None || world.Settled > 0 || world.Partitions.TrueForAll(world.IsGone),
+            "harness",
+            $"no message of a group was acknowledged: the run proves nothing"
+        );
         int removals = clients.OfType<MembershipClient>().Sum(client => client.Removals);
         int delayed = clients.OfType<DelayClient>().Sum(client => client.Accepted);
         TransactionClient[] transactions = [.. clients.OfType<TransactionClient>()];
         int committed = transactions.Sum(static client => client.Committed);
-        SimulationFailure.Unless(transactions.Length == 0 || committed > 0 || world.Partitions.TrueForAll(world.IsGone), "harness", $"no transaction was committed: the run proves nothing");
-        string ended = transactions.Length > 0 ? $" {committed} transactions committed and {transactions.Sum(static client => client.Aborted)} aborted," : "";
+        SimulationFailure.Unless(
+            transactions.Length == 0 || committed > 0 || world.Partitions.TrueForAll(world.IsGone),
+            "harness",
+            $"no transaction was committed: the run proves nothing"
+        );
+        string ended =
+            transactions.Length > 0
+                ? $" {committed} transactions committed and {transactions.Sum(static client => client.Aborted)} aborted,"
+                : "";
         string settled = groups != GroupLoad.None ? $" {SettledUnderFaults} of {world.Settled} messages settled under faults," : "";
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {mix}";
@@ -231,13 +265,31 @@ internal sealed class ClusterRun
             return;
         }
 
-        Liveness.Until(loop, TimeSpan.FromSeconds(60), () => NewestKnown().Topics.All(topic => topic.Partitions.All(partition => IsLed(new TopicPartition(topic.Id, partition.Index), partition))), static () => "every partition is led");
+        Liveness.Until(
+            loop,
+            TimeSpan.FromSeconds(60),
+            () =>
+                NewestKnown()
+                    .Topics.All(topic =>
+                        topic.Partitions.All(partition => IsLed(new TopicPartition(topic.Id, partition.Index), partition))
+                    ),
+            static () => "every partition is led"
+        );
         HashSet<(TopicPartition, ProducerId, short)> left = [.. OpenTransactions()];
-        Liveness.Until(loop, TransactionClient.Timeout + TimeSpan.FromSeconds(2), () => !left.Overlaps(OpenTransactions()), () => $"these transactions are over: {string.Join(' ', left.Intersect(OpenTransactions()))}");
+        Liveness.Until(
+            loop,
+            TransactionClient.Timeout + TimeSpan.FromSeconds(2),
+            () => !left.Overlaps(OpenTransactions()),
+            () => $"these transactions are over: {string.Join(' ', left.Intersect(OpenTransactions()))}"
+        );
     }
 
     private bool IsLed(TopicPartition id, PartitionImage partition) =>
-        hosts.Exists(host => host.Node == partition.Leader && host.Program is ClusterBroker { Broker: { } broker } && broker.Replicas.Any(replica => replica.Partition == id && replica.Status.LeadingEpoch == partition.LeaderEpoch));
+        hosts.Exists(host =>
+            host.Node == partition.Leader
+            && host.Program is ClusterBroker { Broker: { } broker }
+            && broker.Replicas.Any(replica => replica.Partition == id && replica.Status.LeadingEpoch == partition.LeaderEpoch)
+        );
 
     private IEnumerable<(TopicPartition Partition, ProducerId Producer, short Epoch)> OpenTransactions() =>
         from host in hosts
@@ -260,9 +312,15 @@ internal sealed class ClusterRun
 
         Verdict verdict = world.History.Judge();
         Anomaly? worst = verdict.Errors.FirstOrDefault();
-        SimulationFailure.Unless(worst is null, $"{worst?.Definition.Id}", $"the history of the clients shows it: {verdict}; {worst?.Evidence[0]}");
+        SimulationFailure.Unless(
+            worst is null,
+            $"{worst?.Definition.Id}",
+            $"the history of the clients shows it: {verdict}; {worst?.Evidence[0]}"
+        );
         // many commits without an answer fit in too many orders
-        string? doubt = verdict.Reasons.FirstOrDefault(static reason => !reason.StartsWith("the linearizability search for", StringComparison.Ordinal));
+        string? doubt = verdict.Reasons.FirstOrDefault(static reason =>
+            !reason.StartsWith("the linearizability search for", StringComparison.Ordinal)
+        );
         SimulationFailure.Unless(doubt is null || world.History.Asked == 0, "harness", $"the history is none: {doubt}");
     }
 
@@ -280,7 +338,13 @@ internal sealed class ClusterRun
         return newest;
     }
 
-    private string Describe() => mix + Environment.NewLine + string.Join(Environment.NewLine, hosts.Select(host => "  " + (host.Program is ClusterBroker program ? Describe(host, program) : $"{host.Node} is down")));
+    private string Describe() =>
+        mix
+        + Environment.NewLine
+        + string.Join(
+            Environment.NewLine,
+            hosts.Select(host => "  " + (host.Program is ClusterBroker program ? Describe(host, program) : $"{host.Node} is down"))
+        );
 
     private static string Describe(SimulatedHost host, ClusterBroker program)
     {
@@ -291,10 +355,18 @@ internal sealed class ClusterRun
 
         return $"{host.Node} image {image.Version} {quorum.Status} [{string.Join("; ", quorum.Status.Members)}] "
             + $"transactions [{string.Join(' ', image.Transactions.Open.Select(static one => $"{one.Name} {one.State} {one.ProducerId}#{one.Epoch} {string.Join(',', one.Partitions)}"))}] brokers [{string.Join(' ', image.Brokers.Select(known => $"{known.Node}#{known.Epoch}{(known.IsFenced ? " fenced" : "")}"))}]"
-            + string.Concat(image.Topics.SelectMany(topic => topic.Partitions.Select(partition =>
-                $"{Environment.NewLine}      {topic.Id}-{partition.Index} led by {partition.Leader} e{partition.LeaderEpoch} p{partition.PartitionEpoch} isr {partition.InSync} elr {partition.EligibleLeaders} of {partition.Replicas}")))
-            + string.Concat(broker.Replicas.Select(loop =>
-                $"{Environment.NewLine}      {loop.Partition} {loop.Replica.Role} e{loop.Replica.Epoch} {loop.FirstKept}..{loop.EndOffset} promises {loop.Replica.PromisedStart} starts at {loop.Status.LogStart}{(loop.Replica.KnowsStart ? "" : "?")} scheduled {loop.State.Schedule.Count} behind {loop.State.Schedule.Delivered} next {loop.State.Schedule.Entries.FirstAfter(loop.State.Schedule.Delivered)} transactions [{string.Join(' ', loop.State.Transactions.Open.Select(static open => $"{open.Producer}#{open.Epoch}@{open.First}"))}] stable {loop.Status.StableEnd} durable {loop.Replica.DurableEnd} hw {loop.Status.ReadableEnd}{(loop.HasFailed ? " FAILED" : "")}{(loop.Replica.PendingProposal is { } pending ? $" wants {string.Join(',', pending.InSync.Select(member => member.Node))} on p{pending.PartitionEpoch} asked {!loop.Replica.HasProposal}" : "")} {loop.CloseError}"));
+            + string.Concat(
+                image.Topics.SelectMany(topic =>
+                    topic.Partitions.Select(partition =>
+                        $"{Environment.NewLine}      {topic.Id}-{partition.Index} led by {partition.Leader} e{partition.LeaderEpoch} p{partition.PartitionEpoch} isr {partition.InSync} elr {partition.EligibleLeaders} of {partition.Replicas}"
+                    )
+                )
+            )
+            + string.Concat(
+                broker.Replicas.Select(loop =>
+                    $"{Environment.NewLine}      {loop.Partition} {loop.Replica.Role} e{loop.Replica.Epoch} {loop.FirstKept}..{loop.EndOffset} promises {loop.Replica.PromisedStart} starts at {loop.Status.LogStart}{(loop.Replica.KnowsStart ? "" : "?")} scheduled {loop.State.Schedule.Count} behind {loop.State.Schedule.Delivered} next {loop.State.Schedule.Entries.FirstAfter(loop.State.Schedule.Delivered)} transactions [{string.Join(' ', loop.State.Transactions.Open.Select(static open => $"{open.Producer}#{open.Epoch}@{open.First}"))}] stable {loop.Status.StableEnd} durable {loop.Replica.DurableEnd} hw {loop.Status.ReadableEnd}{(loop.HasFailed ? " FAILED" : "")}{(loop.Replica.PendingProposal is { } pending ? $" wants {string.Join(',', pending.InSync.Select(member => member.Node))} on p{pending.PartitionEpoch} asked {!loop.Replica.HasProposal}" : "")} {loop.CloseError}"
+                )
+            );
     }
 
     private ClusterShape Shape(RunOptions options)
@@ -305,17 +377,31 @@ internal sealed class ClusterRun
         return new ClusterShape
         {
             Fault = Enum.TryParse(options.Bug, ignoreCase: true, out PlantedFault knownLie) ? knownLie : PlantedFault.None,
-            MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault) ? metadataFault : MetadataFault.None,
+            MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault)
+                ? metadataFault
+                : MetadataFault.None,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
             Genesis = new Genesis("simulated", [.. members.Take(Genesis.MaxVoters)], [.. members.Skip(Genesis.MaxVoters)]),
             Raft = new RaftOptions { SnapshotEveryEntries = 5 + shape.Below(200), Faults = raftBug },
-            Controller = new ControllerOptions { PreferredLeaderInterval = shape.Below(4) == 0 ? TimeSpan.FromMilliseconds(400) : TimeSpan.FromMinutes(1) },
-            Replication = new ReplicationOptions { Replica = new ReplicaOptions { Bugs = bug, MaxLag = TimeSpan.FromMilliseconds(200 << shape.Below(6)) } },
-            MaxSegmentBytes = shape.Below(2) == 0 ? 2048 << shape.Below(4) : hasCleaning ? 8192 : 1 << 30,
+            Controller = new ControllerOptions
+            {
+                PreferredLeaderInterval = shape.Below(4) == 0 ? TimeSpan.FromMilliseconds(400) : TimeSpan.FromMinutes(1),
+            },
+            Replication = new ReplicationOptions
+            {
+                Replica = new ReplicaOptions { Bugs = bug, MaxLag = TimeSpan.FromMilliseconds(200 << shape.Below(6)) },
+            },
+            MaxSegmentBytes =
+                shape.Below(2) == 0 ? 2048 << shape.Below(4)
+                : hasCleaning ? 8192
+                : 1 << 30,
             Groups = groups == GroupLoad.Exclusive ? ShortSessions : new GroupOptions { MaxInFlight = GroupSettler.MaxInFlight },
             MaintenanceInterval = hasCleaning ? TimeSpan.FromMilliseconds(300) : TimeSpan.FromSeconds(2),
             // longer than the faults make a client repeat a request
-            ProducerIdle = mix.ClockJump || clockSlips is not null ? TimeSpan.FromDays(1) : TimeSpan.FromMilliseconds(Math.Max(30_000, 3 * options.Steps)),
+            ProducerIdle =
+                mix.ClockJump || clockSlips is not null
+                    ? TimeSpan.FromDays(1)
+                    : TimeSpan.FromMilliseconds(Math.Max(30_000, 3 * options.Steps)),
         };
     }
 }

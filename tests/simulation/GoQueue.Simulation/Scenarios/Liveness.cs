@@ -10,7 +10,12 @@ internal static class Liveness
     public static void Await(SimulationLoop loop, ClientWorld world, IReadOnlyList<SimulatedClient> clients, TimeSpan bound)
     {
         world.IsStopping = true;
-        Until(loop, bound, () => clients.All(static client => client.IsDone), () => $"the clients come to an end: {string.Join("; ", clients.Where(static client => !client.IsDone))}");
+        Until(
+            loop,
+            bound,
+            () => clients.All(static client => client.IsDone),
+            () => $"the clients come to an end: {string.Join("; ", clients.Where(static client => !client.IsDone))}"
+        );
         FinalReader reader = new(world, clients.Count);
         reader.Start();
         Until(loop, bound, () => reader.IsDone, () => $"every partition takes and gives messages again: {reader}");

@@ -43,9 +43,20 @@ internal static class RaftScenario
         world.IsStopping = true;
         long decided = world.Checker.Decided;
         bool proposed = false;
-        Liveness.Until(loop, TimeSpan.FromSeconds(20), () => proposed || (proposed = world.Leader?.TryPropose(1) == true), () => $"a leader takes a proposal");
-        Liveness.Until(loop, TimeSpan.FromSeconds(20), () => world.Checker.Decided > decided && IsQuiet(world), () => $"all members have all that was decided");
-        string summary = $"{voters}+{spares} members, {world.Checker.Decided} decided, {world.Proposals} proposals told, {world.ReadsServed} reads, "
+        Liveness.Until(
+            loop,
+            TimeSpan.FromSeconds(20),
+            () => proposed || (proposed = world.Leader?.TryPropose(1) == true),
+            () => $"a leader takes a proposal"
+        );
+        Liveness.Until(
+            loop,
+            TimeSpan.FromSeconds(20),
+            () => world.Checker.Decided > decided && IsQuiet(world),
+            () => $"all members have all that was decided"
+        );
+        string summary =
+            $"{voters}+{spares} members, {world.Checker.Decided} decided, {world.Proposals} proposals told, {world.ReadsServed} reads, "
             + $"{world.SnapshotsInstalled} snapshots installed, {world.MembershipChanges} membership changes; {mix}";
         return new RunReport(Scenario.Name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary);
     }

@@ -12,7 +12,14 @@ internal interface ICancellableEvent
 /// <param name="Due">True time in ticks since the world began.</param>
 /// <param name="Order">Decides between events due at the same tick.</param>
 /// <param name="Owner">Null for the world itself: network, nemesis, checks.</param>
-internal readonly record struct ScheduledEvent(long Due, ulong Order, SimulatedProcess? Owner, string Kind, SendOrPostCallback Callback, object? State)
+internal readonly record struct ScheduledEvent(
+    long Due,
+    ulong Order,
+    SimulatedProcess? Owner,
+    string Kind,
+    SendOrPostCallback Callback,
+    object? State
+)
 {
     public bool IsBefore(in ScheduledEvent other) => Due < other.Due || (Due == other.Due && Order < other.Order);
 }

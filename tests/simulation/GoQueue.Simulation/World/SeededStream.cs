@@ -82,13 +82,15 @@ internal sealed class SeededStream
 
         public override int Next(int maxValue) => maxValue <= 1 ? 0 : stream.Below(maxValue);
 
-        public override int Next(int minValue, int maxValue) => maxValue <= minValue + 1 ? minValue : (int)stream.Between(minValue, maxValue - 1L);
+        public override int Next(int minValue, int maxValue) =>
+            maxValue <= minValue + 1 ? minValue : (int)stream.Between(minValue, maxValue - 1L);
 
         public override long NextInt64() => (long)(stream.Next() >> 1);
 
         public override long NextInt64(long maxValue) => maxValue <= 1 ? 0 : stream.Between(0, maxValue - 1);
 
-        public override long NextInt64(long minValue, long maxValue) => maxValue <= minValue + 1 ? minValue : stream.Between(minValue, maxValue - 1);
+        public override long NextInt64(long minValue, long maxValue) =>
+            maxValue <= minValue + 1 ? minValue : stream.Between(minValue, maxValue - 1);
 
         public override double NextDouble() => (stream.Next() >> 11) * (1.0 / (1UL << 53));
 

@@ -17,7 +17,11 @@ internal sealed class SimulationFailure : Exception
     public string Detail { get; }
 
     /// <summary>Checks a promise; the text is formatted only when it is broken.</summary>
-    public static void Unless(bool holds, string rule, [System.Runtime.CompilerServices.InterpolatedStringHandlerArgument(nameof(holds))] ref FailureText detail)
+    public static void Unless(
+        bool holds,
+        string rule,
+        [System.Runtime.CompilerServices.InterpolatedStringHandlerArgument(nameof(holds))] ref FailureText detail
+    )
     {
         if (!holds)
         {

@@ -90,7 +90,9 @@ internal sealed class SimulationLoop
     {
         if (process.IsAlive && process.HasDied?.Invoke() != true && cause is not VirtualCrashException)
         {
-            failure ??= cause as SimulationFailure ?? new SimulationFailure("unhandled", $"{what} of {process.Name} failed: {cause.Message}", cause);
+            failure ??=
+                cause as SimulationFailure
+                ?? new SimulationFailure("unhandled", $"{what} of {process.Name} failed: {cause.Message}", cause);
         }
     }
 
@@ -156,7 +158,11 @@ internal sealed class SimulationLoop
         }
 
         withoutTime = item.Due > Now ? 0 : withoutTime + 1;
-        SimulationFailure.Unless(withoutTime < MaxEventsWithoutTime, "livelock", $"{withoutTime} events ran at {Now} and the clock did not move");
+        SimulationFailure.Unless(
+            withoutTime < MaxEventsWithoutTime,
+            "livelock",
+            $"{withoutTime} events ran at {Now} and the clock did not move"
+        );
         Now = item.Due;
         Steps++;
         Trace.Add(Now, item.Kind, owner?.Index ?? -1, 0, 0, item.State);

@@ -27,7 +27,8 @@ internal sealed class Trace
     }
 
     /// <summary>Something for people only: it does not count for the digest.</summary>
-    public void Note(long time, string kind, int process, string text) => newest[count++ % newest.Length] = new Entry(time, kind, process, 0, 0, text);
+    public void Note(long time, string kind, int process, string text) =>
+        newest[count++ % newest.Length] = new Entry(time, kind, process, 0, 0, text);
 
     /// <summary>The newest entries, oldest first.</summary>
     public string Newest(int lines)

@@ -28,11 +28,27 @@ internal sealed class PeerNode
 
     public bool IsUp(NodeId peer) => LastChange(peer)?.State == PeerLinkState.Up;
 
-    public ValueTask<Result<SharedBuffer>> CallAsync(PeerNode to, byte[] request, PeerChannel channel = PeerChannel.Request, int timeoutMilliseconds = 20_000) =>
-        CallAsync(to.Id, request, channel, timeoutMilliseconds);
+    public ValueTask<Result<SharedBuffer>> CallAsync(
+        PeerNode to,
+        byte[] request,
+        PeerChannel channel = PeerChannel.Request,
+        int timeoutMilliseconds = 20_000
+    ) => CallAsync(to.Id, request, channel, timeoutMilliseconds);
 
-    public ValueTask<Result<SharedBuffer>> CallAsync(NodeId to, byte[] request, PeerChannel channel = PeerChannel.Request, int timeoutMilliseconds = 20_000) =>
-        Transport.CallAsync(to, PeerMessageKind.Propose, channel, SharedBuffer.CopyOf(request), TimeSpan.FromMilliseconds(timeoutMilliseconds), CancellationToken.None);
+    public ValueTask<Result<SharedBuffer>> CallAsync(
+        NodeId to,
+        byte[] request,
+        PeerChannel channel = PeerChannel.Request,
+        int timeoutMilliseconds = 20_000
+    ) =>
+        Transport.CallAsync(
+            to,
+            PeerMessageKind.Propose,
+            channel,
+            SharedBuffer.CopyOf(request),
+            TimeSpan.FromMilliseconds(timeoutMilliseconds),
+            CancellationToken.None
+        );
 
     public bool TrySend(PeerNode to, byte[] message, PeerChannel channel = PeerChannel.Control) =>
         Transport.TrySend(to.Id, PeerMessageKind.Raft, channel, SharedBuffer.CopyOf(message));

@@ -31,7 +31,15 @@ public abstract partial class PeerTransportContract
             SharedBuffer request = SharedBuffer.CopyOf([1]);
             Assert.False(a.Transport.TrySend(nobody, PeerMessageKind.Raft, PeerChannel.Control, message));
             Result<SharedBuffer> reply = await world.ResultAsync(
-                a.Transport.CallAsync(nobody, PeerMessageKind.Propose, PeerChannel.Request, request, TimeSpan.FromSeconds(20), CancellationToken.None));
+                a.Transport.CallAsync(
+                    nobody,
+                    PeerMessageKind.Propose,
+                    PeerChannel.Request,
+                    request,
+                    TimeSpan.FromSeconds(20),
+                    CancellationToken.None
+                )
+            );
             Assert.Equal(ErrorCode.Unreachable, reply.Error.Code);
             Assert.True(IsGivenUp(message));
             Assert.True(IsGivenUp(request));
@@ -45,8 +53,13 @@ public abstract partial class PeerTransportContract
         (PeerNode a, PeerNode b) = await PairAsync(world);
         await world.StopAsync(B);
         await world.UntilAsync(() => a.LastChange(B)?.State == PeerLinkState.Refused, "the refused attempt is told");
-        Assert.Equal([PeerLinkState.Up, PeerLinkState.Closed, PeerLinkState.Refused], a.Changes(B).SkipWhile(change => change.State != PeerLinkState.Up).Select(change => change.State));
-        Assert.All(a.Changes(B).SkipWhile(change => change.State != PeerLinkState.Up), change => Assert.Equal(b.Incarnation, change.Incarnation));
+        Assert.Equal(
+            [PeerLinkState.Up, PeerLinkState.Closed, PeerLinkState.Refused],
+            a.Changes(B).SkipWhile(change => change.State != PeerLinkState.Up).Select(change => change.State)
+        );
+        Assert.All(a.Changes(B).SkipWhile(change => change.State != PeerLinkState.Up), change =>
+            Assert.Equal(b.Incarnation, change.Incarnation)
+        );
         Assert.False(a.TrySend(b, [1]));
     }
 
@@ -60,7 +73,10 @@ public abstract partial class PeerTransportContract
         PeerNode again = Start(world, B);
         again.Transport.OnCall(PeerMessageKind.Propose, static (_, _) => Reply(SharedBuffer.CopyOf([9])));
         again.Transport.SetPeers([world.AddressOf(A)]);
-        await world.UntilAsync(() => a.LastChange(B) == new PeerLinkChange(B, again.Incarnation, PeerLinkState.Up), "the new one is reached");
+        await world.UntilAsync(
+            () => a.LastChange(B) == new PeerLinkChange(B, again.Incarnation, PeerLinkState.Up),
+            "the new one is reached"
+        );
         Assert.NotEqual(b.Incarnation, again.Incarnation);
         using SharedBuffer reply = (await world.ResultAsync(a.CallAsync(again, [1]))).Value;
         Assert.Equal([9], reply.Span.ToArray());

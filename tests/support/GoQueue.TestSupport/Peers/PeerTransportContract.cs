@@ -20,7 +20,9 @@ public abstract partial class PeerTransportContract
         await using PeerTransportWorld world = CreateWorld();
         (PeerNode a, PeerNode b) = await PairAsync(world);
         ConcurrentQueue<(NodeId From, Guid Incarnation, byte[] Payload)> received = new();
-        b.Transport.OnMessage(PeerMessageKind.Raft, message => received.Enqueue((message.From, message.Incarnation, message.Payload.Span.ToArray())));
+        b.Transport.OnMessage(PeerMessageKind.Raft, message =>
+            received.Enqueue((message.From, message.Incarnation, message.Payload.Span.ToArray()))
+        );
         SharedBuffer payload = SharedBuffer.CopyOf([1, 2, 3]);
         Assert.True(a.Transport.TrySend(B, PeerMessageKind.Raft, PeerChannel.Control, payload));
         await world.UntilAsync(() => !received.IsEmpty, "the message arrives");
@@ -90,8 +92,11 @@ public abstract partial class PeerTransportContract
         await using PeerTransportWorld world = CreateWorld();
         (PeerNode a, PeerNode b) = await PairAsync(world);
         SharedBuffer log = SharedBuffer.CopyOf([10, 11, 12, 13, 14]);
-        b.Transport.OnCall(PeerMessageKind.Propose, (_, _) => ValueTask.FromResult<Result<PeerReply>>(
-            new PeerReply(SharedBuffer.CopyOf([1, 2]), [new BufferSlice(log.Retain(), 1, 2), new BufferSlice(log.Retain(), 4, 1)])));
+        b.Transport.OnCall(PeerMessageKind.Propose, (_, _) =>
+            ValueTask.FromResult<Result<PeerReply>>(
+                new PeerReply(SharedBuffer.CopyOf([1, 2]), [new BufferSlice(log.Retain(), 1, 2), new BufferSlice(log.Retain(), 4, 1)])
+            )
+        );
         using SharedBuffer reply = (await world.ResultAsync(a.CallAsync(b, []))).Value;
         Assert.Equal([1, 2, 11, 12, 14], reply.Span.ToArray());
         log.Release();
@@ -103,7 +108,9 @@ public abstract partial class PeerTransportContract
     {
         await using PeerTransportWorld world = CreateWorld();
         (PeerNode a, PeerNode b) = await PairAsync(world);
-        b.Transport.OnCall(PeerMessageKind.Propose, static (_, _) => ValueTask.FromResult<Result<PeerReply>>(new Error(ErrorCode.NotController, "ask node c – überall")));
+        b.Transport.OnCall(PeerMessageKind.Propose, static (_, _) =>
+            ValueTask.FromResult<Result<PeerReply>>(new Error(ErrorCode.NotController, "ask node c – überall"))
+        );
         Result<SharedBuffer> reply = await world.ResultAsync(a.CallAsync(b, [1]));
         Assert.Equal(new Error(ErrorCode.NotController, "ask node c – überall"), reply.Error);
     }
@@ -165,8 +172,16 @@ public abstract partial class PeerTransportContract
             return new PeerReply(SharedBuffer.CopyOf(message.Payload.Span));
         });
         using CancellationTokenSource cancelling = new();
-        Task<Result<SharedBuffer>> call = a.Transport.CallAsync(
-            B, PeerMessageKind.Propose, PeerChannel.Request, SharedBuffer.CopyOf([1]), TimeSpan.FromSeconds(20), cancelling.Token).AsTask();
+        Task<Result<SharedBuffer>> call = a
+            .Transport.CallAsync(
+                B,
+                PeerMessageKind.Propose,
+                PeerChannel.Request,
+                SharedBuffer.CopyOf([1]),
+                TimeSpan.FromSeconds(20),
+                cancelling.Token
+            )
+            .AsTask();
         await world.UntilAsync(() => Volatile.Read(ref calls) == 1, "the call is under way");
         await cancelling.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => world.ResultAsync(new ValueTask<Result<SharedBuffer>>(call)));
@@ -194,7 +209,8 @@ public abstract partial class PeerTransportContract
         (PeerNode a, PeerNode b) = await PairAsync(world);
         b.Transport.OnMessage(PeerMessageKind.Raft, static _ => throw new InvalidOperationException("meant by the test"));
         b.Transport.OnCall(PeerMessageKind.Propose, static (message, _) =>
-            message.Payload.Length == 0 ? throw new InvalidOperationException("meant by the test") : Reply(SharedBuffer.CopyOf([9])));
+            message.Payload.Length == 0 ? throw new InvalidOperationException("meant by the test") : Reply(SharedBuffer.CopyOf([9]))
+        );
         Assert.True(a.TrySend(b, [1], PeerChannel.Request));
         Assert.Equal(ErrorCode.Internal, (await world.ResultAsync(a.CallAsync(b, []))).Error.Code);
         using SharedBuffer reply = (await world.ResultAsync(a.CallAsync(b, [1]))).Value;

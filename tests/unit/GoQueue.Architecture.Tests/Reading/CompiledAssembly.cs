@@ -13,8 +13,11 @@ namespace GoQueue.Architecture.Tests.Reading;
 /// </summary>
 internal sealed class CompiledAssembly
 {
-    private static readonly Dictionary<short, OpCode> OpCodesByValue = typeof(OpCodes).GetFields()
-        .Select(field => field.GetValue(null)).OfType<OpCode>().ToDictionary(code => code.Value);
+    private static readonly Dictionary<short, OpCode> OpCodesByValue = typeof(OpCodes)
+        .GetFields()
+        .Select(field => field.GetValue(null))
+        .OfType<OpCode>()
+        .ToDictionary(code => code.Value);
 
     private readonly PEReader _file;
     private readonly MetadataReader _metadata;
@@ -26,9 +29,13 @@ internal sealed class CompiledAssembly
         Name = _metadata.GetString(_metadata.GetAssemblyDefinition().Name);
         References = [.. _metadata.AssemblyReferences.Select(handle => _metadata.GetString(_metadata.GetAssemblyReference(handle).Name))];
         TypeReferences = [.. _metadata.TypeReferences.Select(handle => TypeNames.Of(_metadata, handle))];
-        NativeImports = [.. _metadata.MethodDefinitions.Select(handle => _metadata.GetMethodDefinition(handle))
-            .Where(method => method.Attributes.HasFlag(MethodAttributes.PinvokeImpl))
-            .Select(method => (Owner(method.GetDeclaringType()).Outermost, _metadata.GetString(method.GetImport().Name)))];
+        NativeImports =
+        [
+            .. _metadata
+                .MethodDefinitions.Select(handle => _metadata.GetMethodDefinition(handle))
+                .Where(method => method.Attributes.HasFlag(MethodAttributes.PinvokeImpl))
+                .Select(method => (Owner(method.GetDeclaringType()).Outermost, _metadata.GetString(method.GetImport().Name))),
+        ];
         Uses = ReadUses();
     }
 
@@ -49,7 +56,12 @@ internal sealed class CompiledAssembly
     /// <summary>The built assembly of a project of ours, as it lies beside these tests.</summary>
     public static CompiledAssembly OfProject(string project)
     {
-        string name = project switch { "GoQueue.Server" => "goqueue-server", "GoQueue.Cli" => "goqueue", _ => project };
+        string name = project switch
+        {
+            "GoQueue.Server" => "goqueue-server",
+            "GoQueue.Cli" => "goqueue",
+            _ => project,
+        };
         return Load(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, name + ".dll")));
     }
 
@@ -97,14 +109,15 @@ internal sealed class CompiledAssembly
         }
     }
 
-    private static int OperandSize(OperandType operand) => operand switch
-    {
-        OperandType.InlineNone => 0,
-        OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
-        OperandType.InlineVar => 2,
-        OperandType.InlineI8 or OperandType.InlineR => 8,
-        _ => 4,
-    };
+    private static int OperandSize(OperandType operand) =>
+        operand switch
+        {
+            OperandType.InlineNone => 0,
+            OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
+            OperandType.InlineVar => 2,
+            OperandType.InlineI8 or OperandType.InlineR => 8,
+            _ => 4,
+        };
 
     /// <summary>The foreign type and member behind a token; null for what this assembly defines itself.</summary>
     private (string Type, string Member, string Parameters)? Resolve(EntityHandle handle)
@@ -120,7 +133,8 @@ internal sealed class CompiledAssembly
                 string? type = member.Parent.Kind switch
                 {
                     HandleKind.TypeReference => TypeNames.Of(_metadata, (TypeReferenceHandle)member.Parent),
-                    HandleKind.TypeSpecification => _metadata.GetTypeSpecification((TypeSpecificationHandle)member.Parent)
+                    HandleKind.TypeSpecification => _metadata
+                        .GetTypeSpecification((TypeSpecificationHandle)member.Parent)
                         .DecodeSignature(TypeNames.Decoder, null),
                     _ => null,
                 };

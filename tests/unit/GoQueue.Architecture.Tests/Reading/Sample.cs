@@ -7,17 +7,25 @@ namespace GoQueue.Architecture.Tests.Reading;
 internal static class Sample
 {
     private static readonly Lazy<MetadataReference[]> Framework = new(() =>
-    [
-        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal))
-            .Select(path => MetadataReference.CreateFromFile(path)),
-    ]);
+        [
+            .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+                .Split(Path.PathSeparator)
+                .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal))
+                .Select(path => MetadataReference.CreateFromFile(path)),
+        ]
+    );
 
-    public static CSharpCompilation Compile(string code, string assemblyName = "Sample") => CSharpCompilation.Create(
-        assemblyName,
-        [CSharpSyntaxTree.ParseText(code)],
-        Framework.Value,
-        new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release, allowUnsafe: true));
+    public static CSharpCompilation Compile(string code, string assemblyName = "Sample") =>
+        CSharpCompilation.Create(
+            assemblyName,
+            [CSharpSyntaxTree.ParseText(code)],
+            Framework.Value,
+            new CSharpCompilationOptions(
+                OutputKind.DynamicallyLinkedLibrary,
+                optimizationLevel: OptimizationLevel.Release,
+                allowUnsafe: true
+            )
+        );
 
     public static CompiledAssembly Build(string code, string assemblyName = "Sample")
     {

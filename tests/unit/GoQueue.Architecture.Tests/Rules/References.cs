@@ -43,7 +43,13 @@ internal static class References
 
         foreach (string name in new[] { "RunAnalyzers", "TreatWarningsAsErrors", "Nullable", "NoWarn", "RunAnalyzersDuringBuild" })
         {
-            foreach (XElement element in file.Descendants(name).Where(element => !element.Value.Contains("$(NoWarn)", StringComparison.Ordinal) || element.Value.Contains("RS0030", StringComparison.Ordinal)))
+            foreach (
+                XElement element in file.Descendants(name)
+                    .Where(element =>
+                        !element.Value.Contains("$(NoWarn)", StringComparison.Ordinal)
+                        || element.Value.Contains("RS0030", StringComparison.Ordinal)
+                    )
+            )
             {
                 yield return $"{project.Name} sets {name} to '{element.Value}': the rules of the house are set once, in Directory.Build.props and .editorconfig";
             }
@@ -71,29 +77,45 @@ internal static class References
     /// <summary>Projects in the solution folder that the list does not know, and the other way round.</summary>
     public static IEnumerable<string> OfFolder(IEnumerable<string> files)
     {
-        HashSet<string> found = [.. files.Where(file => file.StartsWith("src/", StringComparison.Ordinal) && file.EndsWith(".csproj", StringComparison.Ordinal))];
-        return found.Where(file => Rings.Projects.All(project => project.File != file)).Select(file => $"{file} is not in the reference list: decide its ring first")
-            .Concat(Rings.Projects.Where(project => !found.Contains(project.File)).Select(project => $"{project.File} is in the reference list but not there"));
+        HashSet<string> found =
+        [
+            .. files.Where(file => file.StartsWith("src/", StringComparison.Ordinal) && file.EndsWith(".csproj", StringComparison.Ordinal)),
+        ];
+        return found
+            .Where(file => Rings.Projects.All(project => project.File != file))
+            .Select(file => $"{file} is not in the reference list: decide its ring first")
+            .Concat(
+                Rings
+                    .Projects.Where(project => !found.Contains(project.File))
+                    .Select(project => $"{project.File} is in the reference list but not there")
+            );
     }
 
     private static string AssemblyNameOf(Project project) =>
-        project.Name switch { "GoQueue.Server" => "goqueue-server", "GoQueue.Cli" => "goqueue", _ => project.Name };
+        project.Name switch
+        {
+            "GoQueue.Server" => "goqueue-server",
+            "GoQueue.Cli" => "goqueue",
+            _ => project.Name,
+        };
 
     private static IEnumerable<string> Includes(XDocument file, string element) =>
         file.Descendants(element).Select(item => item.Attribute("Include")?.Value).OfType<string>();
 
     private static bool IsTest(string friend) =>
-        friend.EndsWith(".Tests", StringComparison.Ordinal) || friend is "GoQueue.Testing" or "GoQueue.Simulation" or "GoQueue.Benchmarks" or "GoQueue.Fuzz" or "GoQueue.FaultyServer";
+        friend.EndsWith(".Tests", StringComparison.Ordinal)
+        || friend is "GoQueue.Testing" or "GoQueue.Simulation" or "GoQueue.Benchmarks" or "GoQueue.Fuzz" or "GoQueue.FaultyServer";
 
     /// <summary>
     /// The other engine of the metadata quorum is a part of the same module that only its package keeps apart (ADR 0027).
     /// </summary>
-    private static bool IsEngineOf(Project project, string friend) => (project.Name, friend) is ("GoQueue.Consensus", "GoQueue.Consensus.DotNext");
+    private static bool IsEngineOf(Project project, string friend) =>
+        (project.Name, friend) is ("GoQueue.Consensus", "GoQueue.Consensus.DotNext");
 
     private static bool IsBaseLibrary(string reference) =>
-        reference.StartsWith("System.", StringComparison.Ordinal) && reference != "System.CommandLine" || reference is "System" or "netstandard" or "Microsoft.Win32.Primitives";
+        reference.StartsWith("System.", StringComparison.Ordinal) && reference != "System.CommandLine"
+        || reference is "System" or "netstandard" or "Microsoft.Win32.Primitives";
 
-    private static bool Matches(string allowed, string reference) => allowed.EndsWith('*')
-        ? reference.StartsWith(allowed[..^1], StringComparison.Ordinal)
-        : reference == allowed;
+    private static bool Matches(string allowed, string reference) =>
+        allowed.EndsWith('*') ? reference.StartsWith(allowed[..^1], StringComparison.Ordinal) : reference == allowed;
 }

@@ -22,78 +22,163 @@ internal static class Rings
 
     public static readonly Project[] Projects =
     [
-        new("GoQueue.Core", 0, [], ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"], ["K4os.Compression.LZ4*", "Snappier", "ZstdSharp"]),
-
+        new(
+            "GoQueue.Core",
+            0,
+            [],
+            ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
+            ["K4os.Compression.LZ4*", "Snappier", "ZstdSharp"]
+        ),
         new("GoQueue.Storage", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Partitions", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Replication", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Metadata", 1, ["GoQueue.Core"], [], []),
-        new("GoQueue.Schemas", 1, ["GoQueue.Core"], ["Apache.Avro", "JsonSchema.Net", "protobuf-net.Reflection"], ["Avro", "Json*", "Newtonsoft.Json", "protobuf-net*"]),
-
+        new(
+            "GoQueue.Schemas",
+            1,
+            ["GoQueue.Core"],
+            ["Apache.Avro", "JsonSchema.Net", "protobuf-net.Reflection"],
+            ["Avro", "Json*", "Newtonsoft.Json", "protobuf-net*"]
+        ),
         new(
             "GoQueue.Broker",
             2,
             ["GoQueue.Core", "GoQueue.Storage", "GoQueue.Partitions", "GoQueue.Replication", "GoQueue.Metadata", "GoQueue.Schemas"],
             ["Cronos", "Microsoft.Extensions.Diagnostics", "Microsoft.Extensions.Logging.Abstractions"],
-            ["Cronos", .. LoopAssemblies]),
+            ["Cronos", .. LoopAssemblies]
+        ),
         new(
             "GoQueue.Consensus",
             2,
             ["GoQueue.Core", "GoQueue.Storage", "GoQueue.Metadata"],
             ["Microsoft.Extensions.Logging.Abstractions"],
-            LoopAssemblies),
-
+            LoopAssemblies
+        ),
         // DotNext has clocks, threads and tasks of its own, so no simulator can own it: it stands outside the simulated rings.
         new(
             "GoQueue.Consensus.DotNext",
             3,
             ["GoQueue.Core", "GoQueue.Storage", "GoQueue.Metadata", "GoQueue.Consensus"],
             ["DotNext.Net.Cluster"],
-            ["DotNext*", "Microsoft.AspNetCore*", "Microsoft.Extensions.*"]),
-
+            ["DotNext*", "Microsoft.AspNetCore*", "Microsoft.Extensions.*"]
+        ),
         new("GoQueue.Contracts", 3, [], ["Google.Protobuf", "Grpc.Tools"], ["Google.Protobuf"]),
-
         new("GoQueue.Certificates", 3, [], [], []),
-
         // Runs in the compiler and is in no program.
         new("GoQueue.Kafka.Generator", 3, [], ["Microsoft.CodeAnalysis.CSharp"], ["Microsoft.CodeAnalysis"]),
         new(
             "GoQueue.Kafka",
             3,
-            ["GoQueue.Kafka.Generator", "GoQueue.Broker", "GoQueue.Core", "GoQueue.Storage", "GoQueue.Partitions", "GoQueue.Replication", "GoQueue.Metadata", "GoQueue.Schemas"],
+            [
+                "GoQueue.Kafka.Generator",
+                "GoQueue.Broker",
+                "GoQueue.Core",
+                "GoQueue.Storage",
+                "GoQueue.Partitions",
+                "GoQueue.Replication",
+                "GoQueue.Metadata",
+                "GoQueue.Schemas",
+            ],
             ["Microsoft.Extensions.Logging.Abstractions"],
-            LoopAssemblies),
-
+            LoopAssemblies
+        ),
         // The packages of Contracts and Core, which its own package has to name.
-        new("GoQueue.Client", 3, ["GoQueue.Certificates", "GoQueue.Contracts", "GoQueue.Core"], ["Google.Protobuf", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"], ["Google.Protobuf"]),
+        new(
+            "GoQueue.Client",
+            3,
+            ["GoQueue.Certificates", "GoQueue.Contracts", "GoQueue.Core"],
+            ["Google.Protobuf", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
+            ["Google.Protobuf"]
+        ),
         new(
             "GoQueue.Server",
             3,
             [
-                "GoQueue.Broker", "GoQueue.Certificates", "GoQueue.Consensus", "GoQueue.Consensus.DotNext", "GoQueue.Contracts",
-                "GoQueue.Core", "GoQueue.Kafka", "GoQueue.Storage", "GoQueue.Partitions", "GoQueue.Replication", "GoQueue.Metadata", "GoQueue.Schemas",
+                "GoQueue.Broker",
+                "GoQueue.Certificates",
+                "GoQueue.Consensus",
+                "GoQueue.Consensus.DotNext",
+                "GoQueue.Contracts",
+                "GoQueue.Core",
+                "GoQueue.Kafka",
+                "GoQueue.Storage",
+                "GoQueue.Partitions",
+                "GoQueue.Replication",
+                "GoQueue.Metadata",
+                "GoQueue.Schemas",
             ],
-            ["Grpc.AspNetCore", "Grpc.HealthCheck", "Grpc.Reflection", "Microsoft.AspNetCore.Authentication.JwtBearer", "Microsoft.AspNetCore.OpenApi", "OpenTelemetry.Exporter.OpenTelemetryProtocol", "prometheus-net", "Serilog", "Serilog.AspNetCore", "YamlDotNet"],
-            ["Google.Protobuf", "Grpc.*", "Microsoft.AspNetCore*", "Microsoft.Extensions.*", "Microsoft.IdentityModel.*", "Microsoft.Net.Http.Headers", "Microsoft.OpenApi*", "OpenTelemetry*", "Prometheus*", "Serilog*", "YamlDotNet"]),
+            [
+                "Grpc.AspNetCore",
+                "Grpc.HealthCheck",
+                "Grpc.Reflection",
+                "Microsoft.AspNetCore.Authentication.JwtBearer",
+                "Microsoft.AspNetCore.OpenApi",
+                "OpenTelemetry.Exporter.OpenTelemetryProtocol",
+                "prometheus-net",
+                "Serilog",
+                "Serilog.AspNetCore",
+                "YamlDotNet",
+            ],
+            [
+                "Google.Protobuf",
+                "Grpc.*",
+                "Microsoft.AspNetCore*",
+                "Microsoft.Extensions.*",
+                "Microsoft.IdentityModel.*",
+                "Microsoft.Net.Http.Headers",
+                "Microsoft.OpenApi*",
+                "OpenTelemetry*",
+                "Prometheus*",
+                "Serilog*",
+                "YamlDotNet",
+            ]
+        ),
         // The server in a package for tests. The list of packages is that of all projects in it, which it has to name.
         new(
             "GoQueue.Testing",
             3,
             [
-                "GoQueue.Server", "GoQueue.Client", "GoQueue.Broker", "GoQueue.Certificates", "GoQueue.Consensus", "GoQueue.Consensus.DotNext", "GoQueue.Contracts",
-                "GoQueue.Core", "GoQueue.Kafka", "GoQueue.Storage", "GoQueue.Partitions", "GoQueue.Replication", "GoQueue.Metadata", "GoQueue.Schemas",
+                "GoQueue.Server",
+                "GoQueue.Client",
+                "GoQueue.Broker",
+                "GoQueue.Certificates",
+                "GoQueue.Consensus",
+                "GoQueue.Consensus.DotNext",
+                "GoQueue.Contracts",
+                "GoQueue.Core",
+                "GoQueue.Kafka",
+                "GoQueue.Storage",
+                "GoQueue.Partitions",
+                "GoQueue.Replication",
+                "GoQueue.Metadata",
+                "GoQueue.Schemas",
             ],
             [
-                "Apache.Avro", "Cronos", "DotNext.Net.Cluster", "Grpc.AspNetCore", "Grpc.HealthCheck", "Grpc.Reflection", "JsonSchema.Net", "Microsoft.AspNetCore.Authentication.JwtBearer",
-                "Microsoft.AspNetCore.OpenApi", "OpenTelemetry.Exporter.OpenTelemetryProtocol", "prometheus-net", "protobuf-net.Reflection", "Serilog", "Serilog.AspNetCore", "YamlDotNet",
+                "Apache.Avro",
+                "Cronos",
+                "DotNext.Net.Cluster",
+                "Grpc.AspNetCore",
+                "Grpc.HealthCheck",
+                "Grpc.Reflection",
+                "JsonSchema.Net",
+                "Microsoft.AspNetCore.Authentication.JwtBearer",
+                "Microsoft.AspNetCore.OpenApi",
+                "OpenTelemetry.Exporter.OpenTelemetryProtocol",
+                "prometheus-net",
+                "protobuf-net.Reflection",
+                "Serilog",
+                "Serilog.AspNetCore",
+                "YamlDotNet",
             ],
-            ["Microsoft.AspNetCore*", "Microsoft.Extensions.*", "Microsoft.OpenApi"]),
+            ["Microsoft.AspNetCore*", "Microsoft.Extensions.*", "Microsoft.OpenApi"]
+        ),
         new(
             "GoQueue.Cli",
             3,
             ["GoQueue.Certificates", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core", "GoQueue.Schemas"],
             ["Confluent.Kafka", "CsvHelper", "Spectre.Console", "System.CommandLine", "YamlDotNet"],
-            ["Confluent.Kafka", "CsvHelper", "Google.Protobuf", "Spectre.Console*", "System.CommandLine", "YamlDotNet"]),
+            ["Confluent.Kafka", "CsvHelper", "Google.Protobuf", "Spectre.Console*", "System.CommandLine", "YamlDotNet"]
+        ),
     ];
 
     /// <summary>Packages that every project gets from Directory.Build.props: analyzers, which leave nothing in the output.</summary>

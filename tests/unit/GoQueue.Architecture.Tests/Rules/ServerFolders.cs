@@ -15,7 +15,18 @@ internal static class ServerFolders
 
     /// <summary>A top-level folder may depend only on those before it. The empty name is the root folder, with <c>Program</c>.</summary>
     private static readonly string[] Layers =
-        ["Errors", "Configuration", "Runtime", "Observability", "Security", "Peers", "Protocols", Api, "Hosting", ""];
+    [
+        "Errors",
+        "Configuration",
+        "Runtime",
+        "Observability",
+        "Security",
+        "Peers",
+        "Protocols",
+        Api,
+        "Hosting",
+        "",
+    ];
 
     /// <summary>The namespaces from which a qualified name can start.</summary>
     private static readonly string[] Scopes = ["", "GoQueue.", $"{Root}.", $"{Root}.{Api}."];
@@ -24,7 +35,9 @@ internal static class ServerFolders
     public static IEnumerable<string> Violations(IEnumerable<(string Path, string Text)> sources)
     {
         SourceFile[] files =
-            [.. sources.Select(static source => new SourceFile(source.Path, CSharpSyntaxTree.ParseText(source.Text).GetRoot()))];
+        [
+            .. sources.Select(static source => new SourceFile(source.Path, CSharpSyntaxTree.ParseText(source.Text).GetRoot())),
+        ];
         Dictionary<string, SourceFile> owners = new(StringComparer.Ordinal);
         foreach (SourceFile file in files.Where(static file => file.Layer.Length > 0))
         {
@@ -37,9 +50,9 @@ internal static class ServerFolders
         (SourceFile From, SourceFile To)[] uses =
         [
             .. from file in files
-               from name in file.UsedNames()
-               where owners.ContainsKey(name) && owners[name].Folder != file.Folder
-               select (file, owners[name]),
+            from name in file.UsedNames()
+            where owners.ContainsKey(name) && owners[name].Folder != file.Folder
+            select (file, owners[name]),
         ];
         ILookup<string, string> features = uses.Where(static use => use.From.Layer == Api && use.To.Layer == Api)
             .ToLookup(static use => use.From.Folder, static use => use.To.Folder, StringComparer.Ordinal);
@@ -80,11 +93,13 @@ internal static class ServerFolders
         private IEnumerable<BaseNamespaceDeclarationSyntax> Namespaces => syntax.ChildNodes().OfType<BaseNamespaceDeclarationSyntax>();
 
         /// <summary>The full names of the file's types, and its namespace followed by <c>.*</c>.</summary>
-        public IEnumerable<string> DeclaredNames() => Namespaces.SelectMany(static space => space.Members)
-            .SelectMany(static type => type.ChildTokens().Where(static token => token.IsKind(SyntaxKind.IdentifierToken)))
-            .Select(static token => token.Text)
-            .Append("*")
-            .Select(name => $"{Namespace}.{name}");
+        public IEnumerable<string> DeclaredNames() =>
+            Namespaces
+                .SelectMany(static space => space.Members)
+                .SelectMany(static type => type.ChildTokens().Where(static token => token.IsKind(SyntaxKind.IdentifierToken)))
+                .Select(static token => token.Text)
+                .Append("*")
+                .Select(name => $"{Namespace}.{name}");
 
         /// <summary>Every full name that a using directive or a qualified name in the file can stand for.</summary>
         public IEnumerable<string> UsedNames() =>

@@ -9,7 +9,13 @@ internal static class Tasks
 {
     private const string Services = "System.Runtime.CompilerServices.";
 
-    private static readonly string[] Awaiters = [Services + "TaskAwaiter", Services + "TaskAwaiter`1", Services + "ValueTaskAwaiter", Services + "ValueTaskAwaiter`1"];
+    private static readonly string[] Awaiters =
+    [
+        Services + "TaskAwaiter",
+        Services + "TaskAwaiter`1",
+        Services + "ValueTaskAwaiter",
+        Services + "ValueTaskAwaiter`1",
+    ];
 
     /// <summary>
     /// Uses that block a thread until a task is done. Reading <c>Result</c> is fine in a method that asks <c>IsCompletedSuccessfully</c>
@@ -18,8 +24,12 @@ internal static class Tasks
     public static IEnumerable<MemberUse> BlockingIn(CompiledAssembly assembly)
     {
         HashSet<(string, string)> asksFirst =
-            [.. assembly.Uses.Where(use => use.Member == "get_IsCompletedSuccessfully").Select(use => (use.InType, use.InMethod))];
-        return assembly.Uses.Where(use => Blocks(use) && !(use.Member == "get_Result" && asksFirst.Contains((use.InType, use.InMethod)))).Distinct();
+        [
+            .. assembly.Uses.Where(use => use.Member == "get_IsCompletedSuccessfully").Select(use => (use.InType, use.InMethod)),
+        ];
+        return assembly
+            .Uses.Where(use => Blocks(use) && !(use.Member == "get_Result" && asksFirst.Contains((use.InType, use.InMethod))))
+            .Distinct();
     }
 
     public static IEnumerable<MemberUse> AsyncVoidIn(CompiledAssembly assembly) =>
@@ -27,7 +37,9 @@ internal static class Tasks
 
     /// <summary>Rings 0-2: awaits resume where the loop's owner decides, so that a simulator can own the scheduler.</summary>
     public static IEnumerable<MemberUse> ConfiguredAwaitsIn(CompiledAssembly assembly) =>
-        assembly.Uses.Where(use => use.Member == "ConfigureAwait" && use.Type.StartsWith("System.Threading.Tasks.", StringComparison.Ordinal)).Distinct();
+        assembly
+            .Uses.Where(use => use.Member == "ConfigureAwait" && use.Type.StartsWith("System.Threading.Tasks.", StringComparison.Ordinal))
+            .Distinct();
 
     /// <summary>The client library: every await is configured, since the caller's scheduler is none of its business.</summary>
     public static IEnumerable<MemberUse> PlainAwaitsIn(CompiledAssembly assembly) =>
@@ -36,11 +48,14 @@ internal static class Tasks
     public static IEnumerable<MemberUse> UnfinishedIn(CompiledAssembly assembly) =>
         assembly.Uses.Where(use => use.Type == "System.NotImplementedException" && use.Member == ".ctor");
 
-    private static bool Blocks(MemberUse use) => use switch
-    {
-        { Type: "System.Threading.Tasks.Task", Member: "Wait" or "WaitAll" or "WaitAny" } => true,
-        { Type: "System.Threading.Tasks.Task`1" or "System.Threading.Tasks.ValueTask`1", Member: "get_Result" } => true,
-        { Member: "GetResult" } => Awaiters.Contains(use.Type) && !use.InMethod.EndsWith("MoveNext", StringComparison.Ordinal) && use.InMethod != "<Main>",
-        _ => false,
-    };
+    private static bool Blocks(MemberUse use) =>
+        use switch
+        {
+            { Type: "System.Threading.Tasks.Task", Member: "Wait" or "WaitAll" or "WaitAny" } => true,
+            { Type: "System.Threading.Tasks.Task`1" or "System.Threading.Tasks.ValueTask`1", Member: "get_Result" } => true,
+            { Member: "GetResult" } => Awaiters.Contains(use.Type)
+                && !use.InMethod.EndsWith("MoveNext", StringComparison.Ordinal)
+                && use.InMethod != "<Main>",
+            _ => false,
+        };
 }

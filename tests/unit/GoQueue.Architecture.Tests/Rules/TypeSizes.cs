@@ -17,7 +17,8 @@ internal static class TypeSizes
 
     /// <summary>Counts lines by full type name. The top-level statements of a file count as one type, named after the file.</summary>
     public static Dictionary<string, int> Measure(IEnumerable<(string Path, string Text)> files) =>
-        files.SelectMany(static file => Declarations(file.Path, file.Text))
+        files
+            .SelectMany(static file => Declarations(file.Path, file.Text))
             .GroupBy(static part => part.Name, static part => part.Lines)
             .ToDictionary(static type => type.Key, static type => type.Sum());
 
@@ -43,7 +44,9 @@ internal static class TypeSizes
         SyntaxNode root = CSharpSyntaxTree.ParseText(text).GetRoot();
         return from node in root.DescendantNodes(static parent => parent is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax)
             where node is BaseTypeDeclarationSyntax or GlobalStatementSyntax
-            let name = node is BaseTypeDeclarationSyntax { Parent: BaseNamespaceDeclarationSyntax scope } type ? $"{scope.Name}.{type.Identifier}" : path
+            let name = node is BaseTypeDeclarationSyntax { Parent: BaseNamespaceDeclarationSyntax scope } type
+                ? $"{scope.Name}.{type.Identifier}"
+                : path
             select (name, node.ToFullString().AsSpan().Count('\n'));
     }
 }

@@ -21,13 +21,28 @@ public sealed class ClusterRequestsTests
 
         members.Kill(3, isNoticed: true);
         members.Until(() => members.Broker(3).IsFenced, 100, "it is fenced");
-        members.Until(() => members.Requests(2).Health() is { OfflinePartitions: 1, UnderReplicatedPartitions: 4 }, 100, "everything is settled");
+        members.Until(
+            () => members.Requests(2).Health() is { OfflinePartitions: 1, UnderReplicatedPartitions: 4 },
+            100,
+            "everything is settled"
+        );
 
         ClusterHealth health = members.Requests(2).Health();
         Assert.Equal((false, 0, 0), (health.IsHealthy, health.UnderMinInSyncPartitions, health.NotPreferredPartitions));
         Assert.Equal(Node(3), Assert.Single(health.FencedBrokers));
-        Assert.Equal((Node(1), 3, 2, 5), (members.Requests(2).Info().Controller, members.Requests(2).Info().BrokerCount, members.Requests(2).Info().TopicCount, members.Requests(2).Info().PartitionCount));
-        Assert.Equal([(true, 4, 4), (false, 4, 0), (false, 5, 0)], members.Requests(1).Brokers().Select(broker => (broker.IsController, broker.Replicas, broker.Leaders)));
+        Assert.Equal(
+            (Node(1), 3, 2, 5),
+            (
+                members.Requests(2).Info().Controller,
+                members.Requests(2).Info().BrokerCount,
+                members.Requests(2).Info().TopicCount,
+                members.Requests(2).Info().PartitionCount
+            )
+        );
+        Assert.Equal(
+            [(true, 4, 4), (false, 4, 0), (false, 5, 0)],
+            members.Requests(1).Brokers().Select(broker => (broker.IsController, broker.Replicas, broker.Leaders))
+        );
         Assert.Equal(4, members.Requests(1).Partitions(new PartitionFilter { Topic = topic.Name }).Value.Count);
         Assert.Single(members.Requests(1).Partitions(new PartitionFilter { IsOffline = true }).Value);
         Assert.Equal(5, members.Requests(1).Partitions(new PartitionFilter { Node = Node(3), IsUnderReplicated = false }).Value.Count);
@@ -43,12 +58,16 @@ public sealed class ClusterRequestsTests
         Assert.Equal(6, plan.Sum(move => move.AddedCount));
         WantedReplicas[] wanted = [.. plan.Select(move => new WantedReplicas(move.TopicName, move.Partition.Partition.Value, move.To))];
 
-        ReassignmentProgress begun = members.Context.Await(() => members.Requests(2).StartReassignmentAsync(wanted, 1 << 20, CancellationToken.None)).Value;
+        ReassignmentProgress begun = members
+            .Context.Await(() => members.Requests(2).StartReassignmentAsync(wanted, 1 << 20, CancellationToken.None))
+            .Value;
         Assert.Equal((begun.Moving.Count, 0, 1 << 20), (begun.Total, begun.Done, begun.BytesPerSecond));
         Assert.All(begun.Moving, moving => Assert.Empty(moving.CaughtUp));
         int moved = begun.Total;
 
-        ReassignmentProgress back = members.Context.Await(() => members.Requests(3).CancelReassignmentAsync(null, CancellationToken.None)).Value;
+        ReassignmentProgress back = members
+            .Context.Await(() => members.Requests(3).CancelReassignmentAsync(null, CancellationToken.None))
+            .Value;
         Assert.Empty(back.Moving);
         members.Context.Await(() => members.Requests(2).StartReassignmentAsync(wanted, null, CancellationToken.None));
         members.CatchUp(topic);
@@ -69,8 +88,14 @@ public sealed class ClusterRequestsTests
         Assert.Equal(ErrorCode.UnknownPartition, Start(new WantedReplicas(topic.Name, 1, Nodes(1, 2))));
         Assert.Equal(ErrorCode.UnknownNode, Start(new WantedReplicas(topic.Name, 0, Nodes(1, 9))));
         Assert.Equal(ErrorCode.InvalidReplicationFactor, Start(new WantedReplicas(topic.Name, 0, Nodes(1))));
-        Assert.Equal(ErrorCode.InvalidArgument, Start(new WantedReplicas(topic.Name, 0, Nodes(1, 3)), new WantedReplicas(topic.Name, 0, Nodes(2, 3))));
-        Assert.Equal(ErrorCode.InvalidArgument, members.Context.Await(() => members.Requests(1).SetReassignmentRateAsync(5, CancellationToken.None))?.Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            Start(new WantedReplicas(topic.Name, 0, Nodes(1, 3)), new WantedReplicas(topic.Name, 0, Nodes(2, 3)))
+        );
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            members.Context.Await(() => members.Requests(1).SetReassignmentRateAsync(5, CancellationToken.None))?.Code
+        );
         Assert.Empty(members.Image.Reassigning);
 
         ErrorCode Start(params WantedReplicas[] moves) =>
@@ -82,14 +107,19 @@ public sealed class ClusterRequestsTests
     {
         using TestMembers members = Of(4);
         TopicImage topic = members.Create(Nodes(1, 2, 3), partitions: 6);
-        members.Metadata.Members.AddRange(Enumerable.Range(1, 4).Select(i => new QuorumMember(Node(i), members[i].Incarnation, Node(i).Value, 7000)));
+        members.Metadata.Members.AddRange(
+            Enumerable.Range(1, 4).Select(i => new QuorumMember(Node(i), members[i].Incarnation, Node(i).Value, 7000))
+        );
 
         Assert.True(members.Context.Await(() => members.Requests(2).DrainAsync(Node(1), CancellationToken.None)).IsOk);
         members.Until(() => members.Topic(topic).Partitions.All(partition => partition.Leader != Node(1)), 100, "it hands over");
         members.CatchUp(topic);
         members.Until(() => !members.Image.TopicsOn(Node(1)).Any(), 1000, "it is empty");
         Assert.Equal(ErrorCode.PreconditionFailed, Remove()?.Code);
-        Assert.Equal(ErrorCode.UnknownNode, members.Context.Await(() => members.Requests(2).RemoveAsync(Node(9), CancellationToken.None))?.Code);
+        Assert.Equal(
+            ErrorCode.UnknownNode,
+            members.Context.Await(() => members.Requests(2).RemoveAsync(Node(9), CancellationToken.None))?.Code
+        );
         members.Metadata.Lead(Node(2));
         members.Stop(1);
         members.Until(() => members.Broker(1).IsFenced, 100, "it is gone");
@@ -107,9 +137,15 @@ public sealed class ClusterRequestsTests
     {
         using TestMembers members = Of(3);
         members.Create(Nodes(1, 2, 3));
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, members.Context.Await(() => members.Requests(1).DrainAsync(Node(2), CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidReplicationFactor,
+            members.Context.Await(() => members.Requests(1).DrainAsync(Node(2), CancellationToken.None)).Error.Code
+        );
         Assert.False(members.Broker(2).IsDraining);
-        Assert.Equal(ErrorCode.UnknownNode, members.Context.Await(() => members.Requests(1).DrainAsync(Node(9), CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.UnknownNode,
+            members.Context.Await(() => members.Requests(1).DrainAsync(Node(9), CancellationToken.None)).Error.Code
+        );
 
         members.Start(4);
         members.Until(() => members.Image.Brokers.Count(broker => !broker.IsFenced) == 4, 1000, "there is room");
@@ -128,7 +164,11 @@ public sealed class ClusterRequestsTests
         Assert.Equal(Node(1), Transfer(null, false).Value.Partition.Leader);
         Assert.Equal(ErrorCode.InvalidArgument, Transfer(Node(7), false).Error.Code);
         members.Kill(3, isNoticed: true);
-        members.Until(() => members.Topic(topic).Partitions.All(partition => !partition.InSync.Contains(Node(3))), 100, "it is out of sync");
+        members.Until(
+            () => members.Topic(topic).Partitions.All(partition => !partition.InSync.Contains(Node(3))),
+            100,
+            "it is out of sync"
+        );
         members.Start(3);
         members.Until(() => !members.Broker(3).IsFenced, 1000, "it is back");
 
@@ -161,13 +201,22 @@ public sealed class ClusterRequestsTests
         using TestMembers members = Of(3);
         TopicImage topic = members.Create(Nodes(1, 2, 3));
         members[2].Metadata.IsCutOff = true; // an old image
-        members.Metadata.Decide(new AlterPartitionsCommand([new PartitionChange
-        {
-            Partition = new(topic.Id, new(0)), Expected = PartitionEpoch.Zero, Leader = Node(2), InSync = Nodes(1, 2, 3),
-        }]));
+        members.Metadata.Decide(
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = new(topic.Id, new(0)),
+                    Expected = PartitionEpoch.Zero,
+                    Leader = Node(2),
+                    InSync = Nodes(1, 2, 3),
+                },
+            ])
+        );
         members[2].Metadata.IsCutOff = false;
 
-        Result<PartitionInfo> moved = members.Context.Await(() => members.Requests(2).TransferLeaderAsync(topic.Name, 0, Node(3), false, CancellationToken.None));
+        Result<PartitionInfo> moved = members.Context.Await(() =>
+            members.Requests(2).TransferLeaderAsync(topic.Name, 0, Node(3), false, CancellationToken.None)
+        );
 
         Assert.Equal(Node(3), moved.Value.Partition.Leader);
     }

@@ -23,7 +23,9 @@ public sealed class ControllerTests
         Task serving = members.Context.Run(() => members[1].Member.WaitUntilServingAsync(CancellationToken.None));
 
         members.Until(() => serving.IsCompleted, 100, "the node serves");
-        Assert.All(members.Topic(topic).Partitions, partition => Assert.Equal((Node(1), 2), (partition.Leader, partition.LeaderEpoch.Value)));
+        Assert.All(members.Topic(topic).Partitions, partition =>
+            Assert.Equal((Node(1), 2), (partition.Leader, partition.LeaderEpoch.Value))
+        );
     }
 
     [Fact]
@@ -71,8 +73,17 @@ public sealed class ControllerTests
         Heartbeat beat = new(members.Broker(2).Epoch, members.Image.Version, false, new UnixMillis(1));
         members.Kill(2, isNoticed: true);
         members[2].Port.IsCutOff = false;
-        members.Context.Await(() => members[2].Port.CallAsync(
-            Node(1), PeerMessageKind.BrokerHeartbeat, PeerChannel.Control, beat.Encode(), TimeSpan.FromSeconds(1), CancellationToken.None));
+        members.Context.Await(() =>
+            members[2]
+                .Port.CallAsync(
+                    Node(1),
+                    PeerMessageKind.BrokerHeartbeat,
+                    PeerChannel.Control,
+                    beat.Encode(),
+                    TimeSpan.FromSeconds(1),
+                    CancellationToken.None
+                )
+        );
         members[2].Port.IsCutOff = true;
 
         members.Context.For(TimeSpan.FromMilliseconds(100));
@@ -134,7 +145,8 @@ public sealed class ControllerTests
 
         Assert.Equal(0, Fences() - before);
 
-        int Fences() => members.Metadata.Log.Count(command => command is AlterBrokerCommand { Node.Value: "n3", Change: BrokerChange.Fence });
+        int Fences() =>
+            members.Metadata.Log.Count(command => command is AlterBrokerCommand { Node.Value: "n3", Change: BrokerChange.Fence });
     }
 
     /// <summary>
@@ -225,7 +237,9 @@ public sealed class ControllerTests
         Assert.True(members.Stop(2));
 
         Assert.InRange(members.Context.Time.GetElapsedTime(before).TotalMilliseconds, 0, 1000);
-        Assert.All(members.Topic(topic).Partitions, partition => Assert.Equal((Node(3), Nodes(3, 1)), (partition.Leader, partition.InSync)));
+        Assert.All(members.Topic(topic).Partitions, partition =>
+            Assert.Equal((Node(3), Nodes(3, 1)), (partition.Leader, partition.InSync))
+        );
         BrokerEpoch stopped = members.Broker(2).Epoch;
         members.Until(() => members.Broker(2).IsFenced, 100, "the stopped one is fenced");
         members.Start(2);
@@ -267,7 +281,9 @@ public sealed class ControllerTests
     {
         using TestMembers members = Of(3);
         TopicImage topic = members.Create(Nodes(1, 2, 3));
-        members.Metadata.Members.AddRange(Enumerable.Range(1, 3).Select(i => new QuorumMember(Node(i), members[i].Incarnation, Node(i).Value, 7000)));
+        members.Metadata.Members.AddRange(
+            Enumerable.Range(1, 3).Select(i => new QuorumMember(Node(i), members[i].Incarnation, Node(i).Value, 7000))
+        );
 
         Assert.True(members.Stop(1));
 
@@ -363,8 +379,20 @@ public sealed class ControllerTests
         using SharedBuffer stale = new Heartbeat(new BrokerEpoch(1), 0, false, new UnixMillis(1)).Encode();
         Assert.Equal(ErrorCode.StaleBrokerEpoch, Beat(stale.Span.ToArray()).Code);
 
-        Error Beat(byte[] bytes) => members.Context.Await(() => members[2].Port.CallAsync(
-            Node(1), PeerMessageKind.BrokerHeartbeat, PeerChannel.Control, SharedBuffer.CopyOf(bytes), TimeSpan.FromSeconds(1), CancellationToken.None)).Error;
+        Error Beat(byte[] bytes) =>
+            members
+                .Context.Await(() =>
+                    members[2]
+                        .Port.CallAsync(
+                            Node(1),
+                            PeerMessageKind.BrokerHeartbeat,
+                            PeerChannel.Control,
+                            SharedBuffer.CopyOf(bytes),
+                            TimeSpan.FromSeconds(1),
+                            CancellationToken.None
+                        )
+                )
+                .Error;
     }
 
     [Fact]

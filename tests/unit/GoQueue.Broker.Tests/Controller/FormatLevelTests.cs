@@ -34,8 +34,19 @@ public sealed class FormatLevelTests
         Assert.All(members.Image.Brokers, broker => Assert.False(broker.IsFenced));
 
         using SharedBuffer beat = new Heartbeat(members.Broker(2).Epoch, members.Image.Version, false, UnixMillis.None).Encode();
-        using SharedBuffer answer = members.Context.Await(() => members[2].Port.CallAsync(
-            Node(1), PeerMessageKind.BrokerHeartbeat, PeerChannel.Control, SharedBuffer.CopyOf(beat.Span), TimeSpan.FromSeconds(1), CancellationToken.None)).Value;
+        using SharedBuffer answer = members
+            .Context.Await(() =>
+                members[2]
+                    .Port.CallAsync(
+                        Node(1),
+                        PeerMessageKind.BrokerHeartbeat,
+                        PeerChannel.Control,
+                        SharedBuffer.CopyOf(beat.Span),
+                        TimeSpan.FromSeconds(1),
+                        CancellationToken.None
+                    )
+            )
+            .Value;
         Assert.Equal((18, 2), (beat.Length, answer.Length));
     }
 }

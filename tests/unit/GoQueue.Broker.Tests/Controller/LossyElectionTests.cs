@@ -24,6 +24,9 @@ public sealed class LossyElectionTests
         members.Until(() => members.Topic(topic).Partitions[0].Leader == Node(3), 1000, "n3 leads without what n2 had");
 
         PartitionChange told = Assert.Single(members.UncleanElections);
-        Assert.Equal((new TopicPartition(topic.Id, new PartitionIndex(0)), Node(3), ElectionKind.Unclean), (told.Partition, told.Leader, told.Election));
+        Assert.Equal(
+            (new TopicPartition(topic.Id, new PartitionIndex(0)), Node(3), ElectionKind.Unclean),
+            (told.Partition, told.Leader, told.Election)
+        );
     }
 }

@@ -47,14 +47,19 @@ internal sealed class PeerSwitch
 
         public byte? LevelOf(NodeId node) => owner.Levels.GetValueOrDefault(node, FormatLevel.Newest);
 
-        public void SetPeers(IReadOnlyList<PeerAddress> peers)
-        {
-        }
+        public void SetPeers(IReadOnlyList<PeerAddress> peers) { }
 
-        public bool TrySend(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload) => throw new NotSupportedException();
+        public bool TrySend(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload) =>
+            throw new NotSupportedException();
 
         public async ValueTask<Result<SharedBuffer>> CallAsync(
-            NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
+            NodeId to,
+            PeerMessageKind kind,
+            PeerChannel channel,
+            SharedBuffer payload,
+            TimeSpan timeout,
+            CancellationToken cancellationToken
+        )
         {
             using (payload)
             {
@@ -65,13 +70,16 @@ internal sealed class PeerSwitch
                 }
 
                 Result<PeerReply> reply = await there.calls[kind](new PeerMessage(Self, Incarnation, payload), cancellationToken);
-                return there.LosesAnswers ? new Error(ErrorCode.Unreachable, $"{Self} lost {to}") : reply.IsOk ? reply.Value.Head : reply.Error;
+                return there.LosesAnswers ? new Error(ErrorCode.Unreachable, $"{Self} lost {to}")
+                    : reply.IsOk ? reply.Value.Head
+                    : reply.Error;
             }
         }
 
         public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => throw new NotSupportedException();
 
-        public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) => calls.Add(kind, handler);
+        public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
+            calls.Add(kind, handler);
 
         public void OnLinkChange(Action<PeerLinkChange> observer) => Observers.Add(observer);
     }

@@ -21,9 +21,23 @@ public sealed class PlannedActsTests
 
         IReadOnlyList<PlannedChange> plan = members.Context.Await(() => acts.DryRunAsync(DrainAsync, CancellationToken.None)).Value;
         Assert.False(members.Broker(3).IsDraining);
-        Assert.Equal([new("node n3", "active", "draining"), .. Enumerable.Range(0, 2).Select(i => new PlannedChange($"replicas of {topic.Name}/{i}", "n1, n2, n3", "n1, n2, n4"))], plan);
+        Assert.Equal(
+            [
+                new("node n3", "active", "draining"),
+                .. Enumerable.Range(0, 2).Select(i => new PlannedChange($"replicas of {topic.Name}/{i}", "n1, n2, n3", "n1, n2, n4")),
+            ],
+            plan
+        );
 
-        Assert.Null(members.Context.Await(() => acts.ApplyAsync(DrainAsync, changes => changes.SequenceEqual(plan) ? null : new Error(ErrorCode.PreconditionFailed, "another plan"), CancellationToken.None)));
+        Assert.Null(
+            members.Context.Await(() =>
+                acts.ApplyAsync(
+                    DrainAsync,
+                    changes => changes.SequenceEqual(plan) ? null : new Error(ErrorCode.PreconditionFailed, "another plan"),
+                    CancellationToken.None
+                )
+            )
+        );
         Assert.True(members.Broker(3).IsDraining);
         Assert.All(members.Topic(topic).Partitions, static partition => Assert.Equal(Nodes(1, 2, 4), partition.Target));
     }
@@ -34,18 +48,22 @@ public sealed class PlannedActsTests
         using TestMembers members = Of(4);
         members.Create(Nodes(1, 2, 3));
         int calls = 0;
-        Error? failed = members.Context.Await(() => ActsOf(members).ApplyAsync(
-            ports =>
-            {
-                if (++calls == 2) // the first is on the copy
-                {
-                    members.Metadata.Decide(new AlterSettingsCommand(null, [new SettingChange("a", "1")]));
-                }
+        Error? failed = members.Context.Await(() =>
+            ActsOf(members)
+                .ApplyAsync(
+                    ports =>
+                    {
+                        if (++calls == 2) // the first is on the copy
+                        {
+                            members.Metadata.Decide(new AlterSettingsCommand(null, [new SettingChange("a", "1")]));
+                        }
 
-                return DrainAsync(ports);
-            },
-            static _ => null,
-            CancellationToken.None));
+                        return DrainAsync(ports);
+                    },
+                    static _ => null,
+                    CancellationToken.None
+                )
+        );
 
         Assert.Equal((4, null), (calls, failed));
         Assert.True(members.Broker(3).IsDraining);
@@ -57,7 +75,15 @@ public sealed class PlannedActsTests
     {
         using TestMembers members = Of(4);
         members.Create(Nodes(1, 2, 3));
-        Assert.Equal(ErrorCode.PreconditionFailed, members.Context.Await(() => ActsOf(members).ApplyAsync(DrainAsync, static _ => new Error(ErrorCode.PreconditionFailed, "another plan"), CancellationToken.None))?.Code);
+        Assert.Equal(
+            ErrorCode.PreconditionFailed,
+            members
+                .Context.Await(() =>
+                    ActsOf(members)
+                        .ApplyAsync(DrainAsync, static _ => new Error(ErrorCode.PreconditionFailed, "another plan"), CancellationToken.None)
+                )
+                ?.Code
+        );
         Assert.False(members.Broker(3).IsDraining);
     }
 
@@ -66,13 +92,33 @@ public sealed class PlannedActsTests
     {
         using TestMembers members = Of(4);
         members.Create(Nodes(1, 2, 3));
-        Assert.Null(members.Context.Await(() => DrainAsync(new AdminServices(members.Image, new ClusterRequests(Node(2), members[2].Metadata, members[2].Metadata), null!, null!))));
+        Assert.Null(
+            members.Context.Await(() =>
+                DrainAsync(
+                    new AdminServices(members.Image, new ClusterRequests(Node(2), members[2].Metadata, members[2].Metadata), null!, null!)
+                )
+            )
+        );
 
-        Assert.Equal([new("node n3", "draining", "active")], members.Context.Await(() => ActsOf(members).DryRunAsync(static ports => ports.Cluster.UndrainAsync(Node(3), CancellationToken.None), CancellationToken.None)).Value);
+        Assert.Equal(
+            [new("node n3", "draining", "active")],
+            members
+                .Context.Await(() =>
+                    ActsOf(members)
+                        .DryRunAsync(static ports => ports.Cluster.UndrainAsync(Node(3), CancellationToken.None), CancellationToken.None)
+                )
+                .Value
+        );
     }
 
-    private static async ValueTask<Error?> DrainAsync(AdminServices ports) => await ports.Cluster.DrainAsync(Node(3), CancellationToken.None) is { IsOk: false } refused ? refused.Error : null;
+    private static async ValueTask<Error?> DrainAsync(AdminServices ports) =>
+        await ports.Cluster.DrainAsync(Node(3), CancellationToken.None) is { IsOk: false } refused ? refused.Error : null;
 
-    private static AdminPlanner ActsOf(TestMembers members) => new(
-        members[2].Metadata, members[2].Metadata, static _ => default, static (log, quorum) => new AdminServices(log.Image, new ClusterRequests(Node(2), log, quorum), null!, null!));
+    private static AdminPlanner ActsOf(TestMembers members) =>
+        new(
+            members[2].Metadata,
+            members[2].Metadata,
+            static _ => default,
+            static (log, quorum) => new AdminServices(log.Image, new ClusterRequests(Node(2), log, quorum), null!, null!)
+        );
 }

@@ -19,7 +19,8 @@ internal sealed class PumpedContext : SynchronizationContext
         }
     }
 
-    public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException("nothing waits for another thread here");
+    public override void Send(SendOrPostCallback d, object? state) =>
+        throw new NotSupportedException("nothing waits for another thread here");
 
     /// <summary>Runs an action as if from inside.</summary>
     public T Run<T>(Func<T> work)
@@ -71,20 +72,21 @@ internal sealed class PumpedContext : SynchronizationContext
         return task.GetAwaiter().GetResult();
     }
 
-    private void Drain() => Run(() =>
-    {
-        while (true)
+    private void Drain() =>
+        Run(() =>
         {
-            (SendOrPostCallback Callback, object? State) next;
-            lock (posted)
+            while (true)
             {
-                if (!posted.TryDequeue(out next))
+                (SendOrPostCallback Callback, object? State) next;
+                lock (posted)
                 {
-                    return true;
+                    if (!posted.TryDequeue(out next))
+                    {
+                        return true;
+                    }
                 }
-            }
 
-            next.Callback(next.State);
-        }
-    });
+                next.Callback(next.State);
+            }
+        });
 }

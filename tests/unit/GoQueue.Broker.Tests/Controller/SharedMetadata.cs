@@ -78,17 +78,26 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
 
     public MetadataImage Image { get; private set; }
 
-    public QuorumStatus Status => new()
-    {
-        Sequence = sequence,
-        Leader = shared.Leader,
-        IsLeader = shared.Leader == self && !IsCutOff,
-        Term = shared.Term,
-        CommitIndex = shared.State.Image.Version,
-        AppliedIndex = Image.Version,
-        Members = [.. shared.Members.Select(member => new QuorumMemberStatus(
-            member, shared.Learners.Contains(member.Node) ? QuorumRole.Learner : QuorumRole.Voter, null, shared.SilentFor, IsCaughtUp: true))],
-    };
+    public QuorumStatus Status =>
+        new()
+        {
+            Sequence = sequence,
+            Leader = shared.Leader,
+            IsLeader = shared.Leader == self && !IsCutOff,
+            Term = shared.Term,
+            CommitIndex = shared.State.Image.Version,
+            AppliedIndex = Image.Version,
+            Members =
+            [
+                .. shared.Members.Select(member => new QuorumMemberStatus(
+                    member,
+                    shared.Learners.Contains(member.Node) ? QuorumRole.Learner : QuorumRole.Voter,
+                    null,
+                    shared.SilentFor,
+                    IsCaughtUp: true
+                )),
+            ],
+        };
 
     public void Changed()
     {
@@ -143,21 +152,25 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
         return IsCutOff || shared.Leader is null ? new Error(ErrorCode.MetadataUnavailable, "cut off") : Image.Version;
     }
 
-    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) => Step($"lead {target}", () => shared.Lead(target));
+    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) =>
+        Step($"lead {target}", () => shared.Lead(target));
 
-    public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) => Step($"add {member.Node} {member.Incarnation}", () =>
-    {
-        shared.Members.Add(member);
-        shared.Learners.Add(member.Node);
-    });
+    public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) =>
+        Step($"add {member.Node} {member.Incarnation}", () =>
+        {
+            shared.Members.Add(member);
+            shared.Learners.Add(member.Node);
+        });
 
-    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => Step($"promote {node}", () => shared.Learners.Remove(node));
+    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        Step($"promote {node}", () => shared.Learners.Remove(node));
 
-    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => Step($"remove {node} {incarnation}", () =>
-    {
-        shared.Members.RemoveAll(member => member.Node == node && member.Incarnation == incarnation);
-        shared.Learners.Remove(node);
-    });
+    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        Step($"remove {node} {incarnation}", () =>
+        {
+            shared.Members.RemoveAll(member => member.Node == node && member.Incarnation == incarnation);
+            shared.Learners.Remove(node);
+        });
 
     public ValueTask DisposeAsync() => default;
 

@@ -23,9 +23,7 @@ internal sealed class TestMembers : IDisposable
     private readonly TestMeters meters = new();
     private int topics;
 
-    private TestMembers()
-    {
-    }
+    private TestMembers() { }
 
     public PumpedContext Context { get; } = new();
 
@@ -65,7 +63,8 @@ internal sealed class TestMembers : IDisposable
 
     public Host this[int number] => hosts[Node(number)];
 
-    public BrokerImage Broker(int number) => Image.TryGetBroker(Node(number), out BrokerImage? broker) ? broker : throw new ArgumentException("no such broker");
+    public BrokerImage Broker(int number) =>
+        Image.TryGetBroker(Node(number), out BrokerImage? broker) ? broker : throw new ArgumentException("no such broker");
 
     public IClusterRequests Requests(int number) => this[number].Member.Requests;
 
@@ -78,9 +77,23 @@ internal sealed class TestMembers : IDisposable
         Guid incarnation = before is null || onOtherDisk ? new Guid(++topics, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9) : before.Incarnation;
         NodeMetadata metadata = Metadata.Join(node);
         PeerSwitch.Port port = Peers.Join(node, incarnation);
-        RegistrationOptions options = new() { Incarnation = incarnation, Endpoints = new(new(node.Value, 7000), new(node.Value, 8080), new(node.Value, 9000)) };
-        ClusterMember member = Context.Run(() => ClusterMember.Start(
-            node, options, new ControllerOptions { PreferredLeaderInterval = TimeSpan.FromSeconds(5) }, Environment(), disk.Root, metadata, metadata, port));
+        RegistrationOptions options = new()
+        {
+            Incarnation = incarnation,
+            Endpoints = new(new(node.Value, 7000), new(node.Value, 8080), new(node.Value, 9000)),
+        };
+        ClusterMember member = Context.Run(() =>
+            ClusterMember.Start(
+                node,
+                options,
+                new ControllerOptions { PreferredLeaderInterval = TimeSpan.FromSeconds(5) },
+                Environment(),
+                disk.Root,
+                metadata,
+                metadata,
+                port
+            )
+        );
         hosts[node] = new Host(disk, incarnation, metadata, port, member);
     }
 
@@ -108,44 +121,72 @@ internal sealed class TestMembers : IDisposable
         return handedOver;
     }
 
-    public TopicImage Create(NodeList replicas, int partitions = 1, int minInSync = 2, TopicFlushMode mode = TopicFlushMode.Flush, bool allowsUnclean = false)
+    public TopicImage Create(
+        NodeList replicas,
+        int partitions = 1,
+        int minInSync = 2,
+        TopicFlushMode mode = TopicFlushMode.Flush,
+        bool allowsUnclean = false
+    )
     {
-        TopicSettings settings = TopicSettings.Default with { ReplicationFactor = replicas.Count, MinInSyncReplicas = minInSync, FlushMode = mode, UncleanLeaderElection = allowsUnclean };
+        TopicSettings settings = TopicSettings.Default with
+        {
+            ReplicationFactor = replicas.Count,
+            MinInSyncReplicas = minInSync,
+            FlushMode = mode,
+            UncleanLeaderElection = allowsUnclean,
+        };
         TopicId id = new(new Guid(++topics, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1));
         PartitionImage[] layout = [.. PartitionLayout.Equal([.. Enumerable.Repeat(replicas, partitions)])];
         MetadataOutcome outcome = Metadata.Decide(new CreateTopicCommand(id, $"topic-{topics}", settings, layout, new UnixMillis(1)));
         return Assert.IsType<MetadataOutcome.TopicCreated>(outcome).Topic;
     }
 
-    public TopicImage Topic(TopicImage topic) => Image.TryGetTopic(topic.Id, out TopicImage? now) ? now : throw new ArgumentException("the topic is gone");
+    public TopicImage Topic(TopicImage topic) =>
+        Image.TryGetTopic(topic.Id, out TopicImage? now) ? now : throw new ArgumentException("the topic is gone");
 
     /// <summary>The leader of each partition takes every replica that is there into the ISR, as replication would.</summary>
     public void CatchUp(TopicImage topic)
     {
         foreach (PartitionImage partition in Topic(topic).Partitions)
         {
-            NodeList there = partition.Replicas.Where(node => Image.TryGetBroker(node, out BrokerImage? broker) && (broker.MayJoinInSync || partition.InSync.Contains(node)));
-            MetadataOutcome outcome = Metadata.Decide(new AlterInSyncCommand(
-                new TopicPartition(topic.Id, partition.Index), partition.Leader!.Value, partition.LeaderEpoch, partition.PartitionEpoch,
-                [.. there.Select(node => new InSyncMember(node, Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : default))]));
+            NodeList there = partition.Replicas.Where(node =>
+                Image.TryGetBroker(node, out BrokerImage? broker) && (broker.MayJoinInSync || partition.InSync.Contains(node))
+            );
+            MetadataOutcome outcome = Metadata.Decide(
+                new AlterInSyncCommand(
+                    new TopicPartition(topic.Id, partition.Index),
+                    partition.Leader!.Value,
+                    partition.LeaderEpoch,
+                    partition.PartitionEpoch,
+                    [
+                        .. there.Select(node => new InSyncMember(
+                            node,
+                            Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : default
+                        )),
+                    ]
+                )
+            );
             Assert.False(outcome.IsRefused, outcome.Error?.ToString());
         }
     }
 
-    public void Until(Func<bool> condition, int withinMillis, string what) => Context.Until(condition, TimeSpan.FromMilliseconds(withinMillis), what);
+    public void Until(Func<bool> condition, int withinMillis, string what) =>
+        Context.Until(condition, TimeSpan.FromMilliseconds(withinMillis), what);
 
     public void Dispose() => meters.Dispose();
 
-    private BrokerEnvironment Environment() => new()
-    {
-        Committers = new HeldScheduler(),
-        Readers = new HeldScheduler(),
-        Time = Context.Time,
-        NewId = Guid.NewGuid,
-        Logger = NullLogger.Instance,
-        Metrics = new BrokerMetrics(meters),
-        UncleanElections = UncleanElections.Add,
-    };
+    private BrokerEnvironment Environment() =>
+        new()
+        {
+            Committers = new HeldScheduler(),
+            Readers = new HeldScheduler(),
+            Time = Context.Time,
+            NewId = Guid.NewGuid,
+            Logger = NullLogger.Instance,
+            Metrics = new BrokerMetrics(meters),
+            UncleanElections = UncleanElections.Add,
+        };
 
     internal sealed record Host(VirtualDisk Disk, Guid Incarnation, NodeMetadata Metadata, PeerSwitch.Port Port, ClusterMember Member);
 

@@ -15,19 +15,34 @@ public sealed class TopicPlacementTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         ITopicRequests topics = cluster["n2"].Broker.Api.Topics;
 
-        TopicImage usual = (await topics.CreateAsync(new CreateTopic("usual", 6, TopicSettingsPatch.Nothing), CancellationToken.None)).Value;
+        TopicImage usual = (
+            await topics.CreateAsync(new CreateTopic("usual", 6, TopicSettingsPatch.Nothing), CancellationToken.None)
+        ).Value;
         Assert.Equal((3, 2), (usual.Settings.ReplicationFactor, usual.Settings.MinInSyncReplicas));
         Assert.All(usual.Partitions, partition => Assert.Equal((3, 3), (partition.Replicas.Count, partition.InSync.Count)));
         Assert.Equal(3, usual.Partitions.Select(partition => partition.Leader).Distinct().Count());
 
-        TopicImage two = (await topics.CreateAsync(new CreateTopic("two", 1, new() { ReplicationFactor = 2 }), CancellationToken.None)).Value;
+        TopicImage two = (
+            await topics.CreateAsync(new CreateTopic("two", 1, new() { ReplicationFactor = 2 }), CancellationToken.None)
+        ).Value;
         Assert.Equal((2, 1), (two.Partitions[0].Replicas.Count, two.Settings.MinInSyncReplicas));
 
-        Result<TopicImage> four = await topics.CreateAsync(new CreateTopic("four", 1, new() { ReplicationFactor = 4 }), CancellationToken.None);
+        Result<TopicImage> four = await topics.CreateAsync(
+            new CreateTopic("four", 1, new() { ReplicationFactor = 4 }),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.InvalidReplicationFactor, four.Error.Code);
-        Result<TopicImage> odd = await topics.CreateAsync(new CreateTopic("odd", 1, new() { ReplicationFactor = 2, MinInSyncReplicas = 3 }), CancellationToken.None);
+        Result<TopicImage> odd = await topics.CreateAsync(
+            new CreateTopic("odd", 1, new() { ReplicationFactor = 2, MinInSyncReplicas = 3 }),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.InvalidConfiguration, odd.Error.Code);
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, (await topics.AlterAsync("two", new() { ReplicationFactor = 3, MinInSyncReplicas = 3 }, null, CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidReplicationFactor,
+            (await topics.AlterAsync("two", new() { ReplicationFactor = 3, MinInSyncReplicas = 3 }, null, CancellationToken.None))
+                .Error
+                .Code
+        );
     }
 
     [Fact]
@@ -43,7 +58,10 @@ public sealed class TopicPlacementTests
         Assert.Equal((5, true), (more.Partitions.Count, more.Version > version));
         Assert.Equal(1UL << 32, more.Partitions.Aggregate(0UL, (sum, partition) => sum + partition.Keys.Last - partition.Keys.First + 1));
         TopicPartition added = first with { Partition = new PartitionIndex(4) };
-        await Eventually.TrueAsync(() => broker.Partitions.OffsetsAsync(added, CancellationToken.None).AsTask().Result.IsOk, "the new partition is led");
+        await Eventually.TrueAsync(
+            () => broker.Partitions.OffsetsAsync(added, CancellationToken.None).AsTask().Result.IsOk,
+            "the new partition is led"
+        );
         Assert.True((await broker.PublishAsync(added, Batches.Of("after"))).IsOk);
         Assert.Equal(["0=before"], await broker.ReadAllAsync(first));
         Assert.Equal(["0=after"], await broker.ReadAllAsync(added));
@@ -71,8 +89,17 @@ public sealed class TopicPlacementTests
     public async Task Replicas_without_brokers_to_put_them_on_are_refused()
     {
         await using TestBroker broker = TestBroker.Open();
-        Result<TopicImage> two = await broker.Topics.CreateAsync(new CreateTopic("two", 1, new() { ReplicationFactor = 2 }), CancellationToken.None);
+        Result<TopicImage> two = await broker.Topics.CreateAsync(
+            new CreateTopic("two", 1, new() { ReplicationFactor = 2 }),
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.InvalidReplicationFactor, two.Error.Code);
-        Assert.Equal(1, (await broker.Topics.CreateAsync(new CreateTopic("one", 1, TopicSettingsPatch.Nothing), CancellationToken.None)).Value.Settings.ReplicationFactor);
+        Assert.Equal(
+            1,
+            (await broker.Topics.CreateAsync(new CreateTopic("one", 1, TopicSettingsPatch.Nothing), CancellationToken.None))
+                .Value
+                .Settings
+                .ReplicationFactor
+        );
     }
 }

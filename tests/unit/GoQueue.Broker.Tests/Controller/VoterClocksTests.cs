@@ -79,13 +79,26 @@ public sealed class VoterClocksTests
     private ClockResponse Hear(int node, long clock, int seconds, long term = 1) =>
         clocks.Report(new NodeId($"n{node}"), new UnixMillis(clock), Quorum(term, voters: 3), TimeSpan.FromSeconds(seconds));
 
-    private static QuorumStatus Quorum(long term, int voters) => new()
-    {
-        Sequence = 1, Leader = new NodeId("n1"), IsLeader = true, Term = term, CommitIndex = 1, AppliedIndex = 1,
-        Members =
-        [
-            .. Enumerable.Range(1, 4).Select(node => new QuorumMemberStatus(
-                new QuorumMember(new NodeId($"n{node}"), Guid.Empty, "host", 7000), node <= voters ? QuorumRole.Voter : QuorumRole.Learner, null, null, true)),
-        ],
-    };
+    private static QuorumStatus Quorum(long term, int voters) =>
+        new()
+        {
+            Sequence = 1,
+            Leader = new NodeId("n1"),
+            IsLeader = true,
+            Term = term,
+            CommitIndex = 1,
+            AppliedIndex = 1,
+            Members =
+            [
+                .. Enumerable
+                    .Range(1, 4)
+                    .Select(node => new QuorumMemberStatus(
+                        new QuorumMember(new NodeId($"n{node}"), Guid.Empty, "host", 7000),
+                        node <= voters ? QuorumRole.Voter : QuorumRole.Learner,
+                        null,
+                        null,
+                        true
+                    )),
+            ],
+        };
 }

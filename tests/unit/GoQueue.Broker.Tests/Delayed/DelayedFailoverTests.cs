@@ -27,7 +27,10 @@ public sealed class DelayedFailoverTests
         await cluster.Leader.CrashAsync();
         await cluster.FenceAsync(old);
         Assert.Equal(2, (await ReadAsync(cluster.Leader)).Count);
-        Assert.Equal(ErrorCode.None, (await cluster.Leader.Broker.Api.Delayed.MoveAsync(cluster.Partition, far, new UnixMillis(0), default)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            (await cluster.Leader.Broker.Api.Delayed.MoveAsync(cluster.Partition, far, new UnixMillis(0), default)).Code
+        );
         await Eventually.TrueAsync(async () => (await ReadAsync(cluster.Leader)).Count == 3, "what was moved is visible");
 
         Assert.Equal(["a", "b", "c"], await ReadAsync(cluster.Leader));
@@ -43,7 +46,10 @@ public sealed class DelayedFailoverTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync();
-        PartitionOperation cancel = new ScheduleChange((await ScheduleAsync(cluster, 3_600_000, "a")).BaseOffset, UnixMillis.None).ToOperation();
+        PartitionOperation cancel = new ScheduleChange(
+            (await ScheduleAsync(cluster, 3_600_000, "a")).BaseOffset,
+            UnixMillis.None
+        ).ToOperation();
         PartitionLoop second = Assert.Single(cluster["n2"].Broker.Replicas);
         Offset before = second.EndOffset;
         cluster.Network.Cut(new NodeId("n3"));
@@ -55,7 +61,10 @@ public sealed class DelayedFailoverTests
 
         Task<OperationReply> repeated = cluster["n2"].Broker.Api.Partitions.OperateAsync(cluster.Partition, cancel, default).AsTask();
         await cluster.ElectAsync("n3");
-        await Eventually.TrueAsync(() => Assert.Single(cluster["n3"].Broker.Replicas).LeadingEpoch != LeaderEpoch.None, "one without the record leads");
+        await Eventually.TrueAsync(
+            () => Assert.Single(cluster["n3"].Broker.Replicas).LeadingEpoch != LeaderEpoch.None,
+            "one without the record leads"
+        );
         cluster.Network.Mend(new NodeId("n3"));
         await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition).IsOk, "it knows what is committed");
 
@@ -71,7 +80,13 @@ public sealed class DelayedFailoverTests
     [Fact]
     public async Task A_replica_that_begins_at_the_log_start_gets_what_waits_from_before()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(200), MaxSegmentBytes = 1 << 20 });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(200),
+                MaxSegmentBytes = 1 << 20,
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = 1000 });
         string follower = cluster.Image.InSync.Select(static node => node.Value).First(node => node != cluster.Leader.Id.Value);
         await cluster[follower].CrashAsync();
@@ -89,27 +104,40 @@ public sealed class DelayedFailoverTests
                 await cluster.Leader.PublishAsync(Batches.Of("x"));
                 return cluster.Leader.Offsets(cluster.Partition) is { IsOk: true, Value.LogStart.Value: >= 100 };
             },
-            "the segments are retired");
+            "the segments are retired"
+        );
 
         await cluster[follower].StartAsync();
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync(follower);
         await Eventually.TrueAsync(() => cluster[follower].Offsets(cluster.Partition).IsOk, "it leads");
         Result<WaitingMessages> waiting = default;
-        await Eventually.TrueAsync(async () => (waiting = await cluster[follower].Broker.Api.Delayed.ListAsync(Topic(cluster), 1000, default)).IsOk, "it knows what waits");
+        await Eventually.TrueAsync(
+            async () => (waiting = await cluster[follower].Broker.Api.Delayed.ListAsync(Topic(cluster), 1000, default)).IsOk,
+            "it knows what waits"
+        );
 
-        Assert.Equal(Enumerable.Range(0, 100).Select(static i => $"{i:D2}"), waiting.Value.Messages.Select(static message => ValueOf(message.Batch.Span)[..2]));
+        Assert.Equal(
+            Enumerable.Range(0, 100).Select(static i => $"{i:D2}"),
+            waiting.Value.Messages.Select(static message => ValueOf(message.Batch.Span)[..2])
+        );
     }
 
-    private static TopicImage Topic(TestCluster cluster) => cluster.Metadata.Image.TryGetTopic(cluster.Partition.Topic, out TopicImage? topic) ? topic : throw new InvalidOperationException("no topic");
+    private static TopicImage Topic(TestCluster cluster) =>
+        cluster.Metadata.Image.TryGetTopic(cluster.Partition.Topic, out TopicImage? topic)
+            ? topic
+            : throw new InvalidOperationException("no topic");
 
     private static async Task<PublishReceipt> ScheduleAsync(TestCluster cluster, int delayMillis, params string[] values)
     {
-        DelayedMessage[] messages = [.. values.Select(value =>
-        {
-            using SharedBuffer batch = Batches.Of(value);
-            return new DelayedMessage(new UnixMillis(UnixMillis.From(TimeProvider.System).Value + delayMillis), batch.Span.ToArray());
-        })];
+        DelayedMessage[] messages =
+        [
+            .. values.Select(value =>
+            {
+                using SharedBuffer batch = Batches.Of(value);
+                return new DelayedMessage(new UnixMillis(UnixMillis.From(TimeProvider.System).Value + delayMillis), batch.Span.ToArray());
+            }),
+        ];
         return await cluster.Leader.Broker.Api.Delayed.ScheduleAsync(cluster.Partition, messages);
     }
 
@@ -119,7 +147,10 @@ public sealed class DelayedFailoverTests
         Offset next = Offset.Zero;
         while (true)
         {
-            using FetchResult result = await node.Broker.Api.Routes.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult result = await node.Broker.Api.Routes.FetchAsync(
+                new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            );
             Assert.True(result.IsOk, result.Error.ToString());
             if (result.Slices.Count == 0)
             {

@@ -128,12 +128,21 @@ public sealed class DelayedTests
         disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(disk);
-        await Eventually.TrueAsync(async () => (await broker.OffsetsAsync(partition)).HighWatermark.Value > PartitionFold.MaxUnsavedRecords, "it is open");
+        await Eventually.TrueAsync(
+            async () => (await broker.OffsetsAsync(partition)).HighWatermark.Value > PartitionFold.MaxUnsavedRecords,
+            "it is open"
+        );
         Result<long> folded = await broker.LoopOf(partition).InspectAsync(static state => state.AppliedRecords);
         Assert.InRange(folded.Value, 0, 2 * values.Length);
 
         static bool HasSnapshot(ILogDirectory folder) =>
-            folder.List().Any(entry => entry.IsDirectory ? HasSnapshot(folder.Subdirectory(entry.Name)) : entry.Name.EndsWith(".state", StringComparison.Ordinal));
+            folder
+                .List()
+                .Any(entry =>
+                    entry.IsDirectory
+                        ? HasSnapshot(folder.Subdirectory(entry.Name))
+                        : entry.Name.EndsWith(".state", StringComparison.Ordinal)
+                );
     }
 
     [Fact]
@@ -168,22 +177,52 @@ public sealed class DelayedTests
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => PublishAsync($"{i}")));
 
         Assert.Equal(41, (await ListAsync(broker, partition)).Count);
-        Assert.Equal(ErrorCode.None, (await broker.Delayed.ChangeAsync(topic, "reminder", (at, offset) => broker.Delayed.MoveAsync(at, offset, After(broker, 2000), default), default)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            (
+                await broker.Delayed.ChangeAsync(
+                    topic,
+                    "reminder",
+                    (at, offset) => broker.Delayed.MoveAsync(at, offset, After(broker, 2000), default),
+                    default
+                )
+            ).Code
+        );
         broker.Time.Advance(TimeSpan.FromSeconds(5));
         await Eventually.TrueAsync(async () => (await ReadAsync(broker, partition)).Count == 1, "it is visible");
         Assert.Equal(ErrorCode.AlreadyDelivered, (await broker.Delayed.FindAsync(topic, "reminder", default)).Error.Code);
         Assert.Equal(ErrorCode.InvalidArgument, (await broker.Delayed.FindAsync(topic, "a/b", default)).Error.Code);
 
         await PublishAsync("again");
-        Assert.Equal(ErrorCode.None, (await broker.Delayed.ChangeAsync(topic, "reminder", (at, offset) => broker.Delayed.CancelAsync(at, offset, default), default)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            (
+                await broker.Delayed.ChangeAsync(
+                    topic,
+                    "reminder",
+                    (at, offset) => broker.Delayed.CancelAsync(at, offset, default),
+                    default
+                )
+            ).Code
+        );
         Assert.Equal(40, (await ListAsync(broker, partition)).Count);
 
         async Task PublishAsync(string value)
         {
             using RecordBatchBuilder builder = new();
-            builder.TryAppend(UnixMillis.From(broker.Time), default, keyIsNull: true, System.Text.Encoding.UTF8.GetBytes(value), valueIsNull: false, [RecordHeader.OfText(DelayHeaders.ScheduleKey, "reminder")], int.MaxValue);
+            builder.TryAppend(
+                UnixMillis.From(broker.Time),
+                default,
+                keyIsNull: true,
+                System.Text.Encoding.UTF8.GetBytes(value),
+                valueIsNull: false,
+                [RecordHeader.OfText(DelayHeaders.ScheduleKey, "reminder")],
+                int.MaxValue
+            );
             using SharedBuffer batch = builder.Build();
-            Assert.True((await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 7_200_000), batch.Span.ToArray())])).IsOk);
+            Assert.True(
+                (await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 7_200_000), batch.Span.ToArray())])).IsOk
+            );
         }
     }
 
@@ -224,7 +263,8 @@ public sealed class DelayedTests
                 broker.Time.Advance(TimeSpan.FromMilliseconds(10));
                 return (await ReadAsync(broker, partition)).Count == 2;
             },
-            "what was moved to the past comes at once");
+            "what was moved to the past comes at once"
+        );
     }
 
     /// <summary>
@@ -252,7 +292,8 @@ public sealed class DelayedTests
                     await broker.PublishAsync(partition, Batches.Of("x")); // so that segments roll
                     return (await broker.OffsetsAsync(partition)).LogStart.Value >= 200;
                 },
-                "the segments are retired");
+                "the segments are retired"
+            );
             Assert.Equal(200, (await ListAsync(broker, partition)).Count);
         }
 
@@ -265,9 +306,16 @@ public sealed class DelayedTests
                 later.Time.Advance(TimeSpan.FromMilliseconds(10));
                 return (await ListAsync(later, partition)).Count == 0;
             },
-            "all are delivered");
+            "all are delivered"
+        );
 
-        int[] read = [.. (await ReadAsync(later, partition)).Select(static record => record.Split('=')[1]).Where(static value => value != "x").Select(static value => int.Parse(value[..3], null))];
+        int[] read =
+        [
+            .. (await ReadAsync(later, partition))
+                .Select(static record => record.Split('=')[1])
+                .Where(static value => value != "x")
+                .Select(static value => int.Parse(value[..3], null)),
+        ];
         Assert.Equal(Enumerable.Range(0, 200).Where(static i => i != 42).OrderBy(static i => (i % 7, i)), read);
     }
 
@@ -308,11 +356,17 @@ public sealed class DelayedTests
         await using (TestBroker broker = TestBroker.Open(disk))
         {
             partition = await broker.CreateAsync("orders");
-            first = await broker.Delayed.ScheduleAsync(partition, [WithId(broker, 15_000, "a"), WithId(broker, 20_000, "b"), WithId(broker, 20_000, "a")]);
+            first = await broker.Delayed.ScheduleAsync(
+                partition,
+                [WithId(broker, 15_000, "a"), WithId(broker, 20_000, "b"), WithId(broker, 20_000, "a")]
+            );
             Assert.Equal([false, false, true], Enumerable.Range(0, 3).Select(i => first.Find(i).IsDuplicate));
             Assert.Equal(first.Find(0).Offset, first.Find(2).Offset);
             Assert.True((await broker.PublishAsync(partition, Batches.WithIds("a=now"))).Find(0).IsDuplicate);
-            PublishReceipt mixed = await broker.Delayed.ScheduleAsync(partition, [WithId(broker, 15_000, "b"), WithId(broker, 30_000, "c")]);
+            PublishReceipt mixed = await broker.Delayed.ScheduleAsync(
+                partition,
+                [WithId(broker, 15_000, "b"), WithId(broker, 30_000, "c")]
+            );
             Assert.Equal(first.Find(1).Offset, mixed.Find(0).Offset);
             Assert.Equal(ErrorCode.None, (await broker.Delayed.CancelAsync(partition, mixed.Find(1).Offset, default)).Code);
         }
@@ -320,7 +374,13 @@ public sealed class DelayedTests
         await using TestBroker again = TestBroker.Open(disk);
         again.Time.Advance(TimeSpan.FromSeconds(60));
         await Eventually.TrueAsync(async () => (await ReadAsync(again, partition)).Count == 2, "both are delivered, once each");
-        Assert.Equal(first.Find(0) with { IsDuplicate = true }, (await again.Delayed.ScheduleAsync(partition, [WithId(again, 5, "a")])).Find(0));
+        Assert.Equal(
+            first.Find(0) with
+            {
+                IsDuplicate = true,
+            },
+            (await again.Delayed.ScheduleAsync(partition, [WithId(again, 5, "a")])).Find(0)
+        );
 
         DelayedMessage keyed = WithId(again, 5_000, "d", "k");
         PublishReceipt one = await again.Delayed.ScheduleAsync(partition, [keyed]);
@@ -336,18 +396,32 @@ public sealed class DelayedTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { MaxMessageBytes = 1024 });
         using SharedBuffer two = Batches.Of("a", "b");
-        Assert.Equal(ErrorCode.InvalidArgument, (await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 5), two.Memory)])).Error.Code);
-        Assert.Equal(ErrorCode.UnsupportedBatchVersion, (await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 5), new byte[80])])).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            (await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 5), two.Memory)])).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.UnsupportedBatchVersion,
+            (await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(After(broker, 5), new byte[80])])).Error.Code
+        );
         Assert.Equal(ErrorCode.MessageTooLarge, (await ScheduleAsync(broker, partition, 5, new string('x', 2000))).Error.Code);
     }
 
-    private static async Task<PublishReceipt> ScheduleAsync(TestBroker broker, TopicPartition partition, int delayMillis, params string[] values)
+    private static async Task<PublishReceipt> ScheduleAsync(
+        TestBroker broker,
+        TopicPartition partition,
+        int delayMillis,
+        params string[] values
+    )
     {
-        DelayedMessage[] messages = [.. values.Select(value =>
-        {
-            using SharedBuffer batch = Batches.Of(value);
-            return new DelayedMessage(After(broker, delayMillis), batch.Span.ToArray());
-        })];
+        DelayedMessage[] messages =
+        [
+            .. values.Select(value =>
+            {
+                using SharedBuffer batch = Batches.Of(value);
+                return new DelayedMessage(After(broker, delayMillis), batch.Span.ToArray());
+            }),
+        ];
         return await broker.Delayed.ScheduleAsync(partition, messages);
     }
 
@@ -356,7 +430,16 @@ public sealed class DelayedTests
         using RecordBatchBuilder builder = new();
         byte[] idBytes = System.Text.Encoding.UTF8.GetBytes(id);
         RecordHeader[] headers = scheduleKey is null ? [] : [RecordHeader.OfText(DelayHeaders.ScheduleKey, scheduleKey)];
-        builder.TryAppend(UnixMillis.From(broker.Time), default, keyIsNull: true, idBytes, valueIsNull: false, headers, int.MaxValue, idBytes);
+        builder.TryAppend(
+            UnixMillis.From(broker.Time),
+            default,
+            keyIsNull: true,
+            idBytes,
+            valueIsNull: false,
+            headers,
+            int.MaxValue,
+            idBytes
+        );
         using SharedBuffer batch = builder.Build();
         return new DelayedMessage(After(broker, delayMillis), batch.Span.ToArray()) { Id = IdHash.Of(idBytes) };
     }
@@ -368,7 +451,10 @@ public sealed class DelayedTests
         Offset next = (await broker.OffsetsAsync(partition)).LogStart;
         while (true)
         {
-            using FetchResult result = await broker.Partitions.FetchAsync(new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult result = await broker.Partitions.FetchAsync(
+                new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            );
             Assert.True(result.IsOk, result.Error.ToString());
             if (result.Slices.Count == 0)
             {

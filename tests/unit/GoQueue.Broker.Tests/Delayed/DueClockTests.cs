@@ -49,5 +49,6 @@ public sealed class DueClockTests
         Assert.Equal(Start + 4000, Look(304_000, 4)); // never was that far
     }
 
-    private long Look(long wallMillis, double elapsedSeconds) => clock.Read(new UnixMillis(Start + wallMillis), TimeSpan.FromSeconds(elapsedSeconds)).Value;
+    private long Look(long wallMillis, double elapsedSeconds) =>
+        clock.Read(new UnixMillis(Start + wallMillis), TimeSpan.FromSeconds(elapsedSeconds)).Value;
 }

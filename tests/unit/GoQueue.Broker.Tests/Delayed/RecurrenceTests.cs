@@ -22,15 +22,17 @@ public sealed class RecurrenceTests
     [InlineData("0 0 12 ? * MON#1", "2026-02-01T00:00:00Z", "2026-02-02T11:00:00Z 2026-03-02T11:00:00Z")]
     [InlineData("@daily", "2026-01-30T00:00:00Z", "2026-01-30T23:00:00Z 2026-01-31T23:00:00Z")]
     [InlineData("0 0 29 2 *", "2026-01-30T00:00:00Z", "2028-02-28T23:00:00Z 2032-02-28T23:00:00Z")]
-
     // On 29 March 2026 at 2:00 the clocks show 3:00. What should come between comes then; what comes every so often goes on.
     [InlineData("30 2 * * *", "2026-03-28T00:00:00Z", "2026-03-28T01:30:00Z 2026-03-29T01:00:00Z 2026-03-30T00:30:00Z")]
     [InlineData("*/30 * * * *", "2026-03-29T00:15:00Z", "2026-03-29T00:30:00Z 2026-03-29T01:00:00Z 2026-03-29T01:30:00Z")]
-
     // On 25 October 2026 at 3:00 they show 2:00 again. What comes once a day comes the first time; what comes every so often goes on
     // through both hours.
     [InlineData("30 2 * * *", "2026-10-24T00:00:00Z", "2026-10-24T00:30:00Z 2026-10-25T00:30:00Z 2026-10-26T01:30:00Z")]
-    [InlineData("*/30 * * * *", "2026-10-25T00:15:00Z", "2026-10-25T00:30:00Z 2026-10-25T01:00:00Z 2026-10-25T01:30:00Z 2026-10-25T02:00:00Z")]
+    [InlineData(
+        "*/30 * * * *",
+        "2026-10-25T00:15:00Z",
+        "2026-10-25T00:30:00Z 2026-10-25T01:00:00Z 2026-10-25T01:30:00Z 2026-10-25T02:00:00Z"
+    )]
     public void DL9_a_cron_expression_is_read_in_Berlin(string cron, string after, string expected)
     {
         string[] runs = expected.Split(' ');
@@ -110,7 +112,10 @@ public sealed class RecurrenceTests
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
     public void An_interval_is_a_second_to_ten_years(long millis) =>
-        Assert.Equal(ErrorCode.InvalidArgument, Recurrence.Check(new ScheduleRule { EveryMillis = millis }, At("2026-01-30T00:00:00Z")).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            Recurrence.Check(new ScheduleRule { EveryMillis = millis }, At("2026-01-30T00:00:00Z")).Error.Code
+        );
 
     private static ScheduleRule Checked(ScheduleRule rule)
     {
@@ -121,5 +126,6 @@ public sealed class RecurrenceTests
 
     private static UnixMillis At(string time) => new(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds());
 
-    private static string Text(UnixMillis time) => DateTimeOffset.FromUnixTimeMilliseconds(time.Value).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    private static string Text(UnixMillis time) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(time.Value).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }

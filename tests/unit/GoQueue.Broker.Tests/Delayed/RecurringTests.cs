@@ -37,7 +37,10 @@ public sealed class RecurringTests
         }
 
         Assert.Equal([first.Value, first.Value + 60_000, first.Value + 120_000], await RunsAsync(broker, partition));
-        Assert.Equal(first.Value + 180_000, (await broker.Schedules.GetAsync(Topic(broker, partition), "pulse", default)).Value.NextRun.Value);
+        Assert.Equal(
+            first.Value + 180_000,
+            (await broker.Schedules.GetAsync(Topic(broker, partition), "pulse", default)).Value.NextRun.Value
+        );
 
         Assert.Equal(ErrorCode.None, (await broker.Schedules.DeleteAsync(Topic(broker, partition), "pulse", default)).Code);
         Assert.Equal(ErrorCode.UnknownSchedule, (await broker.Schedules.DeleteAsync(Topic(broker, partition), "pulse", default)).Code);
@@ -64,7 +67,8 @@ public sealed class RecurringTests
                 broker.Time.Advance(TimeSpan.FromSeconds(1));
                 return (await RunsAsync(broker, partition)).Count > 1;
             },
-            "the schedule goes on");
+            "the schedule goes on"
+        );
         Assert.InRange((await RunsAsync(broker, partition))[1], right, right + 300_000);
     }
 
@@ -89,7 +93,10 @@ public sealed class RecurringTests
         await Eventually.TrueAsync(async () => (await RunsAsync(broker, partition)).Count == expected, "what was missed is there");
 
         long newest = first - 60_000 + (seconds * 1000L);
-        Assert.Equal([.. Enumerable.Range(0, expected).Select(i => newest - ((expected - 1 - i) * 60_000L))], await RunsAsync(broker, partition));
+        Assert.Equal(
+            [.. Enumerable.Range(0, expected).Select(i => newest - ((expected - 1 - i) * 60_000L))],
+            await RunsAsync(broker, partition)
+        );
         Assert.Equal(newest + 60_000, (await broker.Schedules.GetAsync(Topic(broker, partition), "pulse", default)).Value.NextRun.Value);
     }
 
@@ -127,13 +134,27 @@ public sealed class RecurringTests
         broker.Time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.Equal(made.NextRun, (await CreateAsync(broker, partition, "pulse", EveryMinute)).Value.NextRun); // asked again
-        Assert.Equal(ErrorCode.ScheduleAlreadyExists, (await CreateAsync(broker, partition, "pulse", EveryMinute with { EveryMillis = 5000 })).Error.Code);
-        Assert.Equal(ErrorCode.ScheduleAlreadyExists, (await CreateAsync(broker, partition, "pulse", EveryMinute, "another message")).Error.Code);
+        Assert.Equal(
+            ErrorCode.ScheduleAlreadyExists,
+            (await CreateAsync(broker, partition, "pulse", EveryMinute with { EveryMillis = 5000 })).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.ScheduleAlreadyExists,
+            (await CreateAsync(broker, partition, "pulse", EveryMinute, "another message")).Error.Code
+        );
         PartitionIndex elsewhere = new((made.Partition.Value + 1) % 3);
         using SharedBuffer batch = Batches.Of("ping");
-        Assert.Equal(ErrorCode.ScheduleAlreadyExists, (await broker.Schedules.CreateAsync(Topic(broker, partition), "pulse", EveryMinute, elsewhere, batch.Span.ToArray(), default)).Error.Code);
+        Assert.Equal(
+            ErrorCode.ScheduleAlreadyExists,
+            (await broker.Schedules.CreateAsync(Topic(broker, partition), "pulse", EveryMinute, elsewhere, batch.Span.ToArray(), default))
+                .Error
+                .Code
+        );
         Assert.Equal(ErrorCode.InvalidArgument, (await CreateAsync(broker, partition, "every morning", EveryMinute)).Error.Code);
-        Assert.Equal(ErrorCode.MessageTooLarge, (await CreateAsync(broker, partition, "large", EveryMinute, new string('x', 70_000))).Error.Code);
+        Assert.Equal(
+            ErrorCode.MessageTooLarge,
+            (await CreateAsync(broker, partition, "large", EveryMinute, new string('x', 70_000))).Error.Code
+        );
 
         WaitingMessage next = Assert.Single((await broker.Delayed.ListAsync(Topic(broker, partition), 10, default)).Value.Messages);
         Error refused = await broker.Delayed.CancelAsync(new TopicPartition(partition.Topic, next.Partition), next.Offset, default);
@@ -192,7 +213,13 @@ public sealed class RecurringTests
         await Eventually.TrueAsync(async () => (await RunsAsync(broker, partition)).Count == 1000, "all of them have published");
     }
 
-    private static async Task<Result<ScheduleDescription>> CreateAsync(TestBroker broker, TopicPartition partition, string name, ScheduleRule rule, string value = "ping")
+    private static async Task<Result<ScheduleDescription>> CreateAsync(
+        TestBroker broker,
+        TopicPartition partition,
+        string name,
+        ScheduleRule rule,
+        string value = "ping"
+    )
     {
         using SharedBuffer batch = Batches.Of(value);
         return await broker.Schedules.CreateAsync(Topic(broker, partition), name, rule, null, batch.Span.ToArray(), default);
@@ -201,10 +228,18 @@ public sealed class RecurringTests
     private static async Task ScheduleAsync(TestBroker broker, TopicPartition partition, UnixMillis? dueAt = null)
     {
         using SharedBuffer batch = Batches.Of("later");
-        Assert.True((await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(dueAt ?? UnixMillis.From(broker.Time), batch.Span.ToArray())])).IsOk);
+        Assert.True(
+            (
+                await broker.Delayed.ScheduleAsync(
+                    partition,
+                    [new DelayedMessage(dueAt ?? UnixMillis.From(broker.Time), batch.Span.ToArray())]
+                )
+            ).IsOk
+        );
     }
 
-    private static TopicImage Topic(TestBroker broker, TopicPartition partition) => broker.Topics.List().Single(topic => topic.Id == partition.Topic);
+    private static TopicImage Topic(TestBroker broker, TopicPartition partition) =>
+        broker.Topics.List().Single(topic => topic.Id == partition.Topic);
 
     /// <summary>When the messages that readers see were due, as their headers say.</summary>
     private static async Task<List<long>> RunsAsync(TestBroker broker, TopicPartition partition)
@@ -213,7 +248,10 @@ public sealed class RecurringTests
         Offset next = Offset.Zero;
         while (true)
         {
-            using FetchResult result = await broker.Partitions.FetchAsync(new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult result = await broker.Partitions.FetchAsync(
+                new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            );
             Assert.True(result.IsOk, result.Error.ToString());
             if (result.Slices.Count == 0)
             {

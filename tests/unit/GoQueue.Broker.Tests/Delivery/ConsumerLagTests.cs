@@ -70,8 +70,9 @@ public sealed class ConsumerLagTests
         TopicId topic = cluster.Partition.Topic;
         PartitionImage[] layout =
         [
-            .. nodes.Select((node, i) =>
-                PartitionImage.New(new PartitionIndex(i), HashRange.Equal(i, 3), NodeList.From([new NodeId(node)]))),
+            .. nodes.Select(
+                (node, i) => PartitionImage.New(new PartitionIndex(i), HashRange.Equal(i, 3), NodeList.From([new NodeId(node)]))
+            ),
         ];
         TopicSettings settings = TopicSettings.Default with { ReplicationFactor = 1, MinInSyncReplicas = 1 };
         await cluster.DecideAsync(new CreateTopicCommand(topic, "jobs", settings, layout, Batches.Time));
@@ -102,8 +103,12 @@ public sealed class ConsumerLagTests
     [Fact]
     public async Task An_unavailable_topic_is_reported_with_an_error_instead_of_being_left_out()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            configure: options => options with { Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero } });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero },
+            }
+        );
         await cluster.CreateAsync(replicas: "n1");
         await cluster["n1"].PublishAsync(Batches.Of("a"));
         Assert.Single(await new Worker(cluster["n1"].Broker.Api.Groups, "workers", "orders").PollAsync());
@@ -120,8 +125,13 @@ public sealed class ConsumerLagTests
     {
         foreach (int partition in partitions)
         {
-            PublishReceipt receipt =
-                await broker.PublishAsync(topic with { Partition = new PartitionIndex(partition) }, Batches.Of("a", "b"));
+            PublishReceipt receipt = await broker.PublishAsync(
+                topic with
+                {
+                    Partition = new PartitionIndex(partition),
+                },
+                Batches.Of("a", "b")
+            );
             Assert.True(receipt.IsOk, receipt.Error.ToString());
         }
     }
@@ -135,11 +145,13 @@ public sealed class ConsumerLagTests
     private static async Task<long> LagAsync(IGroupRequests groups) =>
         (await groups.DescribeAsync("workers", CancellationToken.None)).Value.Partitions.Sum(static partition => partition.Lag);
 
-    private static Task AssertMetricAsync(TestBroker broker, long lag) => Eventually.TrueAsync(
-        () =>
-        {
-            broker.Time.Advance(TimeSpan.FromSeconds(1));
-            return broker.Metrics.Groups.Lag.Sum(static measurement => measurement.Value) == lag;
-        },
-        $"the metric reports a lag of {lag}");
+    private static Task AssertMetricAsync(TestBroker broker, long lag) =>
+        Eventually.TrueAsync(
+            () =>
+            {
+                broker.Time.Advance(TimeSpan.FromSeconds(1));
+                return broker.Metrics.Groups.Lag.Sum(static measurement => measurement.Value) == lag;
+            },
+            $"the metric reports a lag of {lag}"
+        );
 }

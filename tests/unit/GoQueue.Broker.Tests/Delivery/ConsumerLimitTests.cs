@@ -29,7 +29,12 @@ public sealed class ConsumerLimitTests
 
         Worker orders = new(broker.Groups, "billing", "orders");
         Worker invoices = new(broker.Groups, "billing", "invoices");
-        List<Delivered> held = [.. await orders.PollAsync(max: 700), .. await invoices.PollAsync(max: 10_000), .. await orders.PollAsync(max: 10_000)];
+        List<Delivered> held =
+        [
+            .. await orders.PollAsync(max: 700),
+            .. await invoices.PollAsync(max: 10_000),
+            .. await orders.PollAsync(max: 10_000),
+        ];
         Assert.Equal(1000, held.Count);
         Assert.Equal(1200 - 700, (await new Worker(broker.Groups, "billing", "orders", "other").PollAsync(max: 10_000)).Count);
         // in another group it counts anew
@@ -67,7 +72,11 @@ public sealed class ConsumerLimitTests
     public async Task Polls_of_one_consumer_at_the_same_time_share_its_limit()
     {
         await using TestCluster cluster = await StartAsync();
-        IReadOnlyList<Delivered>[] got = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => new Worker(cluster["n1"].Broker.Api.Groups, "billing", "orders").PollAsync(max: 10_000))));
+        IReadOnlyList<Delivered>[] got = await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(_ => Task.Run(() => new Worker(cluster["n1"].Broker.Api.Groups, "billing", "orders").PollAsync(max: 10_000)))
+        );
 
         int held = got.Sum(static messages => messages.Count);
         Assert.InRange(held, 1, 1000);
@@ -124,8 +133,18 @@ public sealed class ConsumerLimitTests
             Assert.True(cluster.Metadata.Image.TryGetPartition(partition, out PartitionImage? image));
             if (i > 0)
             {
-                await cluster.DecideAsync(new AlterPartitionsCommand(
-                    [new PartitionChange { Partition = partition, Expected = image.PartitionEpoch, Leader = new NodeId(Nodes[i]), InSync = image.InSync, Election = ElectionKind.Clean }]));
+                await cluster.DecideAsync(
+                    new AlterPartitionsCommand([
+                        new PartitionChange
+                        {
+                            Partition = partition,
+                            Expected = image.PartitionEpoch,
+                            Leader = new NodeId(Nodes[i]),
+                            InSync = image.InSync,
+                            Election = ElectionKind.Clean,
+                        },
+                    ])
+                );
             }
 
             ClusterNode leader = cluster[Nodes[i]];

@@ -28,11 +28,21 @@ public sealed class DeadLetterTests
 
         Assert.Equal("fine", Assert.Single(await worker.PollAsync()).Value);
         TopicImage letters = broker.Topics.Describe("orders.dlq").Value;
-        using FetchResult kept = await broker.Partitions.FetchAsync(new FetchRequest(new TopicPartition(letters.Id, new PartitionIndex(0)), Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+        using FetchResult kept = await broker.Partitions.FetchAsync(
+            new FetchRequest(new TopicPartition(letters.Id, new PartitionIndex(0)), Offset.Zero, 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
         Assert.Equal(["0=poison"], Batches.Read(kept.Slices));
         Assert.Equal(
-            ["goqueue-dlq-reason=no such customer", "goqueue-dlq-attempts=3", "goqueue-dlq-group=billing", "goqueue-dlq-source=orders/0/0", "goqueue-dlq-published=1700000000000"],
-            Headers(kept.Slices[0].Span));
+            [
+                "goqueue-dlq-reason=no such customer",
+                "goqueue-dlq-attempts=3",
+                "goqueue-dlq-group=billing",
+                "goqueue-dlq-source=orders/0/0",
+                "goqueue-dlq-published=1700000000000",
+            ],
+            Headers(kept.Slices[0].Span)
+        );
     }
 
     [Theory]
@@ -41,7 +51,10 @@ public sealed class DeadLetterTests
     public async Task Q14_returned_messages_rest_longer_after_each_failure(RetryBackoffType type, int[] rests)
     {
         await using TestBroker broker = TestBroker.Open();
-        await broker.PublishAsync(await broker.CreateAsync("orders", new TopicSettingsPatch { RetryBackoffType = type, MaxAttempts = 5 }), Batches.Of("a"));
+        await broker.PublishAsync(
+            await broker.CreateAsync("orders", new TopicSettingsPatch { RetryBackoffType = type, MaxAttempts = 5 }),
+            Batches.Of("a")
+        );
         Worker worker = new(broker.Groups, "billing", "orders");
         foreach (int seconds in rests)
         {
@@ -147,8 +160,12 @@ public sealed class DeadLetterTests
                 kept = await broker.ReadAllAsync(letters, full);
                 return kept.Count >= 4;
             },
-            "all that nobody acknowledged is given up");
-        Assert.Equal(["exhausted", "late", "next", "rejected"], kept.Select(static letter => letter.Split('=')[1]).Order(StringComparer.Ordinal));
+            "all that nobody acknowledged is given up"
+        );
+        Assert.Equal(
+            ["exhausted", "late", "next", "rejected"],
+            kept.Select(static letter => letter.Split('=')[1]).Order(StringComparer.Ordinal)
+        );
         Assert.Null(Assert.Single((await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions).DeadLetterError);
     }
 
@@ -160,7 +177,12 @@ public sealed class DeadLetterTests
         TopicPartition partition = await broker.CreateAsync("orders");
         TopicImage topic = broker.Topics.Describe("orders").Value;
         DeadLetters letters = new(null!, broker.Topics, broker.Transactions, () => broker.Partitions, broker.Time);
-        DeadLetterRun atTheEnd = new(new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default), "billing", "rejected", static _ => default);
+        DeadLetterRun atTheEnd = new(
+            new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default),
+            "billing",
+            "rejected",
+            static _ => default
+        );
 
         Error copied = await letters.CopyAsync(broker.LoopOf(partition), topic, topic, atTheEnd, default);
 
@@ -171,7 +193,10 @@ public sealed class DeadLetterTests
     public async Task An_outage_does_not_drain_a_topic_into_its_dead_letters()
     {
         await using TestBroker broker = TestBroker.Open();
-        await broker.PublishAsync(await broker.CreateAsync("orders", new TopicSettingsPatch { MaxAttempts = 1 }), Batches.Of([.. Enumerable.Range(0, 2000).Select(i => $"m{i}")]));
+        await broker.PublishAsync(
+            await broker.CreateAsync("orders", new TopicSettingsPatch { MaxAttempts = 1 }),
+            Batches.Of([.. Enumerable.Range(0, 2000).Select(i => $"m{i}")])
+        );
         Worker worker = new(broker.Groups, "billing", "orders");
         for (int i = 0; i < 20; i++)
         {

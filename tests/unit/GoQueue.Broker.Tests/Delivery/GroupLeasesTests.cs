@@ -118,7 +118,11 @@ public sealed class GroupLeasesTests
     [Fact]
     public void Settled_ranges_ahead_are_passed_over()
     {
-        GroupLeases leases = new(new Offset(4), 0, [new OffsetRange(new Offset(4), new Offset(6)), new OffsetRange(new Offset(8), new Offset(9))]);
+        GroupLeases leases = new(
+            new Offset(4),
+            0,
+            [new OffsetRange(new Offset(4), new Offset(6)), new OffsetRange(new Offset(8), new Offset(9))]
+        );
         Assert.Equal(new Offset(6), leases.Next);
         Assert.Equal(new OffsetRange(new Offset(8), new Offset(9)), leases.SettledFrom(leases.Next));
         leases.PassTo(new Offset(8));
@@ -190,7 +194,9 @@ public sealed class GroupLeasesTests
             {
                 for (long offset = lease!.First.Value; offset < lease.End.Value; offset++)
                 {
-                    Assert.True(leased.Remove(offset, out (long Delivery, TimeSpan Until) was) && was.Delivery == lease.Delivery && was.Until <= now);
+                    Assert.True(
+                        leased.Remove(offset, out (long Delivery, TimeSpan Until) was) && was.Delivery == lease.Delivery && was.Until <= now
+                    );
                     waits.Add(offset);
                 }
 

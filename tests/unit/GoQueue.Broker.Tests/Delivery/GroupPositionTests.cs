@@ -23,10 +23,25 @@ public sealed class GroupPositionTests
         UnixMillis then = Batches.Time;
         PartitionState state = new();
         Apply(state, CursorRecords.Opened(Group, Offset.Zero, 0, then), 0);
-        Apply(state, CursorRecords.Failed(Group, [new FailedMessages(new Offset(1), new Offset(3), 1, UnixMillis.None)], new UnixMillis(then.Value + 10_000), then), 5);
+        Apply(
+            state,
+            CursorRecords.Failed(
+                Group,
+                [new FailedMessages(new Offset(1), new Offset(3), 1, UnixMillis.None)],
+                new UnixMillis(then.Value + 10_000),
+                then
+            ),
+            5
+        );
         Assert.True(state.Cursors.TryGet(Group, out GroupCursor? cursor));
 
-        GroupLeases leases = GroupPosition.Load(cursor, cursor.Settled, TimeSpan.FromHours(1), new UnixMillis(then.Value + (secondsLater * 1000L)), isOrdered: false);
+        GroupLeases leases = GroupPosition.Load(
+            cursor,
+            cursor.Settled,
+            TimeSpan.FromHours(1),
+            new UnixMillis(then.Value + (secondsLater * 1000L)),
+            isOrdered: false
+        );
 
         Assert.Equal(TimeSpan.FromHours(1) + TimeSpan.FromSeconds(rest), leases.NextEvent);
     }
@@ -35,11 +50,22 @@ public sealed class GroupPositionTests
     [Fact]
     public void Offsets_that_hold_nothing_any_more_are_holes()
     {
-        SharedBuffer[] batches = [At(2, Batches.Of("c", "d")), At(4, CursorRecords.Opened(Group, Offset.Zero, 0, Batches.Time)), At(7, Batches.Of("h"))];
+        SharedBuffer[] batches =
+        [
+            At(2, Batches.Of("c", "d")),
+            At(4, CursorRecords.Opened(Group, Offset.Zero, 0, Batches.Time)),
+            At(7, Batches.Of("h")),
+        ];
         List<OffsetRange> messages = [];
         List<OffsetRange> holes = [];
 
-        MessageOffsets.AddTo(messages, [.. batches.Select(batch => new BufferSlice(batch, 0, batch.Length))], new Offset(1), new Offset(10), holes);
+        MessageOffsets.AddTo(
+            messages,
+            [.. batches.Select(batch => new BufferSlice(batch, 0, batch.Length))],
+            new Offset(1),
+            new Offset(10),
+            holes
+        );
 
         Assert.Equal([Range(2, 4), Range(7, 8)], messages);
         Assert.Equal([Range(1, 2), Range(5, 7), Range(8, 10)], holes);

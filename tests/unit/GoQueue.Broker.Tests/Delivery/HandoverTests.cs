@@ -26,7 +26,10 @@ public sealed class HandoverTests
         HeldAnswers held = (HeldAnswers)leader;
         held.Partition = broker.LoopOf(partition);
         GroupId group = new(Guid.NewGuid());
-        GroupDelivery delivery = new(group, new GroupLeases(Offset.Zero, 1, []), leader, leader.LeadingEpoch, broker.NewDeliveryServices()) { Before = [] };
+        GroupDelivery delivery = new(group, new GroupLeases(Offset.Zero, 1, []), leader, leader.LeadingEpoch, broker.NewDeliveryServices())
+        {
+            Before = [],
+        };
         LeaseRequest poll = new(group, 1, GroupStart.Earliest, 10, 1 << 20, 10, LeaseRequest.Forever, "first");
         (await delivery.LeaseAsync(poll)).Dispose();
 

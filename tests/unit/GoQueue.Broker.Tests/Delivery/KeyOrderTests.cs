@@ -119,7 +119,7 @@ public sealed class KeyOrderTests
         TopicPartition partition = await broker.CreateAsync("orders", ManyAttempts);
         Random random = new(seed);
         string[] keys = [.. Enumerable.Range(0, 400).Select(_ => random.Next(6) is > 0 and var key ? $"k{key}" : string.Empty)];
-        for (int at = 0; at < keys.Length;)
+        for (int at = 0; at < keys.Length; )
         {
             int count = Math.Min(random.Next(1, 40), keys.Length - at);
             await broker.PublishAsync(partition, Batches.Keyed(Enumerable.Range(at, count).Select(i => $"{keys[i]}={i}")));
@@ -138,7 +138,10 @@ public sealed class KeyOrderTests
             foreach (int message in got.Select(message => int.Parse(message.Value, System.Globalization.CultureInfo.InvariantCulture)))
             {
                 Assert.DoesNotContain(message, done);
-                Assert.All(Enumerable.Range(0, message).Where(earlier => keys[earlier].Length > 0 && keys[earlier] == keys[message]), earlier => Assert.Contains(earlier, before));
+                Assert.All(
+                    Enumerable.Range(0, message).Where(earlier => keys[earlier].Length > 0 && keys[earlier] == keys[message]),
+                    earlier => Assert.Contains(earlier, before)
+                );
                 before.Add(message);
             }
 
@@ -150,8 +153,16 @@ public sealed class KeyOrderTests
                 held.RemoveRange(first, some.Count);
                 int kind = random.Next(8);
                 ErrorCode[] codes = await worker.SettleAsync(
-                    kind == 0 ? Settlement.Return : kind == 1 ? Settlement.Extend : Settlement.Acknowledge, some, kind > 1 ? null : TimeSpan.FromSeconds(kind == 0 ? random.Next(3) : 0));
-                done.UnionWith(some.Where((_, i) => kind > 1 && codes[i] == ErrorCode.None).Select(message => int.Parse(message.Value, System.Globalization.CultureInfo.InvariantCulture)));
+                    kind == 0 ? Settlement.Return
+                        : kind == 1 ? Settlement.Extend
+                        : Settlement.Acknowledge,
+                    some,
+                    kind > 1 ? null : TimeSpan.FromSeconds(kind == 0 ? random.Next(3) : 0)
+                );
+                done.UnionWith(
+                    some.Where((_, i) => kind > 1 && codes[i] == ErrorCode.None)
+                        .Select(message => int.Parse(message.Value, System.Globalization.CultureInfo.InvariantCulture))
+                );
             }
 
             if (random.Next(10) == 0)

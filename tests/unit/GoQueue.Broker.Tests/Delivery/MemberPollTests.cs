@@ -17,8 +17,14 @@ public sealed class MemberPollTests
         {
             TopicPartition partition = await broker.CreateAsync("orders");
             await broker.PublishAsync(partition, Batches.Of("a", "b"));
-            Result<Membership> joined = await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None);
-            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null) { Member = new MemberIdentity(joined.Value.Member, joined.Value.Epoch) };
+            Result<Membership> joined = await broker.Groups.JoinAsync(
+                new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                CancellationToken.None
+            );
+            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null)
+            {
+                Member = new MemberIdentity(joined.Value.Member, joined.Value.Epoch),
+            };
             (await broker.Groups.PollAsync(poll, CancellationToken.None)).Value.Dispose(); // it never arrives
 
             using PollResult again = (await broker.Groups.PollAsync(poll with { IsResumed = true }, CancellationToken.None)).Value;
@@ -43,8 +49,16 @@ public sealed class MemberPollTests
             TopicPartition second = first with { Partition = new PartitionIndex(1) };
             await broker.PublishAsync(first, Batches.Of("a"));
             await broker.PublishAsync(second, Batches.Of("b"));
-            Membership joined = (await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None)).Value;
-            PollRequest poll = new("readers", null, 10, 1 << 20, TimeSpan.FromSeconds(1), null) { Member = new MemberIdentity(joined.Member, joined.Epoch) };
+            Membership joined = (
+                await broker.Groups.JoinAsync(
+                    new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                    CancellationToken.None
+                )
+            ).Value;
+            PollRequest poll = new("readers", null, 10, 1 << 20, TimeSpan.FromSeconds(1), null)
+            {
+                Member = new MemberIdentity(joined.Member, joined.Epoch),
+            };
             IGroupRequests groups = broker.GroupsOver(partitions => new LostLeases(partitions, lost == 0 ? first : second));
 
             Result<PollResult> unsure = await groups.PollAsync(poll, CancellationToken.None);
@@ -62,8 +76,16 @@ public sealed class MemberPollTests
         {
             TopicPartition partition = await broker.CreateAsync("orders");
             await broker.PublishAsync(partition, Batches.Of("a", "b"));
-            Membership joined = (await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None)).Value;
-            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null) { Member = new MemberIdentity(joined.Member, joined.Epoch) };
+            Membership joined = (
+                await broker.Groups.JoinAsync(
+                    new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                    CancellationToken.None
+                )
+            ).Value;
+            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null)
+            {
+                Member = new MemberIdentity(joined.Member, joined.Epoch),
+            };
             IGroupRequests groups = broker.GroupsOver(partitions => new LostLeases(partitions, partition, isLate: true));
 
             Assert.Equal(ErrorCode.OutcomeUnknown, (await groups.PollAsync(poll, CancellationToken.None)).Error.Code);
@@ -83,16 +105,32 @@ public sealed class MemberPollTests
         {
             TopicPartition partition = await broker.CreateAsync("orders");
             await broker.PublishAsync(partition, Batches.Of("a", "b", "c", "d"));
-            Membership joined = (await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None)).Value;
-            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null) { Member = new MemberIdentity(joined.Member, joined.Epoch), Received = ReceivedDeliveries.Nothing };
+            Membership joined = (
+                await broker.Groups.JoinAsync(
+                    new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                    CancellationToken.None
+                )
+            ).Value;
+            PollRequest poll = new("readers", null, 1, 1 << 20, TimeSpan.Zero, null)
+            {
+                Member = new MemberIdentity(joined.Member, joined.Epoch),
+                Received = ReceivedDeliveries.Nothing,
+            };
             using PollResult first = (await broker.Groups.PollAsync(poll, CancellationToken.None)).Value;
-            using PollResult second = (await broker.Groups.PollAsync(poll with { Received = first.Received }, CancellationToken.None)).Value;
+            using PollResult second = (
+                await broker.Groups.PollAsync(poll with { Received = first.Received }, CancellationToken.None)
+            ).Value;
             Assert.Equal(["a", "b"], Worker.Read(first).Concat(Worker.Read(second)).Select(message => message.Value));
-            await broker.Groups.CommitAsync(new CommitRequest("readers", poll.Member, [new CommittedPosition(partition, new Offset(2))]), CancellationToken.None);
+            await broker.Groups.CommitAsync(
+                new CommitRequest("readers", poll.Member, [new CommittedPosition(partition, new Offset(2))]),
+                CancellationToken.None
+            );
 
             // nobody waits for it
             (await broker.Groups.PollAsync(poll with { Received = first.Received }, CancellationToken.None)).Value.Dispose();
-            using PollResult rest = (await broker.Groups.PollAsync(poll with { MaxMessages = 10, Received = second.Received }, CancellationToken.None)).Value;
+            using PollResult rest = (
+                await broker.Groups.PollAsync(poll with { MaxMessages = 10, Received = second.Received }, CancellationToken.None)
+            ).Value;
             Assert.Equal(["c", "d"], Worker.Read(rest).Select(message => message.Value));
         });
     }
@@ -160,19 +198,36 @@ public sealed class MemberPollTests
 
             Assert.Equal(ErrorCode.FencedMember, (await CommitAsync(poll, 4)).Code);
             poll = await JoinAsync(broker);
-            using PollResult polled = (await broker.Groups.PollAsync(poll with { MaxWait = TimeSpan.FromSeconds(5) }, CancellationToken.None)).Value;
+            using PollResult polled = (
+                await broker.Groups.PollAsync(poll with { MaxWait = TimeSpan.FromSeconds(5) }, CancellationToken.None)
+            ).Value;
             Assert.Equal(["b", "c", "d"], Worker.Read(polled).Select(message => message.Value));
 
-            Assert.Equal(ErrorCode.PreconditionFailed, (await broker.Groups.ResetOffsetsAsync(reset with { Planned = plan }, CancellationToken.None)).Error.Code);
+            Assert.Equal(
+                ErrorCode.PreconditionFailed,
+                (await broker.Groups.ResetOffsetsAsync(reset with { Planned = plan }, CancellationToken.None)).Error.Code
+            );
             Assert.Equal(ErrorCode.None, (await CommitAsync(poll, 4)).Code); // a plan that is refused puts nobody out
 
-            ValueTask<Error> CommitAsync(PollRequest who, long next) => broker.Groups.CommitAsync(new CommitRequest("readers", who.Member, [new CommittedPosition(partition, new Offset(next))]), CancellationToken.None);
+            ValueTask<Error> CommitAsync(PollRequest who, long next) =>
+                broker.Groups.CommitAsync(
+                    new CommitRequest("readers", who.Member, [new CommittedPosition(partition, new Offset(next))]),
+                    CancellationToken.None
+                );
         });
     }
 
     private static async Task<PollRequest> JoinAsync(TestBroker broker)
     {
-        Membership member = (await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None)).Value;
-        return new PollRequest("readers", null, 1000, 1 << 20, TimeSpan.Zero, null) { Member = new MemberIdentity(member.Member, member.Epoch) };
+        Membership member = (
+            await broker.Groups.JoinAsync(
+                new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                CancellationToken.None
+            )
+        ).Value;
+        return new PollRequest("readers", null, 1000, 1 << 20, TimeSpan.Zero, null)
+        {
+            Member = new MemberIdentity(member.Member, member.Epoch),
+        };
     }
 }

@@ -34,11 +34,13 @@ public sealed class QueueFailoverTests
     [Fact]
     public async Task Q2_a_leader_that_has_not_heard_of_the_next_one_hands_out_nothing()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: options => options with
-        {
-            Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero },
-            Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(100) },
-        });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero },
+                Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(100) },
+            }
+        );
         await cluster.CreateAsync();
         await cluster["n1"].PublishAsync(Batches.Of("a", "b"));
         IGroupRequests old = cluster["n1"].Broker.Api.Groups;
@@ -50,7 +52,10 @@ public sealed class QueueFailoverTests
         Worker worker = new(cluster["n2"].Broker.Api.Groups, "billing", "orders");
         Assert.Equal([ErrorCode.None, ErrorCode.None], await worker.AckAsync(await worker.PollAsync(wait: TimeSpan.FromSeconds(30))));
 
-        Result<PollResult> late = await old.PollAsync(new PollRequest("billing", ["orders"], 10, 1 << 20, TimeSpan.Zero, null), CancellationToken.None);
+        Result<PollResult> late = await old.PollAsync(
+            new PollRequest("billing", ["orders"], 10, 1 << 20, TimeSpan.Zero, null),
+            CancellationToken.None
+        );
 
         Assert.Equal(ErrorCode.NotLeader, late.Error.Code);
     }

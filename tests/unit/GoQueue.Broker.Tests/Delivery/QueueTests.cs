@@ -55,7 +55,13 @@ public sealed class QueueTests
         Worker worker = new(broker.Groups, "billing", "orders");
         for (int i = 0; i < 4; i++)
         {
-            await broker.PublishAsync(partition with { Partition = new PartitionIndex(i) }, Batches.Of([.. Enumerable.Range(0, 50).Select(static n => $"m{n}")]));
+            await broker.PublishAsync(
+                partition with
+                {
+                    Partition = new PartitionIndex(i),
+                },
+                Batches.Of([.. Enumerable.Range(0, 50).Select(static n => $"m{n}")])
+            );
         }
 
         foreach (PriorityLane lane in new[] { PriorityLane.High, PriorityLane.Critical })
@@ -85,7 +91,9 @@ public sealed class QueueTests
             await broker.PublishAsync(partition, Batches.Of($"m{i}", $"n{i}"));
         }
 
-        using PollResult polled = (await broker.Groups.PollAsync(new PollRequest("billing", ["orders"], 3, 1 << 20, TimeSpan.Zero, null), CancellationToken.None)).Value;
+        using PollResult polled = (
+            await broker.Groups.PollAsync(new PollRequest("billing", ["orders"], 3, 1 << 20, TimeSpan.Zero, null), CancellationToken.None)
+        ).Value;
 
         Assert.Equal(3, polled.MessageCount);
         Assert.Equal([new Offset(0), new Offset(2)], Assert.Single(polled.Partitions).Slices.SelectMany(BaseOffsets));
@@ -236,9 +244,23 @@ public sealed class QueueTests
 
         CommitRequest commit = new("reader", null, [new CommittedPosition(partition, new Offset(2))]);
         Assert.Equal(ErrorCode.None, (await broker.Groups.CommitAsync(commit, CancellationToken.None)).Code);
-        Error beyond = await broker.Groups.CommitAsync(commit with { Positions = [new CommittedPosition(partition, new Offset(1000))] }, CancellationToken.None);
+        Error beyond = await broker.Groups.CommitAsync(
+            commit with
+            {
+                Positions = [new CommittedPosition(partition, new Offset(1000))],
+            },
+            CancellationToken.None
+        );
         Assert.Equal(ErrorCode.OffsetOutOfRange, beyond.Code);
-        Assert.Equal(ErrorCode.OffsetOutOfRange, (await broker.Groups.CommitAsync(new CommitRequest("mistyped", null, [new CommittedPosition(partition, new Offset(1000))]), CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.OffsetOutOfRange,
+            (
+                await broker.Groups.CommitAsync(
+                    new CommitRequest("mistyped", null, [new CommittedPosition(partition, new Offset(1000))]),
+                    CancellationToken.None
+                )
+            ).Code
+        );
         Assert.DoesNotContain((await broker.Groups.ListAsync(CancellationToken.None)).Value, static group => group.Group == "mistyped");
 
         GroupPartition stand = Assert.Single((await broker.Groups.DescribeAsync("reader", CancellationToken.None)).Value.Partitions);
@@ -275,7 +297,14 @@ public sealed class QueueTests
         Worker worker = new(broker.Groups, "billing", "orders");
         await worker.AckAsync(await worker.PollAsync());
 
-        Assert.True((await broker.Groups.ResetOffsetsAsync(new ResetOffsetsRequest("billing", "orders", new ResetTarget.Unread(), IsDryRun: false), CancellationToken.None)).IsOk);
+        Assert.True(
+            (
+                await broker.Groups.ResetOffsetsAsync(
+                    new ResetOffsetsRequest("billing", "orders", new ResetTarget.Unread(), IsDryRun: false),
+                    CancellationToken.None
+                )
+            ).IsOk
+        );
         Assert.True(Assert.Single((await broker.Groups.PositionsAsync("billing", [partition], CancellationToken.None)).Value).Next.IsNone);
         Assert.Equal(["a", "b"], (await worker.PollAsync()).Select(message => message.Value));
     }
@@ -287,13 +316,26 @@ public sealed class QueueTests
         await broker.WhileTimePassesAsync(async () =>
         {
             await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("a"));
-            Result<Membership> joined = await broker.Groups.JoinAsync(new JoinRequest("billing", ["orders"], GroupType.Shared, null, null, "here"), CancellationToken.None);
+            Result<Membership> joined = await broker.Groups.JoinAsync(
+                new JoinRequest("billing", ["orders"], GroupType.Shared, null, null, "here"),
+                CancellationToken.None
+            );
             Assert.Equal(ErrorCode.None, (await broker.Groups.LeaveAsync("billing", joined.Value.Member, CancellationToken.None)).Code);
-            await Eventually.TrueAsync(async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Members.Count == 0, "the member is out");
+            await Eventually.TrueAsync(
+                async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Members.Count == 0,
+                "the member is out"
+            );
             Worker worker = new(broker.Groups, "billing", "orders");
             await worker.AckAsync(await worker.PollAsync());
 
-            Assert.True((await broker.Groups.ResetOffsetsAsync(new ResetOffsetsRequest("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), CancellationToken.None)).IsOk);
+            Assert.True(
+                (
+                    await broker.Groups.ResetOffsetsAsync(
+                        new ResetOffsetsRequest("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false),
+                        CancellationToken.None
+                    )
+                ).IsOk
+            );
             Assert.Equal("a", Assert.Single(await worker.PollAsync()).Value);
         });
     }
@@ -379,7 +421,8 @@ public sealed class QueueTests
                     broker.Time.Advance(TimeSpan.FromHours(2));
                     return (await broker.Groups.ListAsync(CancellationToken.None)).Value.Count == 1;
                 },
-                "the group that has done nothing is deleted");
+                "the group that has done nothing is deleted"
+            );
             await broker.PublishAsync(partition, Batches.Of("new"));
 
             Assert.Equal("new", Assert.Single(await worker.PollAsync()).Value);

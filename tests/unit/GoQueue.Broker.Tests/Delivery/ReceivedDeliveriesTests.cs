@@ -38,5 +38,6 @@ public sealed class ReceivedDeliveriesTests
 
     private static TopicPartition At(int partition) => new(Topic, new PartitionIndex(partition));
 
-    private static PolledPartition Polled(int partition, long delivery) => new("orders", At(partition), [], [new LeasedRange(Offset.Zero, 1, delivery, 1)], UnixMillis.None);
+    private static PolledPartition Polled(int partition, long delivery) =>
+        new("orders", At(partition), [], [new LeasedRange(Offset.Zero, 1, delivery, 1)], UnixMillis.None);
 }

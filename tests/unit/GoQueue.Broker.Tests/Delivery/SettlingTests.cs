@@ -21,18 +21,41 @@ public sealed class SettlingTests
         Receipt good = own.Receipt;
         Receipt[] bad =
         [
-            good with { First = new Offset(1) }, // never delivered
-            good with { Count = 3 },
-            good with { Delivery = good.Delivery + 1 },
-            good with { Partition = good.Partition with { Partition = new PartitionIndex(7) } },
-            good with { Partition = new TopicPartition(broker.Topics.Describe("invoices").Value.Id, new PartitionIndex(0)) },
-            good with { Partition = new TopicPartition(new TopicId(Guid.NewGuid()), new PartitionIndex(0)) },
+            good with
+            {
+                First = new Offset(1),
+            }, // never delivered
+            good with
+            {
+                Count = 3,
+            },
+            good with
+            {
+                Delivery = good.Delivery + 1,
+            },
+            good with
+            {
+                Partition = good.Partition with { Partition = new PartitionIndex(7) },
+            },
+            good with
+            {
+                Partition = new TopicPartition(broker.Topics.Describe("invoices").Value.Id, new PartitionIndex(0)),
+            },
+            good with
+            {
+                Partition = new TopicPartition(new TopicId(Guid.NewGuid()), new PartitionIndex(0)),
+            },
             others.Receipt,
         ];
 
         foreach (Settlement settlement in Enum.GetValues<Settlement>())
         {
-            IReadOnlyList<SettleOutcome> outcomes = (await broker.Groups.SettleAsync(new SettleRequest("billing", settlement, [.. bad.Select(static one => (Receipt?)one)], TimeSpan.FromSeconds(1)), CancellationToken.None)).Value;
+            IReadOnlyList<SettleOutcome> outcomes = (
+                await broker.Groups.SettleAsync(
+                    new SettleRequest("billing", settlement, [.. bad.Select(static one => (Receipt?)one)], TimeSpan.FromSeconds(1)),
+                    CancellationToken.None
+                )
+            ).Value;
             Assert.All(outcomes, static outcome => Assert.Equal(ErrorCode.UnknownReceipt, outcome.Error.Code));
         }
 
@@ -62,7 +85,10 @@ public sealed class SettlingTests
     public async Task Q5_the_topic_says_how_long_a_lease_is_unless_the_poll_does()
     {
         await using TestBroker broker = TestBroker.Open();
-        await broker.PublishAsync(await broker.CreateAsync("orders", new TopicSettingsPatch { VisibilityMillis = 5000 }), Batches.Of("a", "b"));
+        await broker.PublishAsync(
+            await broker.CreateAsync("orders", new TopicSettingsPatch { VisibilityMillis = 5000 }),
+            Batches.Of("a", "b")
+        );
         Worker worker = new(broker.Groups, "billing", "orders");
         await worker.PollAsync(max: 1);
         await worker.PollAsync(max: 1, visibility: TimeSpan.FromSeconds(8));
@@ -81,7 +107,14 @@ public sealed class SettlingTests
         await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("a", "b"));
         Worker worker = new(broker.Groups, "billing", "orders");
         IReadOnlyList<Delivered> before = await worker.PollAsync();
-        Assert.True((await broker.Groups.ResetOffsetsAsync(new ResetOffsetsRequest("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), CancellationToken.None)).IsOk);
+        Assert.True(
+            (
+                await broker.Groups.ResetOffsetsAsync(
+                    new ResetOffsetsRequest("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false),
+                    CancellationToken.None
+                )
+            ).IsOk
+        );
 
         Assert.Equal([ErrorCode.UnknownReceipt, ErrorCode.UnknownReceipt], await worker.AckAsync(before));
         Assert.Equal(["a", "b"], (await worker.PollAsync()).Select(static message => message.Value));

@@ -31,12 +31,17 @@ public sealed class SplitTests
             while (seen.Count < 40)
             {
                 Delivered[] got = await PollAsync(broker, "readers", member, max: 5);
-                Assert.All(got, message => Assert.True(message.Partition.Partition.Value == 0 || seen.Count >= 20, "the parent is not done yet"));
+                Assert.All(got, message =>
+                    Assert.True(message.Partition.Partition.Value == 0 || seen.Count >= 20, "the parent is not done yet")
+                );
                 await AckAsync(broker, "readers", seen.Count == 5 ? [.. first, .. got] : got);
                 seen.AddRange(got);
             }
 
-            foreach (IGrouping<string, int> key in seen.Select(message => message.Value.Split('-')).GroupBy(parts => parts[0], parts => int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture)))
+            foreach (
+                IGrouping<string, int> key in seen.Select(message => message.Value.Split('-'))
+                    .GroupBy(parts => parts[0], parts => int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture))
+            )
             {
                 Assert.Equal(key.Order(), key);
             }
@@ -57,7 +62,9 @@ public sealed class SplitTests
         Assert.Equal(ErrorCode.None, await PublishAsync(partitions: 0, Acks.All)); // who says nothing is not asked
 
         async Task<ErrorCode> PublishAsync(int partitions, Acks acks) =>
-            (await broker.Partitions.PublishAsync(new PublishRequest(parent, Batches.Of("a"), acks) { KnownPartitions = partitions })).Error.Code;
+            (await broker.Partitions.PublishAsync(new PublishRequest(parent, Batches.Of("a"), acks) { KnownPartitions = partitions }))
+                .Error
+                .Code;
     }
 
     /// <summary>
@@ -76,17 +83,32 @@ public sealed class SplitTests
         TopicImage topic = cluster.Metadata.Image.Topics.Single();
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, 1);
         TopicPartition added = cluster.Partition with { Partition = new PartitionIndex(1) };
-        await cluster.DecideAsync(new AddPartitionsCommand(topic.Id, topic.Version, narrowed, [PartitionImage.New(added.Partition, ranges[0], topic.Partitions[0].Replicas)]) { AddedAt = Batches.Time });
+        await cluster.DecideAsync(
+            new AddPartitionsCommand(
+                topic.Id,
+                topic.Version,
+                narrowed,
+                [PartitionImage.New(added.Partition, ranges[0], topic.Partitions[0].Replicas)]
+            )
+            {
+                AddedAt = Batches.Time,
+            }
+        );
         await cluster["n1"].Broker.ReachedAsync(cluster.Metadata.Image.Version);
         PublishReceipt early = await PublishAsync();
-        Assert.Contains("accepts messages once its parent partition has recorded the split offset", early.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "accepts messages once its parent partition has recorded the split offset",
+            early.Error.Detail,
+            StringComparison.Ordinal
+        );
 
         cluster.Network.Mend(new NodeId("n2"));
         cluster.Network.Mend(new NodeId("n3"));
         await Eventually.TrueAsync(async () => (await PublishAsync()).IsOk, "the added partition takes messages");
         Assert.Equal(new Offset(1), cluster.Metadata.Image.Topics.Single().Partitions[1].Origin!.Value.End);
 
-        async Task<PublishReceipt> PublishAsync() => await cluster["n1"].Broker.Api.Partitions.PublishAsync(new PublishRequest(added, Batches.Of("newer"), Acks.Leader));
+        async Task<PublishReceipt> PublishAsync() =>
+            await cluster["n1"].Broker.Api.Partitions.PublishAsync(new PublishRequest(added, Batches.Of("newer"), Acks.Leader));
     }
 
     [Fact]
@@ -110,13 +132,21 @@ public sealed class SplitTests
         for (int i = from; i < from + 20; i++)
         {
             string key = $"k{i % 5}";
-            await broker.PublishAsync(new TopicPartition(topic.Id, topic.PartitionOf(System.Text.Encoding.UTF8.GetBytes(key))), Batches.Keyed($"{key}={key}-{i}"));
+            await broker.PublishAsync(
+                new TopicPartition(topic.Id, topic.PartitionOf(System.Text.Encoding.UTF8.GetBytes(key))),
+                Batches.Keyed($"{key}={key}-{i}")
+            );
         }
     }
 
     private static async Task<MemberIdentity> JoinAsync(TestBroker broker, string group)
     {
-        Membership joined = (await broker.Groups.JoinAsync(new JoinRequest(group, ["orders"], GroupType.Exclusive, null, null, "here"), CancellationToken.None)).Value;
+        Membership joined = (
+            await broker.Groups.JoinAsync(
+                new JoinRequest(group, ["orders"], GroupType.Exclusive, null, null, "here"),
+                CancellationToken.None
+            )
+        ).Value;
         return new MemberIdentity(joined.Member, joined.Epoch);
     }
 
@@ -124,7 +154,9 @@ public sealed class SplitTests
     {
         while (true)
         {
-            HeartbeatResult heard = (await broker.Groups.HeartbeatAsync(new HeartbeatRequest(group, member.Member, member.Epoch, null), CancellationToken.None)).Value;
+            HeartbeatResult heard = (
+                await broker.Groups.HeartbeatAsync(new HeartbeatRequest(group, member.Member, member.Epoch, null), CancellationToken.None)
+            ).Value;
             member = member with { Epoch = heard.Epoch };
             if (heard.Assignment.Count == partitions)
             {
@@ -144,7 +176,10 @@ public sealed class SplitTests
     {
         if (messages.Length > 0)
         {
-            await broker.Groups.SettleAsync(new SettleRequest(group, Settlement.Acknowledge, [.. messages.Select(message => (Receipt?)message.Receipt)]), CancellationToken.None);
+            await broker.Groups.SettleAsync(
+                new SettleRequest(group, Settlement.Acknowledge, [.. messages.Select(message => (Receipt?)message.Receipt)]),
+                CancellationToken.None
+            );
         }
     }
 }

@@ -34,22 +34,47 @@ public sealed class StoryTests
             IReadOnlyList<TopicPartition> taken = joined.Assignment;
             while (held.Count + taken.Count != 4 || taken.Count != 2)
             {
-                HeartbeatResult heard = (await broker.Groups.HeartbeatAsync(new HeartbeatRequest("readers", old.Member, old.Epoch, held), CancellationToken.None)).Value;
+                HeartbeatResult heard = (
+                    await broker.Groups.HeartbeatAsync(new HeartbeatRequest("readers", old.Member, old.Epoch, held), CancellationToken.None)
+                ).Value;
                 (old, held) = (old with { Epoch = heard.Epoch }, heard.Assignment);
-                taken = (await broker.Groups.HeartbeatAsync(new HeartbeatRequest("readers", joined.Member, joined.Epoch, taken), CancellationToken.None)).Value.Assignment;
+                taken = (
+                    await broker.Groups.HeartbeatAsync(
+                        new HeartbeatRequest("readers", joined.Member, joined.Epoch, taken),
+                        CancellationToken.None
+                    )
+                )
+                    .Value
+                    .Assignment;
             }
 
-            PollRequest poll = new("readers", null, 100, 1 << 20, TimeSpan.Zero, null) { Member = new MemberIdentity(joined.Member, joined.Epoch) };
+            PollRequest poll = new("readers", null, 100, 1 << 20, TimeSpan.Zero, null)
+            {
+                Member = new MemberIdentity(joined.Member, joined.Epoch),
+            };
             using PollResult polled = (await broker.Groups.PollAsync(poll, CancellationToken.None)).Value;
             Assert.Equal(["next", "next"], Worker.Read(polled).Select(message => message.Value));
             Assert.Equal(ErrorCode.FencedMember, (await CommitAsync(old, taken, 2)).Code);
             Assert.Equal(ErrorCode.None, (await CommitAsync(old, held, 2)).Code);
         });
 
-        async Task<Membership> JoinAsync() => (await broker.Groups.JoinAsync(new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"), CancellationToken.None)).Value;
+        async Task<Membership> JoinAsync() =>
+            (
+                await broker.Groups.JoinAsync(
+                    new JoinRequest("readers", ["orders"], GroupType.Exclusive, null, null, "test"),
+                    CancellationToken.None
+                )
+            ).Value;
 
         async Task<Error> CommitAsync(MemberIdentity member, IEnumerable<TopicPartition> partitions, long next) =>
-            await broker.Groups.CommitAsync(new CommitRequest("readers", member, [.. partitions.Select(partition => new CommittedPosition(partition, new Offset(next)))]), CancellationToken.None);
+            await broker.Groups.CommitAsync(
+                new CommitRequest(
+                    "readers",
+                    member,
+                    [.. partitions.Select(partition => new CommittedPosition(partition, new Offset(next)))]
+                ),
+                CancellationToken.None
+            );
     }
 
     [Fact]
@@ -90,11 +115,15 @@ public sealed class StoryTests
         await Eventually.TrueAsync(
             async () =>
             {
-                using FetchResult read = await broker.Partitions.FetchAsync(new FetchRequest(letters, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+                using FetchResult read = await broker.Partitions.FetchAsync(
+                    new FetchRequest(letters, Offset.Zero, 1 << 20, TimeSpan.Zero),
+                    CancellationToken.None
+                );
                 kept = [.. Batches.Read(read.Slices)];
                 return kept.Length > 0;
             },
-            "the letter is there");
+            "the letter is there"
+        );
         Assert.Equal(["0=poison"], kept);
     }
 }

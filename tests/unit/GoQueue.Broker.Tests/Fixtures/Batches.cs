@@ -13,7 +13,8 @@ internal static class Batches
     public static SharedBuffer Of(params string[] values) => From(ProducerId.None, -1, -1, values);
 
     /// <summary>Of one priority.</summary>
-    public static SharedBuffer Of(PriorityLane lane, params string[] values) => Fair(lane, [.. values.Select(value => (string.Empty, value))]);
+    public static SharedBuffer Of(PriorityLane lane, params string[] values) =>
+        Fair(lane, [.. values.Select(value => (string.Empty, value))]);
 
     /// <summary>Messages with the names of those whose they are; empty for nobody.</summary>
     public static SharedBuffer Fair(PriorityLane lane, params (string Customer, string Value)[] messages)
@@ -22,8 +23,11 @@ internal static class Batches
         builder.Reset(lane: lane);
         foreach ((string customer, string value) in messages)
         {
-            RecordHeader[] headers = customer.Length > 0 ? [new RecordHeader(FairnessKey.HeaderName, Encoding.UTF8.GetBytes(customer))] : [];
-            Assert.True(builder.TryAppend(Time, default, keyIsNull: true, Encoding.UTF8.GetBytes(value), valueIsNull: false, headers, int.MaxValue));
+            RecordHeader[] headers =
+                customer.Length > 0 ? [new RecordHeader(FairnessKey.HeaderName, Encoding.UTF8.GetBytes(customer))] : [];
+            Assert.True(
+                builder.TryAppend(Time, default, keyIsNull: true, Encoding.UTF8.GetBytes(value), valueIsNull: false, headers, int.MaxValue)
+            );
         }
 
         return builder.Build();
@@ -36,7 +40,14 @@ internal static class Batches
         foreach (string record in records)
         {
             string[] parts = record.Split('=', 2);
-            Assert.True(builder.TryAppend(Time, parts[0].Length > 0 ? Encoding.UTF8.GetBytes(parts[0]) : null, Encoding.UTF8.GetBytes(parts[1]), int.MaxValue));
+            Assert.True(
+                builder.TryAppend(
+                    Time,
+                    parts[0].Length > 0 ? Encoding.UTF8.GetBytes(parts[0]) : null,
+                    Encoding.UTF8.GetBytes(parts[1]),
+                    int.MaxValue
+                )
+            );
         }
 
         return builder.Build(ProducerId.None, -1, -1);
@@ -52,13 +63,25 @@ internal static class Batches
         foreach (string record in records)
         {
             string[] parts = record.Split('=', 2);
-            Assert.True(builder.TryAppend(Time, default, true, Encoding.UTF8.GetBytes(parts[1]), false, [], int.MaxValue, Encoding.UTF8.GetBytes(parts[0])));
+            Assert.True(
+                builder.TryAppend(
+                    Time,
+                    default,
+                    true,
+                    Encoding.UTF8.GetBytes(parts[1]),
+                    false,
+                    [],
+                    int.MaxValue,
+                    Encoding.UTF8.GetBytes(parts[0])
+                )
+            );
         }
 
         return builder.Build(producer, epoch, sequence);
     }
 
-    public static SharedBuffer From(ProducerId producer, short epoch, int sequence, params string[] values) => Build(producer, epoch, sequence, isTransactional: false, values);
+    public static SharedBuffer From(ProducerId producer, short epoch, int sequence, params string[] values) =>
+        Build(producer, epoch, sequence, isTransactional: false, values);
 
     /// <summary>Part of the transaction that producer and epoch name.</summary>
     public static SharedBuffer Within(ProducerIdentity transaction, int sequence, params string[] values) =>

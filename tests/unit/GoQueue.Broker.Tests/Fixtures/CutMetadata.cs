@@ -59,15 +59,19 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
         return await Quorum.ReadIndexAsync(cancellationToken);
     }
 
-    public ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) => Quorum.WaitForStatusChangeAsync(seen, cancellationToken);
+    public ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) =>
+        Quorum.WaitForStatusChangeAsync(seen, cancellationToken);
 
-    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
-    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public ValueTask DisposeAsync() => default;
 

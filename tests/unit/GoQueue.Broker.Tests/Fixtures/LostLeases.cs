@@ -20,15 +20,23 @@ internal sealed class LostLeases(IPartitionRoutes partitions, TopicPartition at,
 
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request) => partitions.PublishAsync(request);
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) => partitions.FetchAsync(request, cancellationToken);
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        partitions.FetchAsync(request, cancellationToken);
 
-    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) => partitions.OffsetsAsync(partition, cancellationToken);
+    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        partitions.OffsetsAsync(partition, cancellationToken);
 
-    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) => partitions.LogStartAsync(partition, cancellationToken);
+    public ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        partitions.LogStartAsync(partition, cancellationToken);
 
-    public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) => partitions.OffsetForTimeAsync(partition, time, cancellationToken);
+    public ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken) =>
+        partitions.OffsetForTimeAsync(partition, time, cancellationToken);
 
-    public async ValueTask<OperationReply> OperateAsync(TopicPartition partition, PartitionOperation operation, CancellationToken cancellationToken)
+    public async ValueTask<OperationReply> OperateAsync(
+        TopicPartition partition,
+        PartitionOperation operation,
+        CancellationToken cancellationToken
+    )
     {
         if (hasHappened || partition != at || operation.Kind != OperationKind.LeaseMessages)
         {

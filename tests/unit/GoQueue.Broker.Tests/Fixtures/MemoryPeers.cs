@@ -38,7 +38,8 @@ internal sealed class MemoryNetwork
 
 internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incarnation) : IPeerTransport
 {
-    private readonly ConcurrentDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls = new();
+    private readonly ConcurrentDictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls =
+        new();
     private readonly ConcurrentDictionary<NodeId, CancellationTokenSource> links = new();
     private readonly ConcurrentDictionary<(NodeId, PeerChannel), SemaphoreSlim> order = new();
 
@@ -62,9 +63,7 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
     /// </summary>
     public Func<PeerMessageKind, Task<bool>>? LosesAnswer { get; set; }
 
-    public void SetPeers(IReadOnlyList<PeerAddress> peers)
-    {
-    }
+    public void SetPeers(IReadOnlyList<PeerAddress> peers) { }
 
     public bool TrySend(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload)
     {
@@ -72,11 +71,24 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
         return false;
     }
 
-    public async ValueTask<Result<SharedBuffer>> CallAsync(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<Result<SharedBuffer>> CallAsync(
+        NodeId to,
+        PeerMessageKind kind,
+        PeerChannel channel,
+        SharedBuffer payload,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         // The link is registered before the check, so a concurrent cut either fails the check or cancels the link.
-        using CancellationTokenSource link = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, links.GetOrAdd(to, _ => new CancellationTokenSource()).Token);
-        if (network.Reach(Self, to) is not { } other || !other.calls.TryGetValue(kind, out Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler))
+        using CancellationTokenSource link = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            links.GetOrAdd(to, _ => new CancellationTokenSource()).Token
+        );
+        if (
+            network.Reach(Self, to) is not { } other
+            || !other.calls.TryGetValue(kind, out Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>? handler)
+        )
         {
             payload.Release();
             return new Error(ErrorCode.Unreachable, $"{to} is not reachable from {Self}");
@@ -125,15 +137,12 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
         }
     }
 
-    public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler)
-    {
-    }
+    public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) { }
 
-    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) => calls[kind] = handler;
+    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
+        calls[kind] = handler;
 
-    public void OnLinkChange(Action<PeerLinkChange> observer)
-    {
-    }
+    public void OnLinkChange(Action<PeerLinkChange> observer) { }
 
     public void Break()
     {

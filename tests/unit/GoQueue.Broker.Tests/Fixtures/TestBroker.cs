@@ -60,7 +60,11 @@ internal sealed class TestBroker : IAsyncDisposable
         metadata = RaftMetadataLog.Open(root.Subdirectory("metadata"), new Genesis("test", [self], []), new RaftOptions(), environment);
         root.Sync();
         // on a clock that stands still
-        BrokerOptions options = new() { Node = new NodeId("n1"), Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero } };
+        BrokerOptions options = new()
+        {
+            Node = new NodeId("n1"),
+            Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
+        };
         node = BrokerNode.OpenAsync(configure?.Invoke(options) ?? options, BrokerSide(), root, metadata).GetAwaiter().GetResult();
     }
 
@@ -98,7 +102,8 @@ internal sealed class TestBroker : IAsyncDisposable
     public IGroupRequests Groups => node.Api.Groups;
 
     /// <summary>The same over partitions that answer otherwise.</summary>
-    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) => new GroupRequests(node.Services.Membership, change(node.Api.Routes), metadata, Time, null, static (_, _) => 0);
+    public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) =>
+        new GroupRequests(node.Services.Membership, change(node.Api.Routes), metadata, Time, null, static (_, _) => 0);
 
     public IRedriveRequests Redrives => node.Api.Redrives;
 
@@ -116,7 +121,8 @@ internal sealed class TestBroker : IAsyncDisposable
     public ITraceRequests Traces => node.Api.Traces;
 
     /// <summary>For a delivery beside the broker's own, of a group without dead letters.</summary>
-    public DeliveryServices NewDeliveryServices() => new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Api.Routes), new ReplicaOptions());
+    public DeliveryServices NewDeliveryServices() =>
+        new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Api.Routes), new ReplicaOptions());
 
     public PartitionLoop LoopOf(TopicPartition partition) => node.Replicas.Single(replica => replica.Partition == partition);
 
@@ -129,13 +135,19 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public ITransactionRequests Transactions => node.Api.Transactions;
 
-    public static TestBroker Open(VirtualDisk? disk = null, Func<BrokerOptions, BrokerOptions>? configure = null, MemoryBudget? memory = null) =>
-        new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited);
+    public static TestBroker Open(
+        VirtualDisk? disk = null,
+        Func<BrokerOptions, BrokerOptions>? configure = null,
+        MemoryBudget? memory = null
+    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited);
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)
     {
-        Result<TopicImage> created = await Topics.CreateAsync(new CreateTopic(name, partitions, settings ?? TopicSettingsPatch.Nothing), CancellationToken.None);
+        Result<TopicImage> created = await Topics.CreateAsync(
+            new CreateTopic(name, partitions, settings ?? TopicSettingsPatch.Nothing),
+            CancellationToken.None
+        );
         Assert.True(created.IsOk, created.Error.ToString());
         return new TopicPartition(created.Value.Id, new PartitionIndex(0));
     }
@@ -159,7 +171,8 @@ internal sealed class TestBroker : IAsyncDisposable
         }
     }
 
-    public async Task<PartitionOffsets> OffsetsAsync(TopicPartition partition) => (await Partitions.OffsetsAsync(partition, CancellationToken.None)).Value;
+    public async Task<PartitionOffsets> OffsetsAsync(TopicPartition partition) =>
+        (await Partitions.OffsetsAsync(partition, CancellationToken.None)).Value;
 
     public async Task<List<string>> ReadAllAsync(TopicPartition partition, long from = 0)
     {
@@ -167,7 +180,10 @@ internal sealed class TestBroker : IAsyncDisposable
         Offset next = new(from);
         while (true)
         {
-            using FetchResult result = await Partitions.FetchAsync(new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None);
+            using FetchResult result = await Partitions.FetchAsync(
+                new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero),
+                CancellationToken.None
+            );
             Assert.True(result.IsOk, result.Error.ToString());
             if (result.Slices.Count == 0)
             {
@@ -189,7 +205,8 @@ internal sealed class TestBroker : IAsyncDisposable
                 Time.Advance(running.IsCompleted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(20));
                 return running.IsCompleted;
             },
-            "it is done");
+            "it is done"
+        );
         await running;
     }
 
@@ -205,18 +222,19 @@ internal sealed class TestBroker : IAsyncDisposable
         meters.Dispose();
     }
 
-    private BrokerEnvironment BrokerSide() => new()
-    {
-        Committers = Turns,
-        Readers = Reads,
-        Openers = Openings,
-        Time = Time,
-        IsMachineBusy = () => IsMachineBusy,
-        NewId = () => new Guid(++ids, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
-        Logger = NullLogger.Instance,
-        Metrics = metrics,
-        Memory = memory,
-    };
+    private BrokerEnvironment BrokerSide() =>
+        new()
+        {
+            Committers = Turns,
+            Readers = Reads,
+            Openers = Openings,
+            Time = Time,
+            IsMachineBusy = () => IsMachineBusy,
+            NewId = () => new Guid(++ids, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+            Logger = NullLogger.Instance,
+            Metrics = metrics,
+            Memory = memory,
+        };
 
     private sealed class TestMeters : IMeterFactory
     {

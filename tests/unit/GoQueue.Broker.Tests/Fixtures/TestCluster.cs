@@ -68,13 +68,18 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public TopicPartition Partition { get; } = new(Topic, new PartitionIndex(0));
 
-    public PartitionImage Image => metadata.Image.TryGetPartition(Partition, out PartitionImage? image) ? image : throw new InvalidOperationException("no partition");
+    public PartitionImage Image =>
+        metadata.Image.TryGetPartition(Partition, out PartitionImage? image) ? image : throw new InvalidOperationException("no partition");
 
     public ClusterNode this[string name] => nodes[new NodeId(name)];
 
     public ClusterNode Leader => nodes[Image.Leader!.Value];
 
-    public static async Task<TestCluster> StartAsync(int count = 3, DeliberateBugs bugs = DeliberateBugs.None, Func<BrokerOptions, BrokerOptions>? configure = null)
+    public static async Task<TestCluster> StartAsync(
+        int count = 3,
+        DeliberateBugs bugs = DeliberateBugs.None,
+        Func<BrokerOptions, BrokerOptions>? configure = null
+    )
     {
         TestCluster cluster = new(count, bugs, configure);
         foreach (ClusterNode node in cluster.nodes.Values)
@@ -88,12 +93,24 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task CreateAsync(TopicSettings? settings = null, int partitions = 1, params string[] replicas)
     {
         NodeList list = NodeList.From((replicas.Length == 0 ? ["n1", "n2", "n3"] : replicas).Select(name => new NodeId(name)));
-        IReadOnlyList<PartitionImage> layout = [.. Enumerable.Range(0, partitions).Select(index => PartitionImage.New(new PartitionIndex(index), HashRange.Equal(index, partitions), list))];
-        TopicSettings chosen = (settings ?? TopicSettings.Default) with { ReplicationFactor = list.Count, MinInSyncReplicas = settings?.MinInSyncReplicas > 1 ? settings.MinInSyncReplicas : Math.Min(2, list.Count) };
-        await DecideAsync(new CreateTopicCommand(Topic, "orders", chosen, layout, Batches.Time) { Creator = new Creator("ada", "importer") });
+        IReadOnlyList<PartitionImage> layout =
+        [
+            .. Enumerable
+                .Range(0, partitions)
+                .Select(index => PartitionImage.New(new PartitionIndex(index), HashRange.Equal(index, partitions), list)),
+        ];
+        TopicSettings chosen = (settings ?? TopicSettings.Default) with
+        {
+            ReplicationFactor = list.Count,
+            MinInSyncReplicas = settings?.MinInSyncReplicas > 1 ? settings.MinInSyncReplicas : Math.Min(2, list.Count),
+        };
+        await DecideAsync(
+            new CreateTopicCommand(Topic, "orders", chosen, layout, Batches.Time) { Creator = new Creator("ada", "importer") }
+        );
         await Eventually.TrueAsync(
             () => layout.All(partition => Leader.Offsets(new TopicPartition(Topic, partition.Index)).IsOk),
-            "the leader knows the ends of the new partitions");
+            "the leader knows the ends of the new partitions"
+        );
     }
 
     public async Task<MetadataOutcome> DecideAsync(MetadataCommand command)
@@ -122,12 +139,18 @@ internal sealed class TestCluster : IAsyncDisposable
         return AlterAsync(image, node, kind == ElectionKind.Clean ? image.InSync : NodeList.Of(node), kind);
     }
 
-    public BrokerImage BrokerOf(NodeId node) => metadata.Image.TryGetBroker(node, out BrokerImage? broker) ? broker : throw new InvalidOperationException($"{node} is not registered");
+    public BrokerImage BrokerOf(NodeId node) =>
+        metadata.Image.TryGetBroker(node, out BrokerImage? broker)
+            ? broker
+            : throw new InvalidOperationException($"{node} is not registered");
 
     /// <summary>Also the leader goes by it.</summary>
     public async Task InSyncAsync(params string[] names)
     {
-        await Eventually.TrueAsync(() => Image.InSync.Select(node => node.Value).Order(StringComparer.Ordinal).SequenceEqual(names), $"the in-sync set is {string.Join(',', names)}");
+        await Eventually.TrueAsync(
+            () => Image.InSync.Select(node => node.Value).Order(StringComparer.Ordinal).SequenceEqual(names),
+            $"the in-sync set is {string.Join(',', names)}"
+        );
         if (Image.Leader is { } leader && nodes[leader].IsUp)
         {
             await nodes[leader].Broker.ReachedAsync(metadata.Image.Version);
@@ -146,8 +169,19 @@ internal sealed class TestCluster : IAsyncDisposable
         meters.Dispose();
     }
 
-    private Task AlterAsync(PartitionImage image, NodeId? leader, NodeList inSync, ElectionKind kind = ElectionKind.Clean) => DecideAsync(new AlterPartitionsCommand(
-        [new PartitionChange { Partition = Partition, Expected = image.PartitionEpoch, Leader = leader, InSync = inSync, Election = kind }]));
+    private Task AlterAsync(PartitionImage image, NodeId? leader, NodeList inSync, ElectionKind kind = ElectionKind.Clean) =>
+        DecideAsync(
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = Partition,
+                    Expected = image.PartitionEpoch,
+                    Leader = leader,
+                    InSync = inSync,
+                    Election = kind,
+                },
+            ])
+        );
 
     private sealed class Meters : IMeterFactory
     {
@@ -191,7 +225,8 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
     /// <summary>What this node sees of the metadata.</summary>
     public CutMetadata Metadata { get; } = new(cluster.Metadata);
 
-    public Result<PartitionOffsets> Offsets(TopicPartition partition) => Broker.Api.Partitions.OffsetsAsync(partition, CancellationToken.None).AsTask().Result;
+    public Result<PartitionOffsets> Offsets(TopicPartition partition) =>
+        Broker.Api.Partitions.OffsetsAsync(partition, CancellationToken.None).AsTask().Result;
 
     /// <summary>A process on an empty disk that has the metadata and is not registered yet.</summary>
     public Task StartOnEmptyDiskAsync()
@@ -218,7 +253,15 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
             Registration = registration,
             Quorum = Metadata,
         };
-        BrokerOptions options = new() { Node = Id, Replication = new ReplicationOptions { Replica = new ReplicaOptions { MaxLag = TimeSpan.FromMinutes(1), Bugs = cluster.Bugs }, TickInterval = TimeSpan.FromMilliseconds(50) } };
+        BrokerOptions options = new()
+        {
+            Node = Id,
+            Replication = new ReplicationOptions
+            {
+                Replica = new ReplicaOptions { MaxLag = TimeSpan.FromMinutes(1), Bugs = cluster.Bugs },
+                TickInterval = TimeSpan.FromMilliseconds(50),
+            },
+        };
         node = await BrokerNode.OpenAsync(cluster.Configure(options), environment, Disk.Root, Metadata);
         cluster.Network.Mend(Id);
         if (!registers)
@@ -227,7 +270,15 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         }
 
         Endpoint none = new("none", 0);
-        MetadataOutcome registered = await cluster.DecideAsync(new RegisterBrokerCommand(Id, new Guid(Id.Value[1], 0, 0, 0, 0, 0, 0, 0, 0, 0, 7), new BrokerEndpoints(none, none, none), null, lastClean));
+        MetadataOutcome registered = await cluster.DecideAsync(
+            new RegisterBrokerCommand(
+                Id,
+                new Guid(Id.Value[1], 0, 0, 0, 0, 0, 0, 0, 0, 0, 7),
+                new BrokerEndpoints(none, none, none),
+                null,
+                lastClean
+            )
+        );
         BrokerEpoch epoch = Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch;
         registration.Value = epoch;
         environment.Agreed.UseLocalClock(); // no controller compares clocks here
@@ -267,7 +318,8 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         Free();
     }
 
-    public async Task<PublishReceipt> PublishAsync(SharedBuffer batch, Acks acks = Acks.All) => await Broker.Api.Partitions.PublishAsync(new PublishRequest(cluster.Partition, batch, acks));
+    public async Task<PublishReceipt> PublishAsync(SharedBuffer batch, Acks acks = Acks.All) =>
+        await Broker.Api.Partitions.PublishAsync(new PublishRequest(cluster.Partition, batch, acks));
 
     /// <summary>
     /// Everything there is to read here. A follower serves once it knows that it is in sync and its log is not being cut; that is waited
@@ -301,7 +353,8 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
                 result = await Broker.Api.Partitions.FetchAsync(request, CancellationToken.None);
                 return !fromFollower || result.Error.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable);
             },
-            $"{Id} serves readers");
+            $"{Id} serves readers"
+        );
         return result;
     }
 

@@ -34,8 +34,13 @@ public sealed class AssignmentRoundTests : IDisposable
         Assert.Empty(follower.Parts);
         Assert.Equal([(ann.Id, $"old of {ann.Id}"), (bob.Id, $"old of {bob.Id}")], leader.Parts.Select(Read));
 
-        Task<Result<AssignmentRoundResponse>> asking = Say(bob, new RoundStep.Sync(leader.Generation, [Share(bob, "only the leader's counts", orders)]));
-        AssignmentRoundResponse own = Await(Say(ann, new RoundStep.Sync(leader.Generation, [Share(ann, "a", orders[0]), Share(bob, "b", orders[1])])));
+        Task<Result<AssignmentRoundResponse>> asking = Say(
+            bob,
+            new RoundStep.Sync(leader.Generation, [Share(bob, "only the leader's counts", orders)])
+        );
+        AssignmentRoundResponse own = Await(
+            Say(ann, new RoundStep.Sync(leader.Generation, [Share(ann, "a", orders[0]), Share(bob, "b", orders[1])]))
+        );
 
         Assert.Equal([(ann.Id, "a"), (bob.Id, "b")], own.Parts.Concat(Await(asking).Parts).Select(Read));
         Assert.Equal([ann.Id, bob.Id], orders.Select(OwnerOf));
@@ -94,7 +99,10 @@ public sealed class AssignmentRoundTests : IDisposable
         nodes.Context.For(Patience - TimeSpan.FromSeconds(1));
         Assert.False(waiting.IsCompleted);
 
-        Assert.Equal(hasOffered ? (RoundOutcome.Outdated, string.Empty) : (RoundOutcome.Done, bob.Id), Await(waiting) is var news ? (news.Outcome, news.Leader) : default);
+        Assert.Equal(
+            hasOffered ? (RoundOutcome.Outdated, string.Empty) : (RoundOutcome.Done, bob.Id),
+            Await(waiting) is var news ? (news.Outcome, news.Leader) : default
+        );
         Assert.Equal($"member {ann.Id} did not take part in a rebalance in time", nodes.Group(Group).LastRebalance);
     }
 
@@ -107,8 +115,14 @@ public sealed class AssignmentRoundTests : IDisposable
         Member odd = Join(2);
 
         Assert.Equal(ErrorCode.GroupTypeMismatch, Outcome(Offer(odd, "other")).Error.Code);
-        Assert.Equal(ErrorCode.GroupTypeMismatch, nodes.Context.Await(() => nodes[3].JoinAsync(GroupNodes.Request(Group, "orders"), CancellationToken.None)).Error.Code);
-        Assert.Equal(ErrorCode.MessageTooLarge, Outcome(Say(ann, new RoundStep.Sync(1, [new RoundPart(ann.Id, new byte[RoundStep.MaxBytes])]))).Error.Code);
+        Assert.Equal(
+            ErrorCode.GroupTypeMismatch,
+            nodes.Context.Await(() => nodes[3].JoinAsync(GroupNodes.Request(Group, "orders"), CancellationToken.None)).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.MessageTooLarge,
+            Outcome(Say(ann, new RoundStep.Sync(1, [new RoundPart(ann.Id, new byte[RoundStep.MaxBytes])]))).Error.Code
+        );
 
         Agree([ann]);
         Assert.Single(nodes.Group(Group).Members);
@@ -119,7 +133,10 @@ public sealed class AssignmentRoundTests : IDisposable
     {
         TopicPartition order = Partitions(nodes.Create("orders", 1), 1)[0];
         Membership plain = nodes.Join(1, Group, "orders");
-        Assert.Equal(ErrorCode.GroupTypeMismatch, nodes.Context.Await(() => nodes[2].JoinAsync(Request(), CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.GroupTypeMismatch,
+            nodes.Context.Await(() => nodes[2].JoinAsync(Request(), CancellationToken.None)).Error.Code
+        );
         Leave(plain.Member);
 
         Member ann = Join(2);
@@ -128,7 +145,8 @@ public sealed class AssignmentRoundTests : IDisposable
 
         Assert.Equal([order], nodes.Join(1, Group, "orders").Assignment);
 
-        void Leave(string member) => Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[1].LeaveAsync(Group, member, CancellationToken.None)).Code);
+        void Leave(string member) =>
+            Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[1].LeaveAsync(Group, member, CancellationToken.None)).Code);
     }
 
     [Fact]
@@ -147,44 +165,63 @@ public sealed class AssignmentRoundTests : IDisposable
 
     private static JoinRequest Request() => GroupNodes.Request(Group) with { IsAssignedByMembers = true };
 
-    private static TopicPartition[] Partitions(TopicId topic, int count) => [.. Enumerable.Range(0, count).Select(i => new TopicPartition(topic, new PartitionIndex(i)))];
+    private static TopicPartition[] Partitions(TopicId topic, int count) =>
+        [.. Enumerable.Range(0, count).Select(i => new TopicPartition(topic, new PartitionIndex(i)))];
 
-    private static RoundPart Share(Member member, string data, params TopicPartition[] partitions) => new(member.Id, Encoding.UTF8.GetBytes(data)) { Partitions = partitions };
+    private static RoundPart Share(Member member, string data, params TopicPartition[] partitions) =>
+        new(member.Id, Encoding.UTF8.GetBytes(data)) { Partitions = partitions };
 
     private static (string Member, string Data) Read(RoundPart part) => (part.Name, Encoding.UTF8.GetString(part.Data));
 
-    private Member Join(int node) => new(node, GroupNodes.Ok(nodes.Context.Await(() => nodes[node].JoinAsync(Request(), CancellationToken.None))).Member);
+    private Member Join(int node) =>
+        new(node, GroupNodes.Ok(nodes.Context.Await(() => nodes[node].JoinAsync(Request(), CancellationToken.None))).Member);
 
     /// <summary>A whole round; its generation.</summary>
     private int Agree(Member[] members, params RoundPart[] shares)
     {
-        int generation = Array.ConvertAll(members, member => Offer(member, "p")).Select(offered => Await(offered).Generation).Distinct().Single();
-        Assert.All(Array.ConvertAll(members, member => Say(member, new RoundStep.Sync(generation, shares))), told => Assert.Equal(RoundOutcome.Done, Await(told).Outcome));
+        int generation = Array
+            .ConvertAll(members, member => Offer(member, "p"))
+            .Select(offered => Await(offered).Generation)
+            .Distinct()
+            .Single();
+        Assert.All(Array.ConvertAll(members, member => Say(member, new RoundStep.Sync(generation, shares))), told =>
+            Assert.Equal(RoundOutcome.Done, Await(told).Outcome)
+        );
         return generation;
     }
 
-    private Task<Result<AssignmentRoundResponse>> Offer(Member member, params string[] protocols) => Say(member, new RoundStep.Offer(
-        new Guid(++tickets, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3), "connect", Array.ConvertAll(protocols, name => new RoundPart(name, Encoding.UTF8.GetBytes($"{name} of {member.Id}"))), Patience));
+    private Task<Result<AssignmentRoundResponse>> Offer(Member member, params string[] protocols) =>
+        Say(
+            member,
+            new RoundStep.Offer(
+                new Guid(++tickets, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3),
+                "connect",
+                Array.ConvertAll(protocols, name => new RoundPart(name, Encoding.UTF8.GetBytes($"{name} of {member.Id}"))),
+                Patience
+            )
+        );
 
     private RoundOutcome Check(Member member, int generation) => Await(Say(member, new RoundStep.Check(generation))).Outcome;
 
     /// <summary>Again and again while it has to wait.</summary>
-    private Task<Result<AssignmentRoundResponse>> Say(Member member, RoundStep step) => nodes.Context.Run(async () =>
-    {
-        Result<AssignmentRoundResponse> told;
-        do
+    private Task<Result<AssignmentRoundResponse>> Say(Member member, RoundStep step) =>
+        nodes.Context.Run(async () =>
         {
-            told = await nodes[member.Node].StepAsync(Group, member.Id, step, CancellationToken.None);
-        }
-        while (told.IsOk && told.Value.Outcome == RoundOutcome.Waiting);
-        return told;
-    });
+            Result<AssignmentRoundResponse> told;
+            do
+            {
+                told = await nodes[member.Node].StepAsync(Group, member.Id, step, CancellationToken.None);
+            } while (told.IsOk && told.Value.Outcome == RoundOutcome.Waiting);
+            return told;
+        });
 
-    private Result<AssignmentRoundResponse> Outcome(Task<Result<AssignmentRoundResponse>> said) => nodes.Context.Await(() => new ValueTask<Result<AssignmentRoundResponse>>(said));
+    private Result<AssignmentRoundResponse> Outcome(Task<Result<AssignmentRoundResponse>> said) =>
+        nodes.Context.Await(() => new ValueTask<Result<AssignmentRoundResponse>>(said));
 
     private AssignmentRoundResponse Await(Task<Result<AssignmentRoundResponse>> said) => GroupNodes.Ok(Outcome(said));
 
-    private string OwnerOf(TopicPartition partition) => new MemberId(nodes.Group(Group).Id, nodes.Group(Group).OwnerOf(partition).Member).ToString();
+    private string OwnerOf(TopicPartition partition) =>
+        new MemberId(nodes.Group(Group).Id, nodes.Group(Group).OwnerOf(partition).Member).ToString();
 
     private sealed record Member(int Node, string Id);
 }

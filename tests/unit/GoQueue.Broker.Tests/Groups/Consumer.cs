@@ -89,7 +89,8 @@ internal sealed class Consumer(GroupNodes nodes, int node, string group)
 
     private async Task JoinAsync(string[] topics)
     {
-        Result<Membership> joined = await nodes[Node].JoinAsync(GroupNodes.Request(group, topics) with { InstanceId = InstanceId }, CancellationToken.None);
+        Result<Membership> joined = await nodes[Node]
+            .JoinAsync(GroupNodes.Request(group, topics) with { InstanceId = InstanceId }, CancellationToken.None);
         if (joined.IsOk)
         {
             (Member, Epoch) = (joined.Value.Member, joined.Value.Epoch);

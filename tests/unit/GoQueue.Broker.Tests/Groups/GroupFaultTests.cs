@@ -12,8 +12,12 @@ public sealed class GroupFaultTests
     {
         using GroupNodes nodes = new(3);
         nodes.Create("orders", 10_000);
-        Task<Result<Broker.Groups.Membership>>[] joins = nodes.Context.Run(() => Enumerable.Range(0, 10_000)
-            .Select(i => nodes[1 + (i % 3)].JoinAsync(GroupNodes.Request("billing", "orders"), CancellationToken.None).AsTask()).ToArray());
+        Task<Result<Broker.Groups.Membership>>[] joins = nodes.Context.Run(() =>
+            Enumerable
+                .Range(0, 10_000)
+                .Select(i => nodes[1 + (i % 3)].JoinAsync(GroupNodes.Request("billing", "orders"), CancellationToken.None).AsTask())
+                .ToArray()
+        );
 
         nodes.Until(() => joins.All(join => join.IsCompleted), 5000, "everybody is answered");
 
@@ -148,7 +152,12 @@ public sealed class GroupFaultTests
     public void Whatever_happens_a_partition_has_one_reader_and_not_none_for_long(int seed)
     {
         Random random = new(seed);
-        GroupOptions options = new() { SessionTimeout = TimeSpan.FromSeconds(6), RebalanceTimeout = TimeSpan.FromSeconds(8), HeartbeatInterval = TimeSpan.FromSeconds(1) };
+        GroupOptions options = new()
+        {
+            SessionTimeout = TimeSpan.FromSeconds(6),
+            RebalanceTimeout = TimeSpan.FromSeconds(8),
+            HeartbeatInterval = TimeSpan.FromSeconds(1),
+        };
         using GroupNodes nodes = new(4, options);
         TopicId topic = nodes.Create("orders", 8);
         List<Consumer> consumers = [.. Enumerable.Range(0, 3).Select(_ => Start())];
@@ -189,7 +198,14 @@ public sealed class GroupFaultTests
         }
 
         consumers.ForEach(consumer => consumer.IsFrozen = false);
-        nodes.Until(() => Check() && consumers.Sum(consumer => consumer.Owned.Count) == nodes.Image.PartitionCount && !nodes.Group("billing").IsRebalancing, 20_000, "all is read in the end");
+        nodes.Until(
+            () =>
+                Check()
+                && consumers.Sum(consumer => consumer.Owned.Count) == nodes.Image.PartitionCount
+                && !nodes.Group("billing").IsRebalancing,
+            20_000,
+            "all is read in the end"
+        );
         Assert.InRange(consumers.Max(consumer => consumer.Owned.Count) - consumers.Min(consumer => consumer.Owned.Count), 0, 1);
 
         Consumer Start()
@@ -222,7 +238,10 @@ public sealed class GroupFaultTests
                 }
                 else if (orphans.TryAdd(i, now) is false)
                 {
-                    Assert.True(now - orphans[i] < TimeSpan.FromSeconds(25), $"seed {seed}: nobody reads partition {i} since {orphans[i]}, now {now}");
+                    Assert.True(
+                        now - orphans[i] < TimeSpan.FromSeconds(25),
+                        $"seed {seed}: nobody reads partition {i} since {orphans[i]}, now {now}"
+                    );
                 }
             }
 

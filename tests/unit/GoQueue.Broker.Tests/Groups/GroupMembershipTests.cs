@@ -72,7 +72,10 @@ public sealed class GroupMembershipTests
         other.Leave();
 
         nodes.Until(() => one.Owned.Count == 4, 100, "the other one takes over");
-        Assert.Equal(ErrorCode.FencedMember, nodes.Context.Await(() => nodes[2].LeaveAsync("billing", other.Member!, CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.FencedMember,
+            nodes.Context.Await(() => nodes[2].LeaveAsync("billing", other.Member!, CancellationToken.None)).Code
+        );
     }
 
     [Fact]
@@ -92,7 +95,11 @@ public sealed class GroupMembershipTests
 
         Assert.Empty(waiting.Owned);
         nodes.Until(() => waiting.Owned.Count == 2, 2000, "everything goes to the one that waits");
-        Assert.Contains("did not release its revoked partitions within 10 s", nodes.Group("billing").LastRebalance, StringComparison.Ordinal);
+        Assert.Contains(
+            "did not release its revoked partitions within 10 s",
+            nodes.Group("billing").LastRebalance,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -110,7 +117,9 @@ public sealed class GroupMembershipTests
         nodes.Context.For(TimeSpan.FromMilliseconds(500));
         Assert.True(nodes.Group("billing").IsRebalancing);
 
-        GroupNodes.Ok(nodes.Context.Await(() => nodes[1].HeartbeatAsync(late with { Epoch = nodes.Group("billing").Epoch }, CancellationToken.None)));
+        GroupNodes.Ok(
+            nodes.Context.Await(() => nodes[1].HeartbeatAsync(late with { Epoch = nodes.Group("billing").Epoch }, CancellationToken.None))
+        );
         nodes.Until(() => !nodes.Group("billing").IsRebalancing, 100, "now it is given back");
     }
 
@@ -180,7 +189,9 @@ public sealed class GroupMembershipTests
         first.Begin("orders");
         nodes.Until(() => first.Owned.Count == 2, 1000, "it reads");
 
-        Result<Membership> second = nodes.Context.Await(() => nodes[1].JoinAsync(GroupNodes.Request("billing", "orders") with { InstanceId = "worker-1" }, CancellationToken.None));
+        Result<Membership> second = nodes.Context.Await(() =>
+            nodes[1].JoinAsync(GroupNodes.Request("billing", "orders") with { InstanceId = "worker-1" }, CancellationToken.None)
+        );
 
         Assert.Equal(ErrorCode.DuplicateInstance, second.Error.Code);
         Assert.Equal(2, first.Owned.Count);
@@ -234,11 +245,17 @@ public sealed class GroupMembershipTests
         Assert.Equal(ErrorCode.UnknownTopic, Refusal(GroupNodes.Request("billing", "other")).Code);
         Assert.Equal(ErrorCode.InvalidArgument, Refusal(GroupNodes.Request("billing")).Code);
         Assert.Equal(ErrorCode.GroupTypeMismatch, Refusal(GroupNodes.Request("billing", "orders") with { Type = GroupType.Shared }).Code);
-        Assert.Equal(ErrorCode.InvalidArgument, Refusal(GroupNodes.Request("billing", "orders") with { SessionTimeout = TimeSpan.FromHours(1) }).Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            Refusal(GroupNodes.Request("billing", "orders") with { SessionTimeout = TimeSpan.FromHours(1) }).Code
+        );
         Assert.Equal(ErrorCode.UnknownGroup, Beat(new("other", member.Member, 1, null)).Code);
         Assert.Equal(ErrorCode.UnknownMember, Beat(new("billing", "m-9-000000", 1, null)).Code);
         Assert.Equal(ErrorCode.FencedMember, Beat(new("billing", member.Member, 99, null)).Code);
-        Assert.Equal(ErrorCode.GroupNotEmpty, nodes.Context.Await(() => nodes[2].DeleteAsync("billing", CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.GroupNotEmpty,
+            nodes.Context.Await(() => nodes[2].DeleteAsync("billing", CancellationToken.None)).Error.Code
+        );
 
         Error Refusal(JoinRequest request) => nodes.Context.Await(() => nodes[2].JoinAsync(request, CancellationToken.None)).Error;
         Error Beat(HeartbeatRequest request) => nodes.Context.Await(() => nodes[2].HeartbeatAsync(request, CancellationToken.None)).Error;
@@ -262,7 +279,12 @@ public sealed class GroupMembershipTests
 
         Assert.Equal(["polled"], nodes[1].List().Select(group => group.Group));
 
-        void Use(string name) => GroupNodes.Ok(nodes.Context.Await(() => nodes[1].EnsureExistsAsync(name, GroupType.Shared, GroupStart.Earliest, Assignor.Sticky, null, CancellationToken.None)));
+        void Use(string name) =>
+            GroupNodes.Ok(
+                nodes.Context.Await(() =>
+                    nodes[1].EnsureExistsAsync(name, GroupType.Shared, GroupStart.Earliest, Assignor.Sticky, null, CancellationToken.None)
+                )
+            );
     }
 
     [Fact]
@@ -273,9 +295,15 @@ public sealed class GroupMembershipTests
         Consumer member = Consumer.Start(nodes, 1, "billing", "orders");
         nodes.Until(() => member.Owned.Count == 1, 1000, "it reads");
 
-        Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[2].PauseAsync("billing", isPaused: true, CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            nodes.Context.Await(() => nodes[2].PauseAsync("billing", isPaused: true, CancellationToken.None)).Code
+        );
         Assert.Equal(GroupState.Paused, Assert.Single(nodes[3].List()).State);
-        Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[3].PauseAsync("billing", isPaused: false, CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            nodes.Context.Await(() => nodes[3].PauseAsync("billing", isPaused: false, CancellationToken.None)).Code
+        );
         member.Leave();
         nodes.Until(() => nodes[1].List()[0].State == GroupState.Empty, 1000, "nobody is left");
         Assert.True(nodes.Context.Await(() => nodes[3].DeleteAsync("billing", CancellationToken.None)).IsOk);

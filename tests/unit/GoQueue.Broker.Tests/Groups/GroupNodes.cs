@@ -52,9 +52,11 @@ internal sealed class GroupNodes : IDisposable
 
     public static NodeId Node(int number) => new($"n{number}");
 
-    public GroupImage Group(string name) => Image.TryGetGroup(name, out GroupImage? group) ? group : throw new InvalidOperationException($"no group {name}");
+    public GroupImage Group(string name) =>
+        Image.TryGetGroup(name, out GroupImage? group) ? group : throw new InvalidOperationException($"no group {name}");
 
-    public int CoordinatorOf(string group) => int.Parse(new Coordinators(Node(1)).Of(Image, group).Value.AsSpan(1), System.Globalization.CultureInfo.InvariantCulture);
+    public int CoordinatorOf(string group) =>
+        int.Parse(new Coordinators(Node(1)).Of(Image, group).Value.AsSpan(1), System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>The process is gone; the controller finds out after a while and fences it.</summary>
     public void Kill(int number)
@@ -67,7 +69,8 @@ internal sealed class GroupNodes : IDisposable
     /// <summary>It still does what it is asked for, but nobody hears its answers.</summary>
     public void LoseAnswersOf(int number) => hosts[number].Port.LosesAnswers = true;
 
-    public void Fence(int number) => Decide(new AlterBrokerCommand(Node(number), Image.Brokers.Single(broker => broker.Node == Node(number)).Epoch, BrokerChange.Fence));
+    public void Fence(int number) =>
+        Decide(new AlterBrokerCommand(Node(number), Image.Brokers.Single(broker => broker.Node == Node(number)).Epoch, BrokerChange.Fence));
 
     public TopicId Create(string name, int partitions)
     {
@@ -80,13 +83,24 @@ internal sealed class GroupNodes : IDisposable
     {
         Assert.True(Image.TryGetTopic(topic, out TopicImage? image));
         (IReadOnlyList<HashRange> added, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(image.Partitions, count);
-        Decide(new AddPartitionsCommand(
-            topic, image.Version, narrowed, [.. added.Select((keys, i) => PartitionImage.New(new PartitionIndex(image.Partitions.Count + i), keys, NodeList.Of(Node(1))))]));
+        Decide(
+            new AddPartitionsCommand(
+                topic,
+                image.Version,
+                narrowed,
+                [
+                    .. added.Select(
+                        (keys, i) => PartitionImage.New(new PartitionIndex(image.Partitions.Count + i), keys, NodeList.Of(Node(1)))
+                    ),
+                ]
+            )
+        );
     }
 
     public void Decide(MetadataCommand command) => Assert.Null(Context.Run(() => Metadata.Decide(command)).Error);
 
-    public Membership Join(int node, string group, params string[] topics) => Ok(Context.Await(() => this[node].JoinAsync(Request(group, topics), CancellationToken.None)));
+    public Membership Join(int node, string group, params string[] topics) =>
+        Ok(Context.Await(() => this[node].JoinAsync(Request(group, topics), CancellationToken.None)));
 
     public static T Ok<T>(Result<T> result)
     {
@@ -94,9 +108,11 @@ internal sealed class GroupNodes : IDisposable
         return result.Value;
     }
 
-    public static JoinRequest Request(string group, params string[] topics) => new(group, topics, GroupType.Exclusive, null, null, "10.0.0.1");
+    public static JoinRequest Request(string group, params string[] topics) =>
+        new(group, topics, GroupType.Exclusive, null, null, "10.0.0.1");
 
-    public void Until(Func<bool> condition, int withinMillis, string what) => Context.Until(condition, TimeSpan.FromMilliseconds(withinMillis), what);
+    public void Until(Func<bool> condition, int withinMillis, string what) =>
+        Context.Until(condition, TimeSpan.FromMilliseconds(withinMillis), what);
 
     public void Dispose()
     {
@@ -133,7 +149,10 @@ internal sealed class GroupNodes : IDisposable
             Peers = port,
             Quorum = metadata,
         };
-        hosts.Add(number, new Host(metadata, port, Context.Run(() => GroupMembership.Start(node, options, environment, metadata, new ReplicaOptions()))));
+        hosts.Add(
+            number,
+            new Host(metadata, port, Context.Run(() => GroupMembership.Start(node, options, environment, metadata, new ReplicaOptions())))
+        );
     }
 
     private sealed record Host(NodeMetadata Metadata, PeerSwitch.Port Port, GroupMembership Membership);

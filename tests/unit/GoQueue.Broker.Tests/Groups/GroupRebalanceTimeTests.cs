@@ -40,7 +40,9 @@ public sealed class GroupRebalanceTimeTests(ITestOutputHelper output)
         await Eventually.TrueAsync(() => consumers.Sum(consumer => consumer.Owned.Count) == 300, "its partitions have other readers");
         TimeSpan left = Stopwatch.GetElapsedTime(began);
 
-        output.WriteLine($"99 members join one that has everything: {joined.TotalMilliseconds:0} ms; one leaves: {left.TotalMilliseconds:0} ms");
+        output.WriteLine(
+            $"99 members join one that has everything: {joined.TotalMilliseconds:0} ms; one leaves: {left.TotalMilliseconds:0} ms"
+        );
         Assert.All(consumers, consumer => Assert.Empty(consumer.Lost));
         stopping.Cancel();
         await Task.WhenAll(running);
@@ -62,7 +64,11 @@ public sealed class GroupRebalanceTimeTests(ITestOutputHelper output)
         public async Task RunAsync(CancellationToken stopping)
         {
             await Task.Yield();
-            Result<Membership> joined = await cluster[Node].Broker.Api.Groups.JoinAsync(new JoinRequest("billing", ["orders"], GroupType.Exclusive, null, null, "10.0.0.1"), CancellationToken.None);
+            Result<Membership> joined = await cluster[Node]
+                .Broker.Api.Groups.JoinAsync(
+                    new JoinRequest("billing", ["orders"], GroupType.Exclusive, null, null, "10.0.0.1"),
+                    CancellationToken.None
+                );
             Assert.True(joined.IsOk, joined.Error.ToString());
             (Member, int epoch) = (joined.Value.Member, joined.Value.Epoch);
             owned = joined.Value.Assignment;

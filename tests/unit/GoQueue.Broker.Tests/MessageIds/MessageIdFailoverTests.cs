@@ -63,15 +63,31 @@ public sealed class MessageIdFailoverTests
     [InlineData(CleanupPolicy.Compact)]
     public async Task U3_a_replica_that_begins_anew_knows_all_ids(CleanupPolicy policy)
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(200), MaxSegmentBytes = 1 << 20 });
-        await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = 1000, SegmentMillis = 1000, CleanupPolicy = policy, DeduplicationWindowMillis = 86_400_000 });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(200),
+                MaxSegmentBytes = 1 << 20,
+            }
+        );
+        await cluster.CreateAsync(
+            TopicSettings.Default with
+            {
+                RetentionMillis = 1000,
+                SegmentMillis = 1000,
+                CleanupPolicy = policy,
+                DeduplicationWindowMillis = 86_400_000,
+            }
+        );
         string follower = cluster.Image.InSync.Select(static node => node.Value).First(node => node != cluster.Leader.Id.Value);
         await cluster[follower].CrashAsync();
         await cluster.FenceAsync(follower);
         StoredMessage[] stored = new StoredMessage[100_000];
         for (int i = 0; i < stored.Length; i += 5000)
         {
-            PublishReceipt receipt = await cluster.Leader.PublishAsync(Batches.WithIds([.. Enumerable.Range(i, 5000).Select(static id => $"id-{id}=x")]));
+            PublishReceipt receipt = await cluster.Leader.PublishAsync(
+                Batches.WithIds([.. Enumerable.Range(i, 5000).Select(static id => $"id-{id}=x")])
+            );
             Assert.True(receipt.IsOk, receipt.Error.ToString());
             for (int delta = 0; delta < 5000; delta++)
             {
@@ -87,7 +103,8 @@ public sealed class MessageIdFailoverTests
                     await cluster.Leader.PublishAsync(Batches.Of("x"));
                     return cluster.Leader.Offsets(cluster.Partition) is { IsOk: true, Value.LogStart.Value: > 50_000 };
                 },
-                "the segments are retired");
+                "the segments are retired"
+            );
         }
 
         await cluster[follower].StartAsync();

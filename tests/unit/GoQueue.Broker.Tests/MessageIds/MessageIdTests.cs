@@ -116,7 +116,10 @@ public sealed class MessageIdTests
     public async Task U3_ids_outlive_restarts_crashes_and_the_messages()
     {
         await using TestBroker before = TestBroker.Open();
-        TopicPartition partition = await before.CreateAsync("orders", new TopicSettingsPatch { RetentionMillis = 1000, DeduplicationWindowMillis = 86_400_000 });
+        TopicPartition partition = await before.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = 1000, DeduplicationWindowMillis = 86_400_000 }
+        );
         StoredMessage a = (await before.PublishAsync(partition, Batches.WithIds("a=1"))).Find(0);
         before.Time.Advance(TimeSpan.FromMinutes(2));
         await Eventually.TrueAsync(async () => (await before.OffsetsAsync(partition)).LogStart > a.Offset, "the message is gone");
@@ -153,7 +156,10 @@ public sealed class MessageIdTests
         {
             PublishReceipt repeated = await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 2003 == 0)]));
             Assert.Equal(Enumerable.Range(0, 70), repeated.Duplicates!.Select(static repeat => repeat.Index));
-            Assert.Equal(repeated.Duplicates!.Select(static repeat => repeat.Offset).Order(), repeated.Duplicates!.Select(static repeat => repeat.Offset));
+            Assert.Equal(
+                repeated.Duplicates!.Select(static repeat => repeat.Offset).Order(),
+                repeated.Duplicates!.Select(static repeat => repeat.Offset)
+            );
         }
     }
 
@@ -161,7 +167,10 @@ public sealed class MessageIdTests
     [Theory]
     [InlineData(2 << 20, 60_001)]
     [InlineData(1 << 20, 42_001)]
-    public async Task The_snapshot_of_a_new_segment_waits_until_many_ids_are_sealed_or_the_next_segment_begins(int segmentBytes, long savedAt)
+    public async Task The_snapshot_of_a_new_segment_waits_until_many_ids_are_sealed_or_the_next_segment_begins(
+        int segmentBytes,
+        long savedAt
+    )
     {
         TestBroker killed = TestBroker.Open();
         TopicPartition partition = await killed.CreateAsync("orders", new TopicSettingsPatch { SegmentBytes = segmentBytes });
@@ -176,10 +185,20 @@ public sealed class MessageIdTests
         killed.Disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(killed.Disk);
-        Assert.Equal(60, (await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 1000 == 0)]))).Duplicates!.Length);
+        Assert.Equal(
+            60,
+            (await broker.PublishAsync(partition, Batches.WithIds([.. all.Where(static (_, i) => i % 1000 == 0)]))).Duplicates!.Length
+        );
 
-        static IEnumerable<long> Snapshots(ILogDirectory folder) => folder.List().SelectMany(entry => entry.IsDirectory ? Snapshots(folder.Subdirectory(entry.Name))
-            : entry.Name.EndsWith(".state", StringComparison.Ordinal) ? [long.Parse(entry.Name.Split('.')[0], System.Globalization.CultureInfo.InvariantCulture)] : []);
+        static IEnumerable<long> Snapshots(ILogDirectory folder) =>
+            folder
+                .List()
+                .SelectMany(entry =>
+                    entry.IsDirectory ? Snapshots(folder.Subdirectory(entry.Name))
+                    : entry.Name.EndsWith(".state", StringComparison.Ordinal)
+                        ? [long.Parse(entry.Name.Split('.')[0], System.Globalization.CultureInfo.InvariantCulture)]
+                    : []
+                );
     }
 
     [Fact]
@@ -206,7 +225,15 @@ public sealed class MessageIdTests
         Assert.Contains("10000 bytes; the limit is 255", refused.Error.Detail);
         Assert.Equal(
             ErrorCode.InvalidConfiguration,
-            (await broker.Topics.CreateAsync(new CreateTopic("late", 1, new TopicSettingsPatch { DeduplicationWindowMillis = 31L * 86_400_000 }), default)).Error.Code);
+            (
+                await broker.Topics.CreateAsync(
+                    new CreateTopic("late", 1, new TopicSettingsPatch { DeduplicationWindowMillis = 31L * 86_400_000 }),
+                    default
+                )
+            )
+                .Error
+                .Code
+        );
     }
 
     /// <summary>Behind the record that begins the window.</summary>

@@ -19,7 +19,12 @@ public sealed class ReplicaCellTests
     {
         PartitionReplica replica = new(N1, new ReplicaOptions { MaxLag = TimeSpan.FromSeconds(10) });
         replica.Open(Offset.Zero, Offset.Zero, Offset.Zero);
-        cell = new SynchronizedReplica(new TopicPartition(new TopicId(Guid.Empty), new PartitionIndex(0)), replica, new OneEpoch(), static end => end);
+        cell = new SynchronizedReplica(
+            new TopicPartition(new TopicId(Guid.Empty), new PartitionIndex(0)),
+            replica,
+            new OneEpoch(),
+            static end => end
+        );
     }
 
     [Fact]
@@ -74,7 +79,13 @@ public sealed class ReplicaCellTests
     }
 
     private static PartitionView View(int epoch, NodeId leader) =>
-        new(new LeaderEpoch(epoch), new PartitionEpoch(epoch), leader, [.. new[] { N1, N2, N3 }.Select(node => new ReplicaView(node, new BrokerEpoch(1), IsInSync: true, IsEligible: true))], 2);
+        new(
+            new LeaderEpoch(epoch),
+            new PartitionEpoch(epoch),
+            leader,
+            [.. new[] { N1, N2, N3 }.Select(node => new ReplicaView(node, new BrokerEpoch(1), IsInSync: true, IsEligible: true))],
+            2
+        );
 
     private Task<PublishReceipt> Append(long end, Acks acks)
     {
@@ -88,7 +99,14 @@ public sealed class ReplicaCellTests
     }
 
     private ReplicaEffects Report(NodeId follower, long end) =>
-        cell.Fetched(follower, new BrokerEpoch(1), new FetchPosition(new LeaderEpoch(1), new Offset(end), new LeaderEpoch(1), Offset.Zero, 1), Offset.Zero, Now, out _);
+        cell.Fetched(
+            follower,
+            new BrokerEpoch(1),
+            new FetchPosition(new LeaderEpoch(1), new Offset(end), new LeaderEpoch(1), Offset.Zero, 1),
+            Offset.Zero,
+            Now,
+            out _
+        );
 
     /// <summary>A log of epoch 1 alone.</summary>
     private sealed class OneEpoch : IEpochHistory

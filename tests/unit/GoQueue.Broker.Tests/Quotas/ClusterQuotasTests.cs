@@ -32,9 +32,20 @@ public sealed class ClusterQuotasTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         await LimitAsync(cluster, Importer, QuotaResource.Connections, 4);
-        Dictionary<string, int> open = new(StringComparer.Ordinal) { ["n1"] = 0, ["n2"] = 0, ["n3"] = 0 };
+        Dictionary<string, int> open = new(StringComparer.Ordinal)
+        {
+            ["n1"] = 0,
+            ["n2"] = 0,
+            ["n3"] = 0,
+        };
         using CancellationTokenSource stopping = new();
-        Task[] rounds = [.. open.Keys.Select(node => cluster[node].Broker.Services.Quotas.RunAsync(() => new Dictionary<QuotaSubject, int> { [Importer] = open[node] }, stopping.Token))];
+        Task[] rounds =
+        [
+            .. open.Keys.Select(node =>
+                cluster[node]
+                    .Broker.Services.Quotas.RunAsync(() => new Dictionary<QuotaSubject, int> { [Importer] = open[node] }, stopping.Token)
+            ),
+        ];
 
         List<string> refused = [];
         foreach (string node in (string[])["n1", "n2", "n3", "n1", "n2", "n3"])
@@ -49,8 +60,17 @@ public sealed class ClusterQuotasTests
         }
 
         Assert.Equal(2, refused.Count);
-        Assert.All(refused, static why => Assert.StartsWith("client importer has a quota of 4 connections and uses 4, so this request exceeds the quota; close or share connections", why, StringComparison.Ordinal));
-        await Eventually.TrueAsync(() => open.Keys.All(node => cluster[node].Broker.Services.Quotas.UsedBy(Importer, QuotaResource.Connections) == 4), "every node knows how many there are");
+        Assert.All(refused, static why =>
+            Assert.StartsWith(
+                "client importer has a quota of 4 connections and uses 4, so this request exceeds the quota; close or share connections",
+                why,
+                StringComparison.Ordinal
+            )
+        );
+        await Eventually.TrueAsync(
+            () => open.Keys.All(node => cluster[node].Broker.Services.Quotas.UsedBy(Importer, QuotaResource.Connections) == 4),
+            "every node knows how many there are"
+        );
         await stopping.CancelAsync();
         await Task.WhenAll(rounds);
     }
@@ -66,7 +86,12 @@ public sealed class ClusterQuotasTests
         await cluster.CreateAsync();
         Assert.Equal(ErrorCode.None, (await PublishAsync(cluster)).Code);
         using CancellationTokenSource stopping = new();
-        Task[] rounds = [.. ((string[])["n1", "n2", "n3"]).Select(node => cluster[node].Broker.Services.Quotas.RunAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token))];
+        Task[] rounds =
+        [
+            .. ((string[])["n1", "n2", "n3"]).Select(node =>
+                cluster[node].Broker.Services.Quotas.RunAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token)
+            ),
+        ];
 
         await LimitAsync(cluster, holder, QuotaResource.StoredBytes, 1);
         Error refused = default;
@@ -89,12 +114,21 @@ public sealed class ClusterQuotasTests
         int taken = 0;
         foreach (string node in nodes)
         {
-            taken += (await cluster[node].Broker.Services.Quotas.TakeAsync([Default, Importer], QuotaResource.ReadRate, 1000, CancellationToken.None)).IsOk ? 1 : 0;
+            taken += (
+                await cluster[node]
+                    .Broker.Services.Quotas.TakeAsync([Default, Importer], QuotaResource.ReadRate, 1000, CancellationToken.None)
+            ).IsOk
+                ? 1
+                : 0;
         }
 
         return taken;
     }
 
     private static async Task<Error> PublishAsync(TestCluster cluster) =>
-        (await cluster.Leader.Broker.Api.Partitions.PublishAsync(new Operations.PublishRequest(cluster.Partition, Batches.Of("a"), Operations.Acks.Leader))).Error;
+        (
+            await cluster.Leader.Broker.Api.Partitions.PublishAsync(
+                new Operations.PublishRequest(cluster.Partition, Batches.Of("a"), Operations.Acks.Leader)
+            )
+        ).Error;
 }

@@ -64,7 +64,10 @@ public sealed class RateBucketsTests
         Assert.Equal(TimeSpan.Zero, buckets.Take(Importer, QuotaResource.PublishRate, Mebibyte, 1)); // each rate by itself
 
         clock.Now = TimeSpan.FromSeconds(1);
-        Assert.Equal((101L * Mebibyte, 1L), (buckets.UsedBy(Importer, QuotaResource.ReadRate), buckets.UsedBy(Importer, QuotaResource.PublishRate)));
+        Assert.Equal(
+            (101L * Mebibyte, 1L),
+            (buckets.UsedBy(Importer, QuotaResource.ReadRate), buckets.UsedBy(Importer, QuotaResource.PublishRate))
+        );
         clock.Now = TimeSpan.FromSeconds(2);
         Assert.Equal(0, buckets.UsedBy(Importer, QuotaResource.ReadRate));
     }

@@ -55,7 +55,12 @@ public sealed class RedriveTests
 
         await broker.Topics.AlterAsync("small", new TopicSettingsPatch { MaxMessageBytes = 4096 }, null, CancellationToken.None);
         Assert.True((await broker.Redrives.StartAsync(id, CancellationToken.None)).IsOk);
-        Assert.Equal((RedriveState.Done, 3), await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running) is var done ? (done.State, done.Sent) : default);
+        Assert.Equal(
+            (RedriveState.Done, 3),
+            await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running) is var done
+                ? (done.State, done.Sent)
+                : default
+        );
         Assert.Equal(3, (await ReadAsync(broker, "small")).Count);
     }
 
@@ -69,7 +74,12 @@ public sealed class RedriveTests
         await broker.Redrives.StartAsync(id, CancellationToken.None);
         Assert.Equal(RedriveState.Paused, (await broker.Redrives.PauseAsync(id, CancellationToken.None)).Value.State);
         await broker.Redrives.StartAsync(id, CancellationToken.None);
-        Assert.Equal((RedriveState.Done, 2), await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running) is var done ? (done.State, done.Sent) : default);
+        Assert.Equal(
+            (RedriveState.Done, 2),
+            await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running) is var done
+                ? (done.State, done.Sent)
+                : default
+        );
         Assert.Equal(ErrorCode.PreconditionFailed, (await broker.Redrives.StartAsync(id, CancellationToken.None)).Error.Code);
 
         Redrive rest = await PlanAsync(broker, new RedriveChoice());
@@ -104,7 +114,9 @@ public sealed class RedriveTests
     {
         await broker.PublishAsync(await broker.CreateAsync("jobs"), Batches.Of(messages));
         Worker worker = new(broker.Groups, "workers", "jobs");
-        await broker.WhileTimePassesAsync(async () => await worker.SettleAsync(Settlement.Reject, await worker.PollAsync(), reason: "cannot work"));
+        await broker.WhileTimePassesAsync(async () =>
+            await worker.SettleAsync(Settlement.Reject, await worker.PollAsync(), reason: "cannot work")
+        );
     }
 
     private static async Task<Redrive> PlanAsync(TestBroker broker, RedriveChoice choice)
@@ -127,7 +139,8 @@ public sealed class RedriveTests
                 now = (await broker.Redrives.GetAsync(id, CancellationToken.None)).Value;
                 return isThere(now);
             },
-            "the redrive has come so far");
+            "the redrive has come so far"
+        );
         stop.Cancel();
         await broker.WhileTimePassesAsync(() => running);
         return now!;

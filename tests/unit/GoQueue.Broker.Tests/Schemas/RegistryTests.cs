@@ -18,7 +18,11 @@ public sealed class RegistryTests
             SchemaReference[] below = level == 0 ? [] : [new("a", $"a{level - 1}", 1), new("b", $"b{level - 1}", 1)];
             foreach (string side in (string[])["a", "b"])
             {
-                Result<RegisteredSchema> made = await broker.Schemas.RegisterAsync($"{side}{level}", new SchemaDraft(SchemaType.Avro, "\"long\"", below), CancellationToken.None);
+                Result<RegisteredSchema> made = await broker.Schemas.RegisterAsync(
+                    $"{side}{level}",
+                    new SchemaDraft(SchemaType.Avro, "\"long\"", below),
+                    CancellationToken.None
+                );
                 Assert.True(made.IsOk, made.Error.Detail);
             }
         }
@@ -28,7 +32,12 @@ public sealed class RegistryTests
     public async Task The_registry_is_there_again_after_a_restart()
     {
         TestBroker broker = TestBroker.Open();
-        int id = (await broker.Schemas.RegisterAsync("orders-value", new SchemaDraft(SchemaType.Avro, "\"long\"", []), CancellationToken.None)).Value.Schema.Id;
+        int id = (
+            await broker.Schemas.RegisterAsync("orders-value", new SchemaDraft(SchemaType.Avro, "\"long\"", []), CancellationToken.None)
+        )
+            .Value
+            .Schema
+            .Id;
         await broker.DisposeAsync();
 
         await using TestBroker again = TestBroker.Open(broker.Disk);
@@ -68,6 +77,18 @@ public sealed class RegistryTests
         Assert.Equal(1000, documents.Count);
 
         SchemaDocument Open(int id) =>
-            documents.Open(SchemaRegistry.Empty, new SchemaImage { Id = id, Fingerprint = new Guid(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Type = SchemaType.Avro, Text = "\"long\"", References = [] }).Value;
+            documents
+                .Open(
+                    SchemaRegistry.Empty,
+                    new SchemaImage
+                    {
+                        Id = id,
+                        Fingerprint = new Guid(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+                        Type = SchemaType.Avro,
+                        Text = "\"long\"",
+                        References = [],
+                    }
+                )
+                .Value;
     }
 }

@@ -35,7 +35,13 @@ public sealed class TenantShareTests
     [Fact]
     public void A_tenant_gets_half_of_the_slots_for_active_redrives()
     {
-        Redrive acme = new() { TopicId = Guid.Empty, Topic = "acme/orders.dlq", Choice = new RedriveChoice(), Targets = [] };
+        Redrive acme = new()
+        {
+            TopicId = Guid.Empty,
+            Topic = "acme/orders.dlq",
+            Choice = new RedriveChoice(),
+            Targets = [],
+        };
         while (RedriveSlots.CheckCapacity(state.Image, acme) is null)
         {
             Apply(new AlterJobCommand(0, 0, IsActive: true, acme.ToDocument()));

@@ -33,7 +33,10 @@ public sealed class ValidationTests
 
         Assert.True(named.IsOk && framed.IsOk, named.Error.Detail + framed.Error.Detail);
         Assert.Equal(ErrorCode.SchemaMismatch, wrong.Error.Code);
-        Assert.Equal($"message 2 of 2 is invalid, so the whole batch was rejected: /id: string found, integer expected (schema {id})", wrong.Error.Detail);
+        Assert.Equal(
+            $"message 2 of 2 is invalid, so the whole batch was rejected: /id: string found, integer expected (schema {id})",
+            wrong.Error.Detail
+        );
         Assert.Equal(new Offset(2), (await broker.OffsetsAsync(partition)).HighWatermark);
     }
 
@@ -46,7 +49,10 @@ public sealed class ValidationTests
         await using TestBroker broker = TestBroker.Open();
         (TopicPartition partition, _) = await PrepareAsync(broker, SchemaValidation.Enforce);
 
-        PublishReceipt answer = await broker.PublishAsync(partition, Build(CompressionCodec.None, [(header, Encoding.UTF8.GetBytes("""{"id":1}"""))]));
+        PublishReceipt answer = await broker.PublishAsync(
+            partition,
+            Build(CompressionCodec.None, [(header, Encoding.UTF8.GetBytes("""{"id":1}"""))])
+        );
 
         Assert.Equal(ErrorCode.SchemaMismatch, answer.Error.Code);
         Assert.Contains(reason, answer.Error.Detail, StringComparison.Ordinal);
@@ -60,8 +66,14 @@ public sealed class ValidationTests
 
         Assert.True((await broker.PublishAsync(partition, Batch(CompressionCodec.Gzip, (id, """{"id":1}"""), (id, "{}")))).IsOk);
 
-        using FetchResult read = await broker.Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero), CancellationToken.None);
-        Assert.Equal([null, $"/: the property 'id' is missing (schema {id})"], read.Slices.SelectMany(static slice => MarksIn(slice.Span.ToArray())));
+        using FetchResult read = await broker.Partitions.FetchAsync(
+            new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero),
+            CancellationToken.None
+        );
+        Assert.Equal(
+            [null, $"/: the property 'id' is missing (schema {id})"],
+            read.Slices.SelectMany(static slice => MarksIn(slice.Span.ToArray()))
+        );
     }
 
     [Fact]
@@ -104,7 +116,12 @@ public sealed class ValidationTests
     [InlineData("record-name", "shop.Refund", SchemaType.Protobuf, ProtobufOrder, "\u0002\u0002")]
     [InlineData("topic-record-name", "orders-shop.Order.Line", SchemaType.Protobuf, ProtobufOrder, "\u0004\0\0")]
     public async Task A_schema_is_accepted_only_while_the_required_subject_has_it(
-        string setting, string subject, SchemaType type, string schema, string payload)
+        string setting,
+        string subject,
+        SchemaType type,
+        string schema,
+        string payload
+    )
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await RestrictAsync(broker, setting);
@@ -135,7 +152,9 @@ public sealed class ValidationTests
         byte[] refund = [0, 0, 0, 0, id, 2, 2];
 
         await broker.PublishAsync(
-            partition, Build(CompressionCodec.None, [(null, order), (null, refund), ($"{untitled}", "{}"u8.ToArray()), (null, order)]));
+            partition,
+            Build(CompressionCodec.None, [(null, order), (null, refund), ($"{untitled}", "{}"u8.ToArray()), (null, order)])
+        );
 
         FetchRequest fetch = new(partition, Offset.Zero, 1 << 20, TimeSpan.Zero);
         using FetchResult read = await broker.Partitions.FetchAsync(fetch, CancellationToken.None);
@@ -144,7 +163,8 @@ public sealed class ValidationTests
             Assert.Null,
             static mark => Assert.Contains("'shop.Refund'", mark, StringComparison.Ordinal),
             static mark => Assert.Contains("has no record name", mark, StringComparison.Ordinal),
-            Assert.Null);
+            Assert.Null
+        );
     }
 
     [Fact]
@@ -177,7 +197,11 @@ public sealed class ValidationTests
 
     private static async Task<(TopicPartition Partition, int Id)> PrepareAsync(TestBroker broker, SchemaValidation validation)
     {
-        Result<RegisteredSchema> registered = await broker.Schemas.RegisterAsync("orders-value", new SchemaDraft(SchemaType.Json, Order, []), CancellationToken.None);
+        Result<RegisteredSchema> registered = await broker.Schemas.RegisterAsync(
+            "orders-value",
+            new SchemaDraft(SchemaType.Json, Order, []),
+            CancellationToken.None
+        );
         return (await broker.CreateAsync("orders", new() { SchemaValidation = validation }), registered.Value.Schema.Id);
     }
 
@@ -189,7 +213,11 @@ public sealed class ValidationTests
             int size = (int)new RecordBatchHeader(batches).TotalSize;
             foreach (Record record in RecordBatchReader.Open(batches[..size], RecordReadLimits.Default, out _))
             {
-                marks.Add(record.Headers.TryGetLast("goqueue-schema-mismatch"u8, out RecordHeaderView mark) ? Encoding.UTF8.GetString(mark.Value) : null);
+                marks.Add(
+                    record.Headers.TryGetLast("goqueue-schema-mismatch"u8, out RecordHeaderView mark)
+                        ? Encoding.UTF8.GetString(mark.Value)
+                        : null
+                );
             }
 
             batches = batches[size..];

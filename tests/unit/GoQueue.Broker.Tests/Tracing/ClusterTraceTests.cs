@@ -15,14 +15,22 @@ public sealed class ClusterTraceTests
         await using TestCluster cluster = await TestCluster.StartAsync(configure: Traced.On);
         await cluster.CreateAsync(new TopicSettings { Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false) });
         await cluster["n1"].PublishAsync(Traced.Batch(Traced.Parent()));
-        await Eventually.TrueAsync(async () => (await cluster["n1"].Broker.Api.Traces.GetAsync()).Sum(static one => one.Events.Count) == 3, "the first leader has recorded its part, which it forgets when it goes");
+        await Eventually.TrueAsync(
+            async () => (await cluster["n1"].Broker.Api.Traces.GetAsync()).Sum(static one => one.Events.Count) == 3,
+            "the first leader has recorded its part, which it forgets when it goes"
+        );
         await cluster.ElectAsync("n2");
         Worker worker = new(cluster["n3"].Broker.Api.Groups, "billing", "orders");
         await worker.AckAsync(await worker.PollAsync(wait: TimeSpan.FromSeconds(30)));
 
         TraceQueryResult found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None);
         await Eventually.TrueAsync(
-            async () => (found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None)).Messages.Sum(static one => one.Events.Count) == 5, "all steps are recorded");
+            async () =>
+                (found = await cluster["n3"].Broker.Api.Traces.GetAsync(Traced.TraceId, maySee: null, CancellationToken.None)).Messages.Sum(
+                    static one => one.Events.Count
+                ) == 5,
+            "all steps are recorded"
+        );
 
         MessageTrace trace = Assert.Single(found.Messages);
         Assert.Equal("n1 n1 n1 n2 n2", string.Join(' ', trace.Events.Select(static one => one.Node)));

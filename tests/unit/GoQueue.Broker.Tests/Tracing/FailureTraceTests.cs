@@ -11,7 +11,12 @@ namespace GoQueue.Broker.Tests.Tracing;
 /// <summary>Traces of failed messages: their status, their cost, and the backlog at a shutdown.</summary>
 public sealed class FailureTraceTests
 {
-    private static readonly TraceSearch ByKey = new() { Topic = "orders", Key = "k", Limit = 1000 };
+    private static readonly TraceSearch ByKey = new()
+    {
+        Topic = "orders",
+        Key = "k",
+        Limit = 1000,
+    };
 
     [Theory]
     [InlineData(Settlement.Reject)]
@@ -25,7 +30,12 @@ public sealed class FailureTraceTests
         Worker worker = new(broker.Groups, "billing", "orders");
         await broker.WhileTimePassesAsync(async () => await worker.SettleAsync(settlement, await worker.PollAsync()));
 
-        TraceSearch search = new() { Topic = "orders", Status = MessageStatus.DeadLettered, Limit = 10 };
+        TraceSearch search = new()
+        {
+            Topic = "orders",
+            Status = MessageStatus.DeadLettered,
+            Limit = 10,
+        };
         MessageTrace trace = Assert.Single(await broker.Traces.SearchAsync(search));
 
         Assert.Single(trace.Events, static one => one.Step == TraceStep.DeadLettered);

@@ -27,11 +27,30 @@ public sealed class TraceTests
         MessageTrace trace = Assert.Single(await broker.Traces.GetAsync());
 
         Assert.Equal("Received Stored Replicated Leased Acked", trace.Steps());
-        Assert.Equal((Traced.TraceId, Traced.Parent(), "k", MessageStatus.Acked), (trace.TraceId, trace.TraceParent, trace.Key, trace.Status));
-        Assert.Equal((new TraceLocation("orders", new PartitionIndex(0), new Offset(1)), TimeSpan.FromMilliseconds(12)), (trace.Place, trace.Duration));
-        Assert.Equal(("n1", "billing", "c7", 1), (trace.Events[^1].Node, trace.Events[^1].Group, trace.Events[^1].Consumer, trace.Events[^1].Attempt));
+        Assert.Equal(
+            (Traced.TraceId, Traced.Parent(), "k", MessageStatus.Acked),
+            (trace.TraceId, trace.TraceParent, trace.Key, trace.Status)
+        );
+        Assert.Equal(
+            (new TraceLocation("orders", new PartitionIndex(0), new Offset(1)), TimeSpan.FromMilliseconds(12)),
+            (trace.Place, trace.Duration)
+        );
+        Assert.Equal(
+            ("n1", "billing", "c7", 1),
+            (trace.Events[^1].Node, trace.Events[^1].Group, trace.Events[^1].Consumer, trace.Events[^1].Attempt)
+        );
 
-        MessageTrace other = Assert.Single(await broker.Traces.SearchAsync(new TraceSearch { Topic = "orders", Partition = new PartitionIndex(0), Offset = Offset.Zero, Limit = 1 }));
+        MessageTrace other = Assert.Single(
+            await broker.Traces.SearchAsync(
+                new TraceSearch
+                {
+                    Topic = "orders",
+                    Partition = new PartitionIndex(0),
+                    Offset = Offset.Zero,
+                    Limit = 1,
+                }
+            )
+        );
         // a message without a traceparent has a trace id all the same
         Assert.Equal(other.Place, Assert.Single(await broker.Traces.GetAsync(other.TraceId)).Place);
         Assert.Equal(2, (await broker.Traces.SearchAsync(new TraceSearch { Key = "k", Limit = 10 })).Count);
@@ -71,7 +90,9 @@ public sealed class TraceTests
         await broker.PublishAsync(never, Traced.Batch(Traced.Parent()));
         Assert.Equal((true, false), (broker.LoopOf(partition).IsTraced, broker.LoopOf(never).IsTraced));
 
-        Assert.True((await broker.Topics.AlterAsync("orders", new() { Tracing = TraceSampling.Failures }, null, CancellationToken.None)).IsOk);
+        Assert.True(
+            (await broker.Topics.AlterAsync("orders", new() { Tracing = TraceSampling.Failures }, null, CancellationToken.None)).IsOk
+        );
         await broker.PublishAsync(partition, Traced.Batch(Traced.Parent()));
         Worker worker = new(broker.Groups, "billing", "orders");
         await worker.AckAsync(await worker.PollAsync());
@@ -80,13 +101,16 @@ public sealed class TraceTests
         Assert.Equal("Received Stored Replicated", Assert.Single(await broker.Traces.SearchAsync()).Steps());
         TopicSettings settings = broker.LoopOf(partition).Topic;
         bool isWanted = false;
-        Assert.Equal(0, Allocated.By(() =>
-        {
-            for (int i = 0; i < 1000; i++)
+        Assert.Equal(
+            0,
+            Allocated.By(() =>
             {
-                isWanted |= TraceBuffer.Wants(settings, new Offset(i), 1, failures: 0);
-            }
-        }));
+                for (int i = 0; i < 1000; i++)
+                {
+                    isWanted |= TraceBuffer.Wants(settings, new Offset(i), 1, failures: 0);
+                }
+            })
+        );
         Assert.False(isWanted);
     }
 
@@ -115,7 +139,10 @@ public sealed class TraceTests
     {
         await using TestBroker broker = TestBroker.Open(configure: Traced.On);
         TopicPartition partition = await broker.CreateAsync("orders", new() { Tracing = new TraceSampling(0, IsFlagged: true) });
-        await broker.PublishAsync(partition, Traced.Batch(Traced.Parent(flags: "00"), null, Traced.Parent(), Traced.Parent("00000000000000000000000000000000")));
+        await broker.PublishAsync(
+            partition,
+            Traced.Batch(Traced.Parent(flags: "00"), null, Traced.Parent(), Traced.Parent("00000000000000000000000000000000"))
+        );
         Worker worker = new(broker.Groups, "billing", "orders");
         await worker.AckAsync(await worker.PollAsync());
         MessageTrace flagged = Assert.Single(await broker.Traces.SearchAsync());
@@ -138,9 +165,19 @@ public sealed class TraceTests
             await broker.PublishAsync(partition, Traced.Batch(parents));
         }
 
-        IReadOnlyList<MessageTrace> found = await broker.Traces.SearchAsync(new TraceSearch { Topic = "events", Key = "k", Limit = 1000 });
+        IReadOnlyList<MessageTrace> found = await broker.Traces.SearchAsync(
+            new TraceSearch
+            {
+                Topic = "events",
+                Key = "k",
+                Limit = 1000,
+            }
+        );
 
-        Assert.Equal(Enumerable.Range(0, 200).Select(static i => new Offset(i)).Where(share.Picks), found.Select(static trace => trace.Place.Offset).Order());
+        Assert.Equal(
+            Enumerable.Range(0, 200).Select(static i => new Offset(i)).Where(share.Picks),
+            found.Select(static trace => trace.Place.Offset).Order()
+        );
         Assert.All(found, static trace => Assert.Equal((Traced.TraceId, "Received Stored Replicated"), (trace.TraceId, trace.Steps())));
         Assert.NotEmpty(found);
     }
@@ -152,12 +189,23 @@ public sealed class TraceTests
         TopicPartition partition = await broker.CreateAsync("orders", Traced.Everything);
         using (SharedBuffer batch = Traced.Batch(Traced.Parent()))
         {
-            Assert.True((await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(new UnixMillis(broker.Time.GetUtcNow().ToUnixTimeMilliseconds() + 5000), batch.Span.ToArray())])).IsOk);
+            Assert.True(
+                (
+                    await broker.Delayed.ScheduleAsync(
+                        partition,
+                        [new DelayedMessage(new UnixMillis(broker.Time.GetUtcNow().ToUnixTimeMilliseconds() + 5000), batch.Span.ToArray())]
+                    )
+                ).IsOk
+            );
         }
 
         Assert.Equal(MessageStatus.Scheduled, Assert.Single(await broker.Traces.SearchAsync()).Status);
         await broker.WhileTimePassesAsync(async () =>
-            await Eventually.TrueAsync(async () => (await broker.Traces.GetAsync()).Any(static trace => trace.Steps() == "Scheduled Due Stored Replicated"), "it was delivered"));
+            await Eventually.TrueAsync(
+                async () => (await broker.Traces.GetAsync()).Any(static trace => trace.Steps() == "Scheduled Due Stored Replicated"),
+                "it was delivered"
+            )
+        );
 
         Assert.Equal(2, Assert.Single(await broker.Traces.GetAsync()).Events.Select(static one => one.Place.Offset).Distinct().Count());
     }

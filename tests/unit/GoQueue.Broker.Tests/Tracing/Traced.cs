@@ -25,7 +25,17 @@ internal static class Traced
         foreach (string? parent in parents)
         {
             RecordHeader[] headers = parent is null ? [] : [RecordHeader.OfText("traceparent", parent)];
-            Assert.True(builder.TryAppend(Batches.Time, "k"u8, keyIsNull: false, Encoding.UTF8.GetBytes("v"), valueIsNull: false, headers, int.MaxValue));
+            Assert.True(
+                builder.TryAppend(
+                    Batches.Time,
+                    "k"u8,
+                    keyIsNull: false,
+                    Encoding.UTF8.GetBytes("v"),
+                    valueIsNull: false,
+                    headers,
+                    int.MaxValue
+                )
+            );
         }
 
         return builder.Build();
@@ -36,5 +46,6 @@ internal static class Traced
     public static async Task<IReadOnlyList<MessageTrace>> SearchAsync(this ITraceRequests traces, TraceSearch? search = null) =>
         (await traces.SearchAsync(search ?? new TraceSearch { Limit = 100 }, CancellationToken.None)).Messages;
 
-    public static async Task<IReadOnlyList<MessageTrace>> GetAsync(this ITraceRequests traces, string id = TraceId) => (await traces.GetAsync(id, maySee: null, CancellationToken.None)).Messages;
+    public static async Task<IReadOnlyList<MessageTrace>> GetAsync(this ITraceRequests traces, string id = TraceId) =>
+        (await traces.GetAsync(id, maySee: null, CancellationToken.None)).Messages;
 }

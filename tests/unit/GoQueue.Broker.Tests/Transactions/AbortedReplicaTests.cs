@@ -47,7 +47,12 @@ public sealed class AbortedReplicaTests
     [Fact]
     public async Task RC3_a_replica_that_begins_with_a_snapshot_hides_what_was_aborted()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(configure: options => options with { MaintenanceInterval = TimeSpan.FromMilliseconds(50) });
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                MaintenanceInterval = TimeSpan.FromMilliseconds(50),
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default with { SegmentBytes = 1 << 20, RetentionBytes = 1 << 20 });
         await cluster["n3"].StopAsync();
         await cluster.FenceAsync("n3");
@@ -86,9 +91,12 @@ public sealed class AbortedReplicaTests
     {
         List<string> read = [];
         PartitionOffsets offsets = node.Offsets(node.Partition).Value;
-        for (Offset next = offsets.LogStart; next < offsets.HighWatermark;)
+        for (Offset next = offsets.LogStart; next < offsets.HighWatermark; )
         {
-            using FetchResult result = await node.Broker.Api.Partitions.FetchAsync(new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted }, CancellationToken.None);
+            using FetchResult result = await node.Broker.Api.Partitions.FetchAsync(
+                new FetchRequest(node.Partition, next, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = mayReadUncommitted },
+                CancellationToken.None
+            );
             Assert.True(result.IsOk && result.NextOffset > next, $"{result.Error} at {next}");
             read.AddRange(Batches.Read(result.Slices).Select(static record => record.Split('=', 2)[1]));
             next = result.NextOffset;

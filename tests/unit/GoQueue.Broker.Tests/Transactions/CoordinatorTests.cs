@@ -31,9 +31,15 @@ public sealed class CoordinatorTests
         ProducerIdentity next = (await broker.Transactions.EndAsync(transaction, isCommit: true, default)).Value;
 
         Assert.Equal(transaction.Producer with { Epoch = 1 }, next);
-        await Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "every partition has its marker");
+        await Eventually.TrueAsync(
+            async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0,
+            "every partition has its marker"
+        );
         Assert.True((await PublishAsync(broker, partitions[0], next, "of the next")).IsOk);
-        Assert.Equal(ErrorCode.None, (await broker.Transactions.EndAsync(transaction with { Producer = next }, isCommit: false, default)).Error.Code);
+        Assert.Equal(
+            ErrorCode.None,
+            (await broker.Transactions.EndAsync(transaction with { Producer = next }, isCommit: false, default)).Error.Code
+        );
     }
 
     [Theory]
@@ -60,13 +66,14 @@ public sealed class CoordinatorTests
         await Eventually.TrueAsync(() => waiting.IsCompleted && ending.IsCompleted, "both are answered while the clock stands still");
         Assert.Equal(default, await waiting);
 
-        async Task<Error> StepAsync() => step switch
-        {
-            "begin" => (await broker.Transactions.BeginAsync(new BeginRequest("billing", null, string.Empty), default)).Error,
-            "register" => await broker.Transactions.RegisterAsync(next, [partitions[1]], default),
-            "publish" => (await PublishAsync(broker, partitions[1], next.Producer, "b")).Error,
-            _ => (await broker.Transactions.EndAsync(next, isCommit: false, default)).Error,
-        };
+        async Task<Error> StepAsync() =>
+            step switch
+            {
+                "begin" => (await broker.Transactions.BeginAsync(new BeginRequest("billing", null, string.Empty), default)).Error,
+                "register" => await broker.Transactions.RegisterAsync(next, [partitions[1]], default),
+                "publish" => (await PublishAsync(broker, partitions[1], next.Producer, "b")).Error,
+                _ => (await broker.Transactions.EndAsync(next, isCommit: false, default)).Error,
+            };
     }
 
     [Fact]
@@ -118,12 +125,27 @@ public sealed class CoordinatorTests
         TransactionReference mine = await BeginAsync(broker, "mine");
         TransactionReference other = await BeginAsync(broker, "other");
 
-        Assert.Equal(ErrorCode.UnknownTransaction, (await broker.Transactions.EndAsync(new("nobody's", new(new ProducerId(77), 0)), isCommit: true, default)).Error.Code);
-        Assert.Equal(ErrorCode.UnknownTransaction, (await broker.Transactions.EndAsync(mine with { Producer = other.Producer }, isCommit: true, default)).Error.Code);
-        Assert.Equal(ErrorCode.UnknownTransaction, (await broker.Transactions.CheckAsync(mine with { Producer = other.Producer }, default)).Code);
+        Assert.Equal(
+            ErrorCode.UnknownTransaction,
+            (await broker.Transactions.EndAsync(new("nobody's", new(new ProducerId(77), 0)), isCommit: true, default)).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.UnknownTransaction,
+            (await broker.Transactions.EndAsync(mine with { Producer = other.Producer }, isCommit: true, default)).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.UnknownTransaction,
+            (await broker.Transactions.CheckAsync(mine with { Producer = other.Producer }, default)).Code
+        );
         Assert.Equal(ErrorCode.UnknownTransaction, (await PublishAsync(broker, partition, new(new ProducerId(77), 0), "a")).Error.Code);
-        Assert.Equal(ErrorCode.InvalidArgument, (await broker.Transactions.BeginAsync(new(new string('x', 10_000), null, ""), default)).Error.Code);
-        Assert.Equal(ErrorCode.InvalidArgument, (await broker.Transactions.BeginAsync(new("a", TimeSpan.FromMinutes(16), ""), default)).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            (await broker.Transactions.BeginAsync(new(new string('x', 10_000), null, ""), default)).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            (await broker.Transactions.BeginAsync(new("a", TimeSpan.FromMinutes(16), ""), default)).Error.Code
+        );
         Assert.Equal(ErrorCode.UnknownTransaction, (await broker.Transactions.CancelAsync("nobody's", default)).Error.Code);
         Assert.True((await broker.Transactions.EndAsync(mine, isCommit: true, default)).IsOk);
         Assert.Equal(ErrorCode.TransactionEnded, (await broker.Transactions.CancelAsync("mine", default)).Error.Code);
@@ -163,7 +185,9 @@ public sealed class CoordinatorTests
 
         broker.Time.Advance(TimeSpan.FromSeconds(9));
         Assert.Equal(1, (await broker.Transactions.ListAsync(default)).Value.OpenCount);
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is aborted"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is aborted")
+        );
 
         Error late = (await broker.Transactions.EndAsync(transaction, isCommit: true, default)).Error;
         Assert.Equal(ErrorCode.TransactionEnded, late.Code);
@@ -183,7 +207,12 @@ public sealed class CoordinatorTests
         await FollowAsync("gone", TimeSpan.FromSeconds(1));
 
         broker.Time.Advance(TimeSpan.FromSeconds(12));
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => await StateOfAsync("gone") == TransactionState.Empty, "nothing is kept for a client that does not come"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(
+                async () => await StateOfAsync("gone") == TransactionState.Empty,
+                "nothing is kept for a client that does not come"
+            )
+        );
 
         Assert.True((await PublishAsync(broker, partition, slow.Producer, "after long work")).IsOk);
         Assert.True((await broker.Transactions.EndAsync(slow, isCommit: true, default)).IsOk);
@@ -200,11 +229,13 @@ public sealed class CoordinatorTests
                     broker.Time.Advance(TimeSpan.FromMilliseconds(10));
                     return await StateOfAsync(id) is TransactionState.Ready or TransactionState.Empty;
                 },
-                "it is ended everywhere");
+                "it is ended everywhere"
+            );
             return first with { Producer = next };
         }
 
-        async Task<TransactionState?> StateOfAsync(string id) => (await broker.Transactions.ListAsync(default)).Value.TryGet(id, out TransactionImage? known) ? known.State : null;
+        async Task<TransactionState?> StateOfAsync(string id) =>
+            (await broker.Transactions.ListAsync(default)).Value.TryGet(id, out TransactionImage? known) ? known.State : null;
     }
 
     [Fact]
@@ -215,10 +246,15 @@ public sealed class CoordinatorTests
         TransactionReference quiet = await BeginAsync(broker, "without heartbeats", TimeSpan.FromMinutes(15));
         Assert.Equal("silent", (await broker.Transactions.HeartbeatAsync(silent.Producer, default)).Value!.Name);
         Assert.Null((await broker.Transactions.HeartbeatAsync((await broker.Producers.InitProducerAsync(default)).Value, default)).Value);
-        Assert.Equal(ErrorCode.UnknownProducer, (await broker.Transactions.HeartbeatAsync(new(new ProducerId(1 << 20), 0), default)).Error.Code);
+        Assert.Equal(
+            ErrorCode.UnknownProducer,
+            (await broker.Transactions.HeartbeatAsync(new(new ProducerId(1 << 20), 0), default)).Error.Code
+        );
 
         broker.Time.Advance(TimeSpan.FromSeconds(31));
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 1, "it is aborted"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 1, "it is aborted")
+        );
 
         Assert.Equal(ErrorCode.TransactionEnded, (await broker.Transactions.HeartbeatAsync(silent.Producer, default)).Error.Code);
         Assert.True((await broker.Transactions.EndAsync(quiet, isCommit: true, default)).IsOk);
@@ -234,13 +270,18 @@ public sealed class CoordinatorTests
         await PublishAsync(killed, partition, transaction.Producer, "a");
         killed.Turns.Hold();
         Task<Result<ProducerIdentity>> committing = killed.Transactions.EndAsync(transaction, isCommit: true, default).AsTask();
-        await Eventually.TrueAsync(async () => (await killed.Transactions.ListAsync(default)).Value.Open.Single().State == TransactionState.Committing, "it is decided");
+        await Eventually.TrueAsync(
+            async () => (await killed.Transactions.ListAsync(default)).Value.Open.Single().State == TransactionState.Committing,
+            "it is decided"
+        );
         Assert.False(committing.IsCompleted);
         disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(disk);
         broker.Time.Advance(TimeSpan.FromSeconds(2));
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is carried out"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is carried out")
+        );
         Assert.True((await broker.Transactions.EndAsync(transaction, isCommit: true, default)).IsOk);
     }
 
@@ -271,13 +312,18 @@ public sealed class CoordinatorTests
         PublishReceipt[] written = await Task.WhenAll(partitions.Select(partition => PublishAsync(broker, partition, wide.Producer, "a")));
         Assert.All(written, static receipt => Assert.True(receipt.IsOk, receipt.Error.ToString()));
 
-        Result<TransactionImage>[] open = await Task.WhenAll(Enumerable.Range(0, 10_000).Select(i => broker.Transactions.BeginAsync(new($"t{i}", null, ""), default).AsTask()));
+        Result<TransactionImage>[] open = await Task.WhenAll(
+            Enumerable.Range(0, 10_000).Select(i => broker.Transactions.BeginAsync(new($"t{i}", null, ""), default).AsTask())
+        );
         Assert.All(open, one => Assert.True(one.IsOk));
         Assert.Equal(10_001, (await broker.Transactions.ListAsync(default)).Value.OpenCount);
         Assert.Empty(await ReadAsync());
 
         Assert.True((await broker.Transactions.EndAsync(wide, isCommit: true, default)).IsOk);
-        await Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 10_000, "the wide one is ended everywhere");
+        await Eventually.TrueAsync(
+            async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 10_000,
+            "the wide one is ended everywhere"
+        );
         Assert.Equal(Enumerable.Repeat("0=a", 1000), await ReadAsync());
 
         async Task<List<string>> ReadAsync()

@@ -19,7 +19,9 @@ public sealed class EnlistingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Messages_that_are_acknowledged_in_a_transaction_are_done_when_it_is_committed_and_come_again_when_it_is_aborted(bool isCommit)
+    public async Task Messages_that_are_acknowledged_in_a_transaction_are_done_when_it_is_committed_and_come_again_when_it_is_aborted(
+        bool isCommit
+    )
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
@@ -47,7 +49,12 @@ public sealed class EnlistingTests
         TopicPartition partition = await killed.CreateAsync("orders");
         await killed.PublishAsync(partition, Batches.Of("a", "b"));
         TransactionReference transaction = await BeginAsync(killed);
-        await SettleAsync(killed, Settlement.Acknowledge, await new Worker(killed.Groups, "billing", "orders").PollAsync(max: 1), transaction);
+        await SettleAsync(
+            killed,
+            Settlement.Acknowledge,
+            await new Worker(killed.Groups, "billing", "orders").PollAsync(max: 1),
+            transaction
+        );
         disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(disk);
@@ -70,7 +77,9 @@ public sealed class EnlistingTests
         broker.Time.Advance(TimeSpan.FromSeconds(59));
         Assert.Empty(await worker.PollAsync());
         broker.Time.Advance(TimeSpan.FromSeconds(1));
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await worker.PollAsync()).Any(static message => message.Value == "a"), "it comes again"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await worker.PollAsync()).Any(static message => message.Value == "a"), "it comes again")
+        );
     }
 
     /// <summary>Method: the client's call ends when the commit is decided, and no partition has heard of it.</summary>
@@ -88,12 +97,17 @@ public sealed class EnlistingTests
         using CancellationTokenSource death = new();
         broker.Turns.Hold();
         Task<Result<ProducerIdentity>> committing = broker.Transactions.EndAsync(transaction, isCommit: true, death.Token).AsTask();
-        await Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.Open.Single().State == TransactionState.Committing, "it is decided");
+        await Eventually.TrueAsync(
+            async () => (await broker.Transactions.ListAsync(default)).Value.Open.Single().State == TransactionState.Committing,
+            "it is decided"
+        );
         await death.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => committing);
         broker.Turns.Release();
 
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is carried out"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "it is carried out")
+        );
         Assert.Equal(["0=invoice"], await broker.ReadAllAsync(invoices));
         broker.Time.Advance(TimeSpan.FromMinutes(2)); // no lease and no time-out brings it back
         Assert.Empty(await worker.PollAsync());
@@ -145,9 +159,17 @@ public sealed class EnlistingTests
         VirtualDisk disk = new();
         TestBroker killed = TestBroker.Open(disk);
         TopicPartition partition = await killed.CreateAsync("orders");
-        await killed.PublishAsync(partition, lane == PriorityLane.Normal ? Batches.Keyed("k=a", "k=b", "k=c") : Batches.Of(lane, "a", "b", "c"));
+        await killed.PublishAsync(
+            partition,
+            lane == PriorityLane.Normal ? Batches.Keyed("k=a", "k=b", "k=c") : Batches.Of(lane, "a", "b", "c")
+        );
         TransactionReference transaction = await BeginAsync(killed);
-        await SettleAsync(killed, Settlement.Reject, await new Worker(killed.Groups, "billing", "orders", order: order).PollAsync(max: 2), transaction);
+        await SettleAsync(
+            killed,
+            Settlement.Reject,
+            await new Worker(killed.Groups, "billing", "orders", order: order).PollAsync(max: 2),
+            transaction
+        );
         disk.Crash(CrashMode.DropUnflushed);
 
         await using TestBroker broker = TestBroker.Open(disk);
@@ -174,13 +196,26 @@ public sealed class EnlistingTests
         CommitRequest commit = new("reader", null, [new CommittedPosition(partition, new Offset(1))]);
         Assert.Equal(ErrorCode.None, (await broker.Groups.CommitAsync(commit, CancellationToken.None)).Code);
         TransactionReference transaction = await BeginAsync(broker);
-        Assert.Equal(ErrorCode.None, (await broker.Groups.CommitAsync(commit with { Positions = [new CommittedPosition(partition, new Offset(2))], Transaction = transaction.Producer }, CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            (
+                await broker.Groups.CommitAsync(
+                    commit with
+                    {
+                        Positions = [new CommittedPosition(partition, new Offset(2))],
+                        Transaction = transaction.Producer,
+                    },
+                    CancellationToken.None
+                )
+            ).Code
+        );
         Assert.Equal(new Offset(1), await PositionAsync());
 
         await EndAsync(broker, transaction, isCommit);
         Assert.Equal(new Offset(isCommit ? 2 : 1), await PositionAsync());
 
-        async Task<Offset> PositionAsync() => (await broker.Groups.DescribeAsync("reader", CancellationToken.None)).Value.Partitions[0].Committed;
+        async Task<Offset> PositionAsync() =>
+            (await broker.Groups.DescribeAsync("reader", CancellationToken.None)).Value.Partitions[0].Committed;
     }
 
     /// <summary>The message that is cancelled is due while nobody knows yet whether it is.</summary>
@@ -209,13 +244,20 @@ public sealed class EnlistingTests
                 broker.Time.Advance(TimeSpan.FromMilliseconds(100));
                 return Messages(await broker.ReadAllAsync(partition)).Count > 0;
             },
-            "one of them is visible");
-        Assert.Equal([isCommit ? "new" : "old"], Messages(await broker.ReadAllAsync(partition)).Select(static record => record.Split('=')[1]));
+            "one of them is visible"
+        );
+        Assert.Equal(
+            [isCommit ? "new" : "old"],
+            Messages(await broker.ReadAllAsync(partition)).Select(static record => record.Split('=')[1])
+        );
 
         async Task<PublishReceipt> ScheduleAsync(IDelayedRequests delayed, string value)
         {
             using SharedBuffer batch = Batches.Of(value);
-            return await delayed.ScheduleAsync(partition, [new DelayedMessage(new UnixMillis(UnixMillis.From(broker.Time).Value + 10_000), batch.Span.ToArray())]);
+            return await delayed.ScheduleAsync(
+                partition,
+                [new DelayedMessage(new UnixMillis(UnixMillis.From(broker.Time).Value + 10_000), batch.Span.ToArray())]
+            );
         }
     }
 
@@ -225,9 +267,15 @@ public sealed class EnlistingTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
         TransactionReference transaction = await BeginAsync(broker);
-        PartitionOperation question = new GoQueue.Broker.Transactions.Operations.Enlistment(transaction.Producer, new PartitionOperation(OperationKind.ForgetGroup, new byte[16])).ToOperation();
+        PartitionOperation question = new GoQueue.Broker.Transactions.Operations.Enlistment(
+            transaction.Producer,
+            new PartitionOperation(OperationKind.ForgetGroup, new byte[16])
+        ).ToOperation();
 
-        Assert.Equal(ErrorCode.InvalidArgument, (await broker.Partitions.OperateAsync(partition, question, CancellationToken.None)).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            (await broker.Partitions.OperateAsync(partition, question, CancellationToken.None)).Error.Code
+        );
     }
 
     private static async Task<List<string>> LettersAsync(TestBroker broker)
@@ -243,11 +291,22 @@ public sealed class EnlistingTests
     }
 
     /// <summary>Without state records, which hold no text.</summary>
-    private static List<string> Messages(List<string> records) => records.FindAll(static record => record.EndsWith("=old", StringComparison.Ordinal) || record.EndsWith("=new", StringComparison.Ordinal));
+    private static List<string> Messages(List<string> records) =>
+        records.FindAll(static record =>
+            record.EndsWith("=old", StringComparison.Ordinal) || record.EndsWith("=new", StringComparison.Ordinal)
+        );
 
-    private static async Task<ErrorCode[]> SettleAsync(TestBroker broker, Settlement settlement, IReadOnlyList<Delivered> messages, TransactionReference transaction)
+    private static async Task<ErrorCode[]> SettleAsync(
+        TestBroker broker,
+        Settlement settlement,
+        IReadOnlyList<Delivered> messages,
+        TransactionReference transaction
+    )
     {
-        SettleRequest request = new("billing", settlement, [.. messages.Select(static message => (Receipt?)message.Receipt)]) { Transaction = transaction.Producer };
+        SettleRequest request = new("billing", settlement, [.. messages.Select(static message => (Receipt?)message.Receipt)])
+        {
+            Transaction = transaction.Producer,
+        };
         return [.. (await broker.Groups.SettleAsync(request, CancellationToken.None)).Value.Select(static outcome => outcome.Error.Code)];
     }
 

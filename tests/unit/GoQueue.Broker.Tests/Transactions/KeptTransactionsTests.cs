@@ -87,11 +87,21 @@ public sealed class KeptTransactionsTests
         return begun.Value;
     }
 
-    private async Task<PublishReceipt> PublishAsync(TestBroker broker, TopicPartition partition, ProducerIdentity client, int sequence, string value)
+    private async Task<PublishReceipt> PublishAsync(
+        TestBroker broker,
+        TopicPartition partition,
+        ProducerIdentity client,
+        int sequence,
+        string value
+    )
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
-            broker.Transactions, (await broker.Transactions.ListAsync(default)).Value, new TransactionReference(Id, client),
-                partition, default);
+            broker.Transactions,
+            (await broker.Transactions.ListAsync(default)).Value,
+            new TransactionReference(Id, client),
+            partition,
+            default
+        );
         if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
         {
             return new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false);
@@ -99,6 +109,8 @@ public sealed class KeptTransactionsTests
 
         builder.Reset(isTransactional: true);
         builder.TryAppend(new UnixMillis(1), "k"u8, System.Text.Encoding.UTF8.GetBytes(value), int.MaxValue);
-        return await broker.Partitions.PublishAsync(new PublishRequest(partition, builder.Build(transaction.Id, transaction.Epoch, sequence), Acks.All) { Since = client.Epoch });
+        return await broker.Partitions.PublishAsync(
+            new PublishRequest(partition, builder.Build(transaction.Id, transaction.Epoch, sequence), Acks.All) { Since = client.Epoch }
+        );
     }
 }

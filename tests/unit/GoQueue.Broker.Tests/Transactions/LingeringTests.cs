@@ -26,7 +26,10 @@ public sealed class LingeringTests
             Assert.Equal(4 * round, broker.LoopOf(partition).LogEnd.Value);
 
             broker.Time.Advance(Lingering.OfBatches);
-            Assert.Equal(Enumerable.Range(4 * round, 4), (await Task.WhenAll(published)).Select(static receipt => (int)receipt.BaseOffset.Value));
+            Assert.Equal(
+                Enumerable.Range(4 * round, 4),
+                (await Task.WhenAll(published)).Select(static receipt => (int)receipt.BaseOffset.Value)
+            );
         }
     }
 
@@ -45,7 +48,11 @@ public sealed class LingeringTests
     [InlineData(4, false, 1)]
     [InlineData(3, true, 1)]
     [InlineData(4, true, 70_000)]
-    public async Task Nothing_waits_on_an_idle_machine_nor_do_few_transactions_or_large_batches(int transactions, bool isMachineBusy, int bytes)
+    public async Task Nothing_waits_on_an_idle_machine_nor_do_few_transactions_or_large_batches(
+        int transactions,
+        bool isMachineBusy,
+        int bytes
+    )
     {
         await using TestBroker broker = TestBroker.Open();
         (TopicPartition partition, TransactionReference[] open) = await OpenAsync(broker, transactions, isMachineBusy);
@@ -70,9 +77,14 @@ public sealed class LingeringTests
     {
         await using TestBroker broker = TestBroker.Open();
         (TopicPartition partition, TransactionReference[] open) = await OpenAsync(broker, 40, isMachineBusy: true);
-        Task<Result<ProducerIdentity>>[] ending = [.. open.Select((transaction, i) => broker.Transactions.EndAsync(transaction, isCommit: i % 2 == 0, default).AsTask())];
+        Task<Result<ProducerIdentity>>[] ending =
+        [
+            .. open.Select((transaction, i) => broker.Transactions.EndAsync(transaction, isCommit: i % 2 == 0, default).AsTask()),
+        ];
 
-        await broker.WhileTimePassesAsync(() => Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "all are ended"));
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await broker.Transactions.ListAsync(default)).Value.OpenCount == 0, "all are ended")
+        );
         Assert.All(await Task.WhenAll(ending), static ended => Assert.True(ended.IsOk));
         Assert.Equal(Enumerable.Range(0, 20).Select(static i => $"{2 * i}=a"), await broker.ReadAllAsync(partition));
     }
@@ -96,11 +108,19 @@ public sealed class LingeringTests
 
         Assert.Equal([1, 4, 5], metadata.Changes.Take(3));
 
-        Task HearAsync(int count) => Task.WhenAll([.. open.Take(count).Select(one => log.ApplyAsync(new TransactionChange.RecordHeartbeat(new(one.Producer.Id, one.Producer.Epoch))))]);
+        Task HearAsync(int count) =>
+            Task.WhenAll([
+                .. open.Take(count)
+                    .Select(one => log.ApplyAsync(new TransactionChange.RecordHeartbeat(new(one.Producer.Id, one.Producer.Epoch)))),
+            ]);
     }
 
     /// <summary>So many transactions with one message each in one partition.</summary>
-    private static async Task<(TopicPartition Partition, TransactionReference[] Open)> OpenAsync(TestBroker broker, int count, bool isMachineBusy)
+    private static async Task<(TopicPartition Partition, TransactionReference[] Open)> OpenAsync(
+        TestBroker broker,
+        int count,
+        bool isMachineBusy
+    )
     {
         TopicPartition partition = await broker.CreateAsync("orders");
         TransactionReference[] open = new TransactionReference[count];
@@ -134,7 +154,8 @@ public sealed class LingeringTests
             return await log.ProposeAsync(command, cancellationToken);
         }
 
-        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) => log.WaitForChangeAsync(seenVersion, cancellationToken);
+        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
+            log.WaitForChangeAsync(seenVersion, cancellationToken);
 
         public ValueTask DisposeAsync() => default;
     }

@@ -19,7 +19,12 @@ public sealed class LostAnswerTests
     [Fact]
     public async Task Markers_are_sent_again_soon_when_the_leader_is_not_heard()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options => options with { Forwarding = new() { Timeout = TimeSpan.FromMinutes(10) } });
+        await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options =>
+            options with
+            {
+                Forwarding = new() { Timeout = TimeSpan.FromMinutes(10) },
+            }
+        );
         await cluster.CreateAsync(TopicSettings.Default, partitions: 1, "n1", "n2");
         ITransactionRequests transactions = cluster["n2"].Broker.Api.Transactions;
         List<TransactionReference> open = [];
@@ -32,9 +37,15 @@ public sealed class LostAnswerTests
         }
 
         int lost = 0;
-        cluster["n2"].Peers.LosesAnswer = kind => kind == PeerMessageKind.ForwardedFetch && Interlocked.Exchange(ref lost, 1) == 0 ? new TaskCompletionSource<bool>().Task : Task.FromResult(false);
+        cluster["n2"].Peers.LosesAnswer = kind =>
+            kind == PeerMessageKind.ForwardedFetch && Interlocked.Exchange(ref lost, 1) == 0
+                ? new TaskCompletionSource<bool>().Task
+                : Task.FromResult(false);
         await Task.WhenAll(open.Select(one => transactions.EndAsync(one, isCommit: true, default).AsTask()));
-        await Eventually.TrueAsync(async () => (await transactions.ListAsync(default)).Value.OpenCount == 0, "every marker is known to be written");
+        await Eventually.TrueAsync(
+            async () => (await transactions.ListAsync(default)).Value.OpenCount == 0,
+            "every marker is known to be written"
+        );
         Assert.Equal(1, lost);
     }
 }

@@ -24,7 +24,10 @@ public sealed class ReadCommittedTests
         await broker.PublishAsync(partition, Batches.Of("c"));
 
         Assert.Equal(["0=a"], await broker.ReadAllAsync(partition));
-        Assert.Equal((new Offset(3), new Offset(1)), ((await broker.OffsetsAsync(partition)).HighWatermark, (await broker.OffsetsAsync(partition)).LastStable));
+        Assert.Equal(
+            (new Offset(3), new Offset(1)),
+            ((await broker.OffsetsAsync(partition)).HighWatermark, (await broker.OffsetsAsync(partition)).LastStable)
+        );
         Assert.Equal(["0=a", "1=b", "2=c"], await UncommittedAsync(broker, partition));
 
         await EndAsync(broker, partition, First, isCommit: true);
@@ -61,7 +64,9 @@ public sealed class ReadCommittedTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
         await broker.PublishRegisteredAsync(partition, Batches.Within(First, 0, "a"));
-        Task<FetchResult> reading = broker.Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromMinutes(1)), CancellationToken.None).AsTask();
+        Task<FetchResult> reading = broker
+            .Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.FromMinutes(1)), CancellationToken.None)
+            .AsTask();
         await broker.PublishAsync(partition, Batches.Of("b"));
         Assert.False(reading.IsCompleted);
 
@@ -86,14 +91,20 @@ public sealed class ReadCommittedTests
         await worker.AckAsync(got);
         Assert.Empty(await worker.PollAsync());
         // RC5
-        await Eventually.TrueAsync(async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions[0].Lag == 0, "nothing of it is backlog");
+        await Eventually.TrueAsync(
+            async () => (await broker.Groups.DescribeAsync("billing", CancellationToken.None)).Value.Partitions[0].Lag == 0,
+            "nothing of it is backlog"
+        );
     }
 
     [Fact]
     public async Task X2_compaction_keeps_the_committed_value_before_an_aborted_one()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("users", new() { SegmentMillis = 60_000, CleanupPolicy = CleanupPolicy.Compact });
+        TopicPartition partition = await broker.CreateAsync(
+            "users",
+            new() { SegmentMillis = 60_000, CleanupPolicy = CleanupPolicy.Compact }
+        );
         await broker.PublishAsync(partition, Batches.Of("oldest"));
         await broker.PublishAsync(partition, Batches.Of("committed")); // all under one key
         await broker.PublishRegisteredAsync(partition, Batches.Within(First, 0, "aborted"));
@@ -104,7 +115,8 @@ public sealed class ReadCommittedTests
                 broker.Time.Advance(TimeSpan.FromMinutes(1));
                 return !(await UncommittedAsync(broker, partition)).Contains("0=oldest");
             },
-            "the segment is closed by its age and compacted");
+            "the segment is closed by its age and compacted"
+        );
 
         Assert.Equal(["1=committed"], Messages(await broker.ReadAllAsync(partition)));
         Assert.Equal(["1=committed"], Messages(await UncommittedAsync(broker, partition)));
@@ -119,7 +131,10 @@ public sealed class ReadCommittedTests
         await EndAsync(broker, partition, First, isCommit: false);
         await EndAsync(broker, partition, First, isCommit: false);
 
-        Assert.Equal(ErrorCode.InvalidProducerEpoch, (await broker.PublishRegisteredAsync(partition, Batches.Within(First, 1, "late"))).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidProducerEpoch,
+            (await broker.PublishRegisteredAsync(partition, Batches.Within(First, 1, "late"))).Error.Code
+        );
         Assert.Equal(new Offset(2), (await broker.OffsetsAsync(partition)).LastStable);
     }
 
@@ -134,11 +149,15 @@ public sealed class ReadCommittedTests
     }
 
     /// <summary>Without markers, which hold no text.</summary>
-    private static List<string> Messages(List<string> records) => records.FindAll(static record => !record.Contains('\0', StringComparison.Ordinal));
+    private static List<string> Messages(List<string> records) =>
+        records.FindAll(static record => !record.Contains('\0', StringComparison.Ordinal));
 
     private static async Task<List<string>> UncommittedAsync(TestBroker broker, TopicPartition partition)
     {
-        using FetchResult all = await broker.Partitions.FetchAsync(new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = true }, CancellationToken.None);
+        using FetchResult all = await broker.Partitions.FetchAsync(
+            new FetchRequest(partition, Offset.Zero, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = true },
+            CancellationToken.None
+        );
         return Batches.Read(all.Slices);
     }
 

@@ -30,7 +30,12 @@ internal static class TransactionSteps
     }
 
     /// <summary>Without a sequence, as scripts do.</summary>
-    public static async Task<PublishReceipt> PublishAsync(TestBroker broker, TopicPartition partition, ProducerIdentity transaction, params string[] values)
+    public static async Task<PublishReceipt> PublishAsync(
+        TestBroker broker,
+        TopicPartition partition,
+        ProducerIdentity transaction,
+        params string[] values
+    )
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(isTransactional: true);

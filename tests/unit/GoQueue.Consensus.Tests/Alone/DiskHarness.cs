@@ -63,6 +63,11 @@ internal sealed class DiskHarness : IMetadataLogHarness
     private void Open()
     {
         loop = new TurnThreads("metadata-test", 1);
-        log = RaftMetadataLog.Open(new PhysicalLogDirectory(current), OneNode.Genesis, options, OneNode.Environment(loop, TimeProvider.System));
+        log = RaftMetadataLog.Open(
+            new PhysicalLogDirectory(current),
+            OneNode.Genesis,
+            options,
+            OneNode.Environment(loop, TimeProvider.System)
+        );
     }
 }

@@ -141,10 +141,15 @@ public sealed class DiskTroubleTests
         Assert.Equal(ErrorCode.StorageFailure, (await read.WaitAsync(TimeSpan.FromMinutes(1))).Error.Code);
     }
 
-    public static TheoryData<CrashMode, int> Crashes => new()
-    {
-        { CrashMode.KeepAll, 1 }, { CrashMode.DropUnflushed, 1 }, { CrashMode.Tear, 1 }, { CrashMode.Tear, 2 }, { CrashMode.Tear, 3 },
-    };
+    public static TheoryData<CrashMode, int> Crashes =>
+        new()
+        {
+            { CrashMode.KeepAll, 1 },
+            { CrashMode.DropUnflushed, 1 },
+            { CrashMode.Tear, 1 },
+            { CrashMode.Tear, 2 },
+            { CrashMode.Tear, 3 },
+        };
 
     /// <summary>
     /// Goal: at whatever operation the machine dies, what was answered is there and what is there is a prefix of what was proposed. Method:

@@ -87,7 +87,13 @@ public sealed class GroupCommitTests
     public async Task Commands_that_were_refused_when_applied_stay_refused_in_replay()
     {
         SteppedLog log = SteppedLog.Open();
-        Task<Result<MetadataOutcome>>[] proposals = [log.Propose(Create(1, "a")), log.Propose(Create(2, "A")), log.Propose(new DeleteTopicCommand(Id(1))), log.Propose(Create(3, "A"))];
+        Task<Result<MetadataOutcome>>[] proposals =
+        [
+            log.Propose(Create(1, "a")),
+            log.Propose(Create(2, "A")),
+            log.Propose(new DeleteTopicCommand(Id(1))),
+            log.Propose(Create(3, "A")),
+        ];
         log.Loop.RunAll();
         Assert.Equal([false, true, false, false], (await Task.WhenAll(proposals)).Select(r => r.Value.IsRefused));
 

@@ -49,7 +49,10 @@ public sealed class OldProgramTests
 
         Assert.Equal("GQ"u8, slot.AsSpan(0, 2));
         Assert.True(slot[2] > 1 && slot[3] == 1, $"version {slot[2]}, kind {slot[3]}");
-        Assert.Equal(BinaryPrimitives.ReadUInt32BigEndian(slot.AsSpan(4)), Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, 4)), slot.AsSpan(8)));
+        Assert.Equal(
+            BinaryPrimitives.ReadUInt32BigEndian(slot.AsSpan(4)),
+            Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, 4)), slot.AsSpan(8))
+        );
         Assert.Equal(log.Digest(), SteppedLog.Open(disk).Digest());
     }
 

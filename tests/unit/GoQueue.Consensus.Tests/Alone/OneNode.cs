@@ -12,16 +12,17 @@ internal static class OneNode
 
     public static readonly Genesis Genesis = new("cluster", [Member], []);
 
-    public static RaftEnvironment Environment(ITurnScheduler loop, TimeProvider time) => new()
-    {
-        Node = Member.Node,
-        Incarnation = Member.Incarnation,
-        Loop = loop,
-        Background = loop,
-        Time = time,
-        Peers = null,
-        Seed = 1,
-        Logger = NullLogger.Instance,
-        Meters = null,
-    };
+    public static RaftEnvironment Environment(ITurnScheduler loop, TimeProvider time) =>
+        new()
+        {
+            Node = Member.Node,
+            Incarnation = Member.Incarnation,
+            Loop = loop,
+            Background = loop,
+            Time = time,
+            Peers = null,
+            Seed = 1,
+            Logger = NullLogger.Instance,
+            Meters = null,
+        };
 }

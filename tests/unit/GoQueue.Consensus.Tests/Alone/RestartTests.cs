@@ -77,7 +77,14 @@ public sealed class RestartTests
         await log.CloseAsync();
         string segment = Entries(log.Disk).List().First(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Name;
         VirtualDisk other = new();
-        PartitionLog.Open(other.Root, LogIdentity.OfMetadata(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)), new PartitionLogOptions(), new UnixMillis(1000)).Close();
+        PartitionLog
+            .Open(
+                other.Root,
+                LogIdentity.OfMetadata(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)),
+                new PartitionLogOptions(),
+                new UnixMillis(1000)
+            )
+            .Close();
         byte[] header = new byte[4096];
         using (ILogFile from = other.Root.Open(segment, writable: false))
         using (ILogFile to = Entries(log.Disk).Open(segment, writable: true))
@@ -113,10 +120,19 @@ public sealed class RestartTests
     }
 
     private static List<string> Snapshots(VirtualDisk disk) =>
-        [.. disk.Root.List().Select(entry => entry.Name).Where(name => name.StartsWith("snapshot-", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        [
+            .. disk
+                .Root.List()
+                .Select(entry => entry.Name)
+                .Where(name => name.StartsWith("snapshot-", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal),
+        ];
 
     private static long FirstOffset(VirtualDisk disk) =>
-        Entries(disk).List().Where(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Min(entry => long.Parse(entry.Name[..20]));
+        Entries(disk)
+            .List()
+            .Where(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal))
+            .Min(entry => long.Parse(entry.Name[..20]));
 
     private static ILogDirectory Entries(VirtualDisk disk) => disk.Root.Subdirectory("log-00000000000000000000");
 

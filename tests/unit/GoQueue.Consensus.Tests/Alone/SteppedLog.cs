@@ -31,12 +31,18 @@ internal sealed class SteppedLog
         new(disk ?? new VirtualDisk(), options ?? new RaftOptions());
 
     /// <summary>Small segments, so that a few large topics fill one.</summary>
-    public static RaftOptions SmallSegments(int snapshotEvery) => new()
-    {
-        SnapshotEveryEntries = snapshotEvery,
-        MaxGroupBytes = 512 << 10,
-        Log = new PartitionLogOptions { SegmentBytes = 520 << 10, TailCacheBytes = 0, ReserveBytes = 64 << 10 },
-    };
+    public static RaftOptions SmallSegments(int snapshotEvery) =>
+        new()
+        {
+            SnapshotEveryEntries = snapshotEvery,
+            MaxGroupBytes = 512 << 10,
+            Log = new PartitionLogOptions
+            {
+                SegmentBytes = 520 << 10,
+                TailCacheBytes = 0,
+                ReserveBytes = 64 << 10,
+            },
+        };
 
     public Task<Result<MetadataOutcome>> Propose(MetadataCommand command, CancellationToken cancellationToken = default) =>
         Log.ProposeAsync(command, cancellationToken).AsTask();
@@ -71,7 +77,9 @@ internal sealed class SteppedLog
     /// <summary>A number for everything the image shows.</summary>
     public uint Digest()
     {
-        IEnumerable<string> topics = Image.Topics.Select(topic => $"{topic.Id} {topic.Name} {topic.Version} {topic.Partitions.Count} {topic.Settings}");
+        IEnumerable<string> topics = Image.Topics.Select(topic =>
+            $"{topic.Id} {topic.Name} {topic.Version} {topic.Partitions.Count} {topic.Settings}"
+        );
         string text = $"{Image.Version} {Image.ClusterId} {Image.NextProducerId}\n{string.Join('\n', topics)}";
         return Crc32C.Compute(System.Text.Encoding.UTF8.GetBytes(text));
     }

@@ -16,5 +16,6 @@ public sealed class ClusterOfFiveContractTests : MetadataLogContract
 /// <summary>The same with a snapshot every few entries, so that most starts begin with one and late members get one.</summary>
 public sealed class ClusterWithSnapshotsContractTests : MetadataLogContract
 {
-    protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions { SnapshotEveryEntries = 7 }, seed: 2);
+    protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>
+        ClusterHarness.CreateAsync(new RaftOptions { SnapshotEveryEntries = 7 }, seed: 2);
 }

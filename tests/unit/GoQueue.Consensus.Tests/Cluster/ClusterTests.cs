@@ -84,7 +84,10 @@ public class ClusterTests
             await leader.Log.TransferLeadershipAsync(cluster.Nodes.First(node => node != leader).Member.Node, CancellationToken.None);
             cluster.Network.Cut(new NodeId("n1"), new NodeId("n2"));
             long underCut = cluster[3].Log.Image.NextProducerId.Value + 10;
-            await Eventually.TrueAsync(() => cluster[3].Log.Image.NextProducerId.Value >= underCut, "a majority goes on deciding while n1 and n2 are cut off from each other");
+            await Eventually.TrueAsync(
+                () => cluster[3].Log.Image.NextProducerId.Value >= underCut,
+                "a majority goes on deciding while n1 and n2 are cut off from each other"
+            );
             cluster.Network.Heal();
         }
 
@@ -109,8 +112,14 @@ public class ClusterTests
         }
 
         Task<ErrorCode> orphan = leader.Log.RefusedAsync(Create(1));
-        await Eventually.TrueAsync(() => !leader.Status.IsLeader && leader.Status.Leader is null, "the leader without a majority steps down");
-        await Eventually.TrueAsync(() => cluster.Nodes.Exists(node => node != leader && node.Status.IsLeader), "the others elect one of them");
+        await Eventually.TrueAsync(
+            () => !leader.Status.IsLeader && leader.Status.Leader is null,
+            "the leader without a majority steps down"
+        );
+        await Eventually.TrueAsync(
+            () => cluster.Nodes.Exists(node => node != leader && node.Status.IsLeader),
+            "the others elect one of them"
+        );
         Assert.Equal(ErrorCode.MetadataUnavailable, (await leader.Log.ReadIndexAsync(CancellationToken.None)).Error.Code);
         Assert.Equal(ErrorCode.OutcomeUnknown, await orphan);
         await cluster.Nodes.First(node => node != leader).Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
@@ -150,7 +159,10 @@ public class ClusterTests
         Assert.Null(await any.AddLearnerAsync(joiner.Member, CancellationToken.None));
         Assert.Null(await any.AddLearnerAsync(joiner.Member, CancellationToken.None));
         await Eventually.TrueAsync(() => joiner.Log.Image.TopicCount == 60, "the learner has the log");
-        await Eventually.TrueAsync(() => MembersAtLeader(cluster).Any(member => member.Member == joiner.Member && member.IsCaughtUp), "the learner has caught up");
+        await Eventually.TrueAsync(
+            () => MembersAtLeader(cluster).Any(member => member.Member == joiner.Member && member.IsCaughtUp),
+            "the learner has caught up"
+        );
         Assert.Null(await any.PromoteAsync(joiner.Member.Node, joiner.Member.Incarnation, CancellationToken.None));
 
         TestNode leader = await cluster.LeaderAsync();
@@ -187,7 +199,10 @@ public class ClusterTests
         Assert.Equal(ErrorCode.PreconditionFailed, (await other.Log.AddLearnerAsync(wiped.Member, CancellationToken.None))?.Code);
         Assert.Null(await other.Log.RemoveAsync(wiped.Member.Node, old, CancellationToken.None));
         Assert.Null(await other.Log.AddLearnerAsync(wiped.Member, CancellationToken.None));
-        await Eventually.TrueAsync(async () => await other.Log.PromoteAsync(wiped.Member.Node, wiped.Member.Incarnation, CancellationToken.None) is null, "the new disk votes");
+        await Eventually.TrueAsync(
+            async () => await other.Log.PromoteAsync(wiped.Member.Node, wiped.Member.Incarnation, CancellationToken.None) is null,
+            "the new disk votes"
+        );
         await TestCluster.CatchUpAsync(wiped);
         Assert.True(wiped.Log.Image.TryGetTopic(Id(1), out _));
     }
@@ -215,7 +230,9 @@ public class ClusterTests
     [Fact]
     public async Task A_member_far_behind_gets_a_snapshot_in_pieces()
     {
-        await using TestCluster cluster = await StartAsync(options: new RaftOptions { SnapshotEveryEntries = 10, SnapshotChunkBytes = 700 });
+        await using TestCluster cluster = await StartAsync(
+            options: new RaftOptions { SnapshotEveryEntries = 10, SnapshotChunkBytes = 700 }
+        );
         TestNode late = await cluster.FollowerAsync();
         late.Crash(CrashMode.DropUnflushed);
         TestNode leader = await cluster.LeaderAsync();

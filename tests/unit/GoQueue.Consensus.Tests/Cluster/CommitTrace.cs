@@ -30,42 +30,42 @@ internal sealed class CommitTrace(int voters)
 
     /// <summary>Everything that is there after a start is durable.</summary>
     public void Started(NodeId node, RaftStart start) => With(node, device =>
-    {
-        device.Covered = start.Entries.Count > 0 ? start.Entries[0].Index - 1 : start.Snapshot?.Index ?? 0;
-        device.Terms = start.Entries.ToDictionary(static entry => entry.Index, static entry => entry.Term);
-        device.End = device.Covered + start.Entries.Count;
-        device.Commit = start.Commit;
-    });
+        {
+            device.Covered = start.Entries.Count > 0 ? start.Entries[0].Index - 1 : start.Snapshot?.Index ?? 0;
+            device.Terms = start.Entries.ToDictionary(static entry => entry.Index, static entry => entry.Term);
+            device.End = device.Covered + start.Entries.Count;
+            device.Commit = start.Commit;
+        });
 
     public void Flushed(NodeId node, long upTo, Func<long, long> termAt) => With(node, device =>
-    {
-        for (long index = device.End + 1; index <= upTo; index++)
         {
-            device.Terms[index] = termAt(index);
-        }
+            for (long index = device.End + 1; index <= upTo; index++)
+            {
+                device.Terms[index] = termAt(index);
+            }
 
-        device.End = Math.Max(device.End, upTo);
-    });
+            device.End = Math.Max(device.End, upTo);
+        });
 
     public void Cut(NodeId node, long from) => With(node, device => device.End = Math.Min(device.End, from - 1));
 
     public void Installed(NodeId node, long snapshot) => With(node, device => device.Covered = device.End = snapshot);
 
     public void Decided(NodeId node, long index, long term) => With(node, device =>
-    {
-        if (index <= device.Commit)
         {
-            return;
-        }
+            if (index <= device.Commit)
+            {
+                return;
+            }
 
-        Decisions += (int)(index - device.Commit);
-        device.Commit = index;
-        int holders = devices.Values.Count(other => other.Holds(index, term));
-        if (2 * holders <= voters)
-        {
-            complaints.Add($"{node} calls entry {index} of term {term} decided, and {holders} of {voters} have it on their devices");
-        }
-    });
+            Decisions += (int)(index - device.Commit);
+            device.Commit = index;
+            int holders = devices.Values.Count(other => other.Holds(index, term));
+            if (2 * holders <= voters)
+            {
+                complaints.Add($"{node} calls entry {index} of term {term} decided, and {holders} of {voters} have it on their devices");
+            }
+        });
 
     private void With(NodeId node, Action<Device> work)
     {
@@ -172,7 +172,9 @@ internal class TracedCore : IRaftCore
 }
 
 /// <summary>The same for one with threads of its own.</summary>
-internal class TracedEngine(IRaftEngine engine, RaftStart start, CommitTrace trace, int seed) : TracedCore(engine, start, trace, seed), IRaftEngine
+internal class TracedEngine(IRaftEngine engine, RaftStart start, CommitTrace trace, int seed)
+    : TracedCore(engine, start, trace, seed),
+        IRaftEngine
 {
     public void Begin() => engine.Begin();
 

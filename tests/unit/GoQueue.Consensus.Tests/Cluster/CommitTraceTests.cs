@@ -26,7 +26,15 @@ public sealed class CommitTraceTests
         await using TestCluster cluster = await TestCluster.StartAsync(
             Voters,
             new RaftOptions { SnapshotEveryEntries = 25 },
-            (directory, genesis, options, environment) => RaftMetadataLog.OpenWith((start, wake) => Traced(start, wake, options, environment), directory, genesis, options, environment));
+            (directory, genesis, options, environment) =>
+                RaftMetadataLog.OpenWith(
+                    (start, wake) => Traced(start, wake, options, environment),
+                    directory,
+                    genesis,
+                    options,
+                    environment
+                )
+        );
         using CancellationTokenSource stop = new();
         Task[] proposers = [.. cluster.Nodes.Select(node => Task.Run(() => ProposeAsync(node, stop.Token)))];
         for (int round = 0; round < 3; round++)
@@ -40,7 +48,10 @@ public sealed class CommitTraceTests
 
             leader = await cluster.LeaderAsync();
             long target = leader.Log.Image.NextProducerId.Value + 80;
-            await Eventually.TrueAsync(() => cluster.LeaderOrNone?.Log.Image.NextProducerId.Value >= target, "three of five go on deciding");
+            await Eventually.TrueAsync(
+                () => cluster.LeaderOrNone?.Log.Image.NextProducerId.Value >= target,
+                "three of five go on deciding"
+            );
             foreach (TestNode victim in victims)
             {
                 victim.Start();
@@ -53,9 +64,10 @@ public sealed class CommitTraceTests
         Assert.Empty(trace.Complaints);
         Assert.True(trace.Decisions > 3 * 80, $"{trace.Decisions} decisions were traced");
 
-        IRaftCore Traced(RaftStart start, Action wake, RaftOptions options, RaftEnvironment environment) => isDotNext
-            ? new TracedEngine(new DotNextCore(start, options, environment, wake), start, trace, environment.Seed)
-            : new TracedCore(new RaftCore(start, options, new Random(environment.Seed), TimeSpan.Zero), start, trace, environment.Seed);
+        IRaftCore Traced(RaftStart start, Action wake, RaftOptions options, RaftEnvironment environment) =>
+            isDotNext
+                ? new TracedEngine(new DotNextCore(start, options, environment, wake), start, trace, environment.Seed)
+                : new TracedCore(new RaftCore(start, options, new Random(environment.Seed), TimeSpan.Zero), start, trace, environment.Seed);
     }
 
     [Fact]
@@ -87,7 +99,10 @@ public sealed class CommitTraceTests
             try
             {
                 // A node that dies answers nothing more; the next attempt goes to its next life.
-                await node.Log.ProposeAsync(new AllocateProducerIdsCommand(1), stop).AsTask().WaitAsync(TimeSpan.FromSeconds(1), CancellationToken.None);
+                await node
+                    .Log.ProposeAsync(new AllocateProducerIdsCommand(1), stop)
+                    .AsTask()
+                    .WaitAsync(TimeSpan.FromSeconds(1), CancellationToken.None);
             }
             catch (Exception over) when (over is OperationCanceledException or TimeoutException or ObjectDisposedException)
             {

@@ -86,7 +86,9 @@ public class HardshipTests
         List<int> decided = [];
         for (int number = 1; number <= 12; number++)
         {
-            Result<MetadataOutcome> result = await cluster.Nodes.First(node => node != full).Log.ProposeAsync(Create(number, partitions: large), CancellationToken.None);
+            Result<MetadataOutcome> result = await cluster
+                .Nodes.First(node => node != full)
+                .Log.ProposeAsync(Create(number, partitions: large), CancellationToken.None);
             if (result.IsOk)
             {
                 decided.Add(number);
@@ -94,7 +96,10 @@ public class HardshipTests
         }
 
         full.Disk.Capacity = long.MaxValue;
-        await Eventually.TrueAsync(async () => (await full.Log.ProposeAsync(Create(100), CancellationToken.None)).IsOk, "it goes on with room");
+        await Eventually.TrueAsync(
+            async () => (await full.Log.ProposeAsync(Create(100), CancellationToken.None)).IsOk,
+            "it goes on with room"
+        );
         foreach (TestNode node in cluster.Nodes)
         {
             await TestCluster.CatchUpAsync(node);

@@ -39,7 +39,9 @@ internal sealed class MemoryNetwork
         transport.Stop();
         if (isSeen)
         {
-            others.ForEach(other => other.Post(() => other.Tell(new PeerLinkChange(transport.Self, transport.Incarnation, PeerLinkState.Closed))));
+            others.ForEach(other =>
+                other.Post(() => other.Tell(new PeerLinkChange(transport.Self, transport.Incarnation, PeerLinkState.Closed)))
+            );
         }
     }
 

@@ -54,7 +54,13 @@ internal sealed class MemoryTransport : IPeerTransport
     }
 
     public async ValueTask<Result<SharedBuffer>> CallAsync(
-        NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload, TimeSpan timeout, CancellationToken cancellationToken)
+        NodeId to,
+        PeerMessageKind kind,
+        PeerChannel channel,
+        SharedBuffer payload,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         byte[] bytes = payload.Span.ToArray();
         payload.Release();
@@ -81,7 +87,8 @@ internal sealed class MemoryTransport : IPeerTransport
 
     public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => Post(() => messages.Add(kind, handler));
 
-    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) => Post(() => calls.Add(kind, handler));
+    public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
+        Post(() => calls.Add(kind, handler));
 
     public void OnLinkChange(Action<PeerLinkChange> observer) => Post(() => observers.Add(observer));
 
@@ -97,7 +104,12 @@ internal sealed class MemoryTransport : IPeerTransport
         work.Writer.TryComplete();
     }
 
-    private async Task AnswerAsync(MemoryTransport receiver, PeerMessageKind kind, byte[] bytes, TaskCompletionSource<Result<SharedBuffer>> reply)
+    private async Task AnswerAsync(
+        MemoryTransport receiver,
+        PeerMessageKind kind,
+        byte[] bytes,
+        TaskCompletionSource<Result<SharedBuffer>> reply
+    )
     {
         using SharedBuffer received = SharedBuffer.CopyOf(bytes);
         if (receiver.calls.GetValueOrDefault(kind) is not { } handler)

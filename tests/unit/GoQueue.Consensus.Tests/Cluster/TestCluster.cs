@@ -30,7 +30,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public TestNode? LeaderOrNone => Nodes.Find(node => node.IsRunning && node.Status.IsLeader);
 
-    public static QuorumMember MemberOf(int number) => new(new NodeId($"n{number}"), new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "localhost", 7000 + number);
+    public static QuorumMember MemberOf(int number) =>
+        new(new NodeId($"n{number}"), new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "localhost", 7000 + number);
 
     public static async Task<TestCluster> StartAsync(int voters = 3, RaftOptions? options = null, OpenLog? open = null)
     {
@@ -66,7 +67,10 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits until a node shows everything that is decided now.</summary>
     public static async Task CatchUpAsync(TestNode node)
     {
-        await Eventually.TrueAsync(async () => (await node.Log.ReadIndexAsync(CancellationToken.None)).IsOk, $"{node.Member.Node} can read");
+        await Eventually.TrueAsync(
+            async () => (await node.Log.ReadIndexAsync(CancellationToken.None)).IsOk,
+            $"{node.Member.Node} can read"
+        );
     }
 
     public async ValueTask DisposeAsync()

@@ -17,7 +17,9 @@ internal static class MetadataCommands
     /// <summary>Proposes and expects an outcome, which may be a refusal.</summary>
     public static async Task<MetadataOutcome> DecideAsync(this IMetadataLog log, MetadataCommand command)
     {
-        Result<MetadataOutcome> result = await log.ProposeAsync(command, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        Result<MetadataOutcome> result = await log.ProposeAsync(command, CancellationToken.None)
+            .AsTask()
+            .WaitAsync(TimeSpan.FromMinutes(1));
         Assert.True(result.IsOk, result.Error.ToString());
         return result.Value;
     }

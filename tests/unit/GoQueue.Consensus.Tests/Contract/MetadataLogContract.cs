@@ -45,17 +45,25 @@ public abstract class MetadataLogContract : IAsyncLifetime
     {
         const int proposers = 8;
         const int each = 40;
-        List<(long First, int Count)>[] blocks = await Task.WhenAll(Enumerable.Range(0, proposers).Select(p => Task.Run(async () =>
-        {
-            List<(long, int)> mine = [];
-            for (int i = 0; i < each; i++)
-            {
-                MetadataOutcome.ProducerIdsAllocated block = await Log.DecideAsync<MetadataOutcome.ProducerIdsAllocated>(new AllocateProducerIdsCommand(p + 1));
-                mine.Add((block.First.Value, block.Count));
-            }
+        List<(long First, int Count)>[] blocks = await Task.WhenAll(
+            Enumerable
+                .Range(0, proposers)
+                .Select(p =>
+                    Task.Run(async () =>
+                    {
+                        List<(long, int)> mine = [];
+                        for (int i = 0; i < each; i++)
+                        {
+                            MetadataOutcome.ProducerIdsAllocated block = await Log.DecideAsync<MetadataOutcome.ProducerIdsAllocated>(
+                                new AllocateProducerIdsCommand(p + 1)
+                            );
+                            mine.Add((block.First.Value, block.Count));
+                        }
 
-            return mine;
-        })));
+                        return mine;
+                    })
+                )
+        );
 
         // Each proposer sees its own blocks rise; all blocks together leave no gap and do not overlap.
         Assert.All(blocks, mine => Assert.Equal(mine.Order(), mine));
@@ -74,7 +82,9 @@ public abstract class MetadataLogContract : IAsyncLifetime
     [Fact]
     public async Task Of_concurrent_creators_of_one_name_exactly_one_wins()
     {
-        MetadataOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(1, 16).Select(i => Task.Run(() => Log.DecideAsync(Create(i, i % 2 == 0 ? "Orders" : "orders")))));
+        MetadataOutcome[] outcomes = await Task.WhenAll(
+            Enumerable.Range(1, 16).Select(i => Task.Run(() => Log.DecideAsync(Create(i, i % 2 == 0 ? "Orders" : "orders"))))
+        );
 
         MetadataOutcome.TopicCreated winner = Assert.Single(outcomes.OfType<MetadataOutcome.TopicCreated>());
         Assert.All(outcomes.Where(o => o.IsRefused), o => Assert.Equal(ErrorCode.TopicAlreadyExists, o.Error?.Code));
@@ -122,7 +132,9 @@ public abstract class MetadataLogContract : IAsyncLifetime
 
             await harness.CrashAsync();
             await stop.CancelAsync();
-            Assert.All((await Task.WhenAll(proposers)).SelectMany(ids => ids), id => Assert.True(given.Add(id), $"id {id} was given twice"));
+            Assert.All((await Task.WhenAll(proposers)).SelectMany(ids => ids), id =>
+                Assert.True(given.Add(id), $"id {id} was given twice")
+            );
             Assert.True(Log.Image.NextProducerId.Value > given.Max(), "an answered allocation is lost");
         }
     }
@@ -134,7 +146,10 @@ public abstract class MetadataLogContract : IAsyncLifetime
         MetadataImage before = Log.Image;
 
         Assert.Equal(ErrorCode.TopicAlreadyExists, (await Log.DecideAsync(Create(50, "TOPIC-1"))).Error?.Code);
-        Assert.Equal(ErrorCode.PreconditionFailed, (await Log.DecideAsync(new AlterTopicCommand(Id(1), TopicSettings.Default, 999))).Error?.Code);
+        Assert.Equal(
+            ErrorCode.PreconditionFailed,
+            (await Log.DecideAsync(new AlterTopicCommand(Id(1), TopicSettings.Default, 999))).Error?.Code
+        );
         Assert.Equal(ErrorCode.UnknownTopic, (await Log.DecideAsync(new DeleteTopicCommand(Id(77)))).Error?.Code);
         Assert.Equal(ErrorCode.PreconditionFailed, (await Log.DecideAsync(new FormClusterCommand("another"))).Error?.Code);
 
@@ -183,7 +198,10 @@ public abstract class MetadataLogContract : IAsyncLifetime
     {
         await Log.DecideAsync(Create(1));
         long seen = Log.Image.Version;
-        Task<MetadataImage>[] waiting = [.. Enumerable.Range(0, 10).Select(_ => Log.WaitForChangeAsync(seen, CancellationToken.None).AsTask())];
+        Task<MetadataImage>[] waiting =
+        [
+            .. Enumerable.Range(0, 10).Select(_ => Log.WaitForChangeAsync(seen, CancellationToken.None).AsTask()),
+        ];
         await Log.DecideAsync(new DeleteTopicCommand(Id(9))); // refused: no news
         Assert.All(waiting, task => Assert.False(task.IsCompleted));
 
@@ -258,7 +276,9 @@ public abstract class MetadataLogContract : IAsyncLifetime
     [Fact]
     public async Task A_proposal_with_a_cancelled_token_is_never_decided()
     {
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Log.ProposeAsync(Create(1), new CancellationToken(canceled: true)).AsTask());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            Log.ProposeAsync(Create(1), new CancellationToken(canceled: true)).AsTask()
+        );
         await Log.DecideAsync(Create(2));
 
         Assert.False(Log.Image.TryGetTopic("topic-1", out _));
@@ -282,7 +302,10 @@ public abstract class MetadataLogContract : IAsyncLifetime
     [Fact]
     public async Task Proposals_made_before_closing_are_decided()
     {
-        Task<Result<MetadataOutcome>>[] proposals = [.. Enumerable.Range(1, 100).Select(i => Log.ProposeAsync(Create(i), CancellationToken.None).AsTask())];
+        Task<Result<MetadataOutcome>>[] proposals =
+        [
+            .. Enumerable.Range(1, 100).Select(i => Log.ProposeAsync(Create(i), CancellationToken.None).AsTask()),
+        ];
 
         await harness.ReopenAsync();
 

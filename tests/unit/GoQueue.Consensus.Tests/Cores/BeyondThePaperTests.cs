@@ -57,21 +57,30 @@ public sealed class BeyondThePaperTests
         Assert.Equal(3, leader.Core.Commit);
         full.IsFlushHeld = true;
         long term = leader.Core.Term;
-        full.Step(new RaftInput.Received(leader.Id, new RaftMessage.Append(term, 1, term, Commit: 3, [leader.Core.Log[2], leader.Core.Log[3]])));
+        full.Step(
+            new RaftInput.Received(leader.Id, new RaftMessage.Append(term, 1, term, Commit: 3, [leader.Core.Log[2], leader.Core.Log[3]]))
+        );
         full.Step(new RaftInput.AppendFailed(2));
         Assert.Equal((1, 1), (full.Core.Log.LastIndex, full.Core.Commit));
 
         leader.TakeSnapshot();
         ReadOnlyMemory<byte> bytes = leader.Core.Snapshot!.Bytes;
         uint checksum = GoQueue.Core.Crc32C.Compute(bytes.Span);
-        full.Step(new RaftInput.Received(leader.Id, new RaftMessage.SnapshotChunk(term, 3, term, bytes.Length, checksum, 0, checksum, bytes)));
+        full.Step(
+            new RaftInput.Received(leader.Id, new RaftMessage.SnapshotChunk(term, 3, term, bytes.Length, checksum, 0, checksum, bytes))
+        );
         Assert.Equal((3, 3), (full.Core.Snapshot?.Index ?? 0, full.Core.Commit));
     }
 
     [Fact]
     public void What_is_on_its_way_to_a_member_is_bounded()
     {
-        RaftOptions options = new() { MaxInflightAppends = 4, MaxAppendBytes = 1000, MaxInflightBytes = 3000 };
+        RaftOptions options = new()
+        {
+            MaxInflightAppends = 4,
+            MaxAppendBytes = 1000,
+            MaxInflightBytes = 3000,
+        };
         CoreWorld world = new(3, options: options);
         world.Elect(1);
         world.Drop();
@@ -138,5 +147,6 @@ public sealed class BeyondThePaperTests
         Assert.NotNull(leader.Core.Check(promote));
     }
 
-    private static string[] Log(CoreNode node) => [.. Enumerable.Range(1, (int)node.Core.Log.LastIndex).Select(index => CoreWorld.Text(node.Core.Log[index]))];
+    private static string[] Log(CoreNode node) =>
+        [.. Enumerable.Range(1, (int)node.Core.Log.LastIndex).Select(index => CoreWorld.Text(node.Core.Log[index]))];
 }

@@ -74,7 +74,12 @@ internal sealed class CoreNode
     public void TakeSnapshot()
     {
         long index = Applied[^1].Index;
-        RaftSnapshot taken = RaftSnapshot.Make(index, Core.Log.TermAt(index), Core.ConfigurationAt(index), System.Text.Encoding.ASCII.GetBytes($"state at {index}"));
+        RaftSnapshot taken = RaftSnapshot.Make(
+            index,
+            Core.Log.TermAt(index),
+            Core.ConfigurationAt(index),
+            System.Text.Encoding.ASCII.GetBytes($"state at {index}")
+        );
         written.RemoveAll(entry => entry.Index <= index);
         durableCount = written.Count;
         snapshot = taken;

@@ -36,7 +36,8 @@ internal sealed class CoreWorld
 
     public CoreNode this[int number] => nodes[$"n{number}"];
 
-    public static QuorumMember Member(int number) => new(new NodeId($"n{number}"), new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "host", 7000 + number);
+    public static QuorumMember Member(int number) =>
+        new(new NodeId($"n{number}"), new Guid(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), "host", 7000 + number);
 
     public static MemberId IdOf(string name) => MemberId.Of(Member(int.Parse(name.AsSpan(1))));
 
@@ -68,7 +69,10 @@ internal sealed class CoreWorld
     }
 
     public void Propose(string name, params string[] commands) =>
-        nodes[name].Step(new RaftInput.Propose([.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))]));
+        nodes[name]
+            .Step(
+                new RaftInput.Propose([.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))])
+            );
 
     public void Queue(MemberId from, MemberId to, RaftMessage message)
     {
@@ -132,27 +136,31 @@ internal sealed class CoreWorld
         return text.ToString();
     }
 
-    public static string Text(RaftEntry entry) => entry.Kind switch
-    {
-        RaftEntryKind.NoOp => $"{entry.Index}/{entry.Term}",
-        RaftEntryKind.Command => $"{entry.Index}/{entry.Term}:{System.Text.Encoding.ASCII.GetString(entry.Payload.Span)}",
-        _ => $"{entry.Index}/{entry.Term}:[{RaftConfiguration.TryRead(entry.Payload.Span)}]",
-    };
+    public static string Text(RaftEntry entry) =>
+        entry.Kind switch
+        {
+            RaftEntryKind.NoOp => $"{entry.Index}/{entry.Term}",
+            RaftEntryKind.Command => $"{entry.Index}/{entry.Term}:{System.Text.Encoding.ASCII.GetString(entry.Payload.Span)}",
+            _ => $"{entry.Index}/{entry.Term}:[{RaftConfiguration.TryRead(entry.Payload.Span)}]",
+        };
 
-    private static string Text(RaftMessage message) => message switch
-    {
-        RaftMessage.PreVote m => $"prevote? term {m.Term} last {m.LastIndex}/{m.LastTerm}",
-        RaftMessage.PreVoteReply m => $"prevote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
-        RaftMessage.Vote m => $"vote? term {m.Term} last {m.LastIndex}/{m.LastTerm}{(m.IsTransfer ? " transfer" : string.Empty)}",
-        RaftMessage.VoteReply m => $"vote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
-        RaftMessage.Append m => $"append term {m.Term} after {m.PreviousIndex}/{m.PreviousTerm} commit {m.Commit} [{string.Join(' ', m.Entries.Select(Text))}]",
-        RaftMessage.AppendAccepted m => $"accepted term {m.Term} match {m.Match}{(m.IsCounted ? string.Empty : " uncounted")}",
-        RaftMessage.AppendRejected m => $"rejected term {m.Term} after {m.PreviousIndex} hint {m.HintIndex}/{m.HintTerm}",
-        RaftMessage.Heartbeat m => $"heartbeat term {m.Term} round {m.Round} commit {m.Commit}",
-        RaftMessage.HeartbeatAck m => $"alive term {m.Term} round {m.Round}{(m.IsCounted ? string.Empty : " uncounted")}",
-        RaftMessage.SnapshotChunk m => $"snapshot term {m.Term} of {m.Index}/{m.IndexTerm} at {m.Position} of {m.TotalBytes}, {m.Data.Length} bytes",
-        RaftMessage.SnapshotAck m => $"snapshot answer term {m.Term} of {m.Index} next {m.NextPosition} match {m.Match}",
-        RaftMessage.TimeoutNow m => $"timeout now term {m.Term}",
-        _ => message.ToString(),
-    };
+    private static string Text(RaftMessage message) =>
+        message switch
+        {
+            RaftMessage.PreVote m => $"prevote? term {m.Term} last {m.LastIndex}/{m.LastTerm}",
+            RaftMessage.PreVoteReply m => $"prevote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
+            RaftMessage.Vote m => $"vote? term {m.Term} last {m.LastIndex}/{m.LastTerm}{(m.IsTransfer ? " transfer" : string.Empty)}",
+            RaftMessage.VoteReply m => $"vote {(m.IsGranted ? "yes" : "no")} term {m.Term}",
+            RaftMessage.Append m =>
+                $"append term {m.Term} after {m.PreviousIndex}/{m.PreviousTerm} commit {m.Commit} [{string.Join(' ', m.Entries.Select(Text))}]",
+            RaftMessage.AppendAccepted m => $"accepted term {m.Term} match {m.Match}{(m.IsCounted ? string.Empty : " uncounted")}",
+            RaftMessage.AppendRejected m => $"rejected term {m.Term} after {m.PreviousIndex} hint {m.HintIndex}/{m.HintTerm}",
+            RaftMessage.Heartbeat m => $"heartbeat term {m.Term} round {m.Round} commit {m.Commit}",
+            RaftMessage.HeartbeatAck m => $"alive term {m.Term} round {m.Round}{(m.IsCounted ? string.Empty : " uncounted")}",
+            RaftMessage.SnapshotChunk m =>
+                $"snapshot term {m.Term} of {m.Index}/{m.IndexTerm} at {m.Position} of {m.TotalBytes}, {m.Data.Length} bytes",
+            RaftMessage.SnapshotAck m => $"snapshot answer term {m.Term} of {m.Index} next {m.NextPosition} match {m.Match}",
+            RaftMessage.TimeoutNow m => $"timeout now term {m.Term}",
+            _ => message.ToString(),
+        };
 }

@@ -37,7 +37,10 @@ public sealed class PaperTests
         string told = world.Tell();
         Assert.Contains("n3->n1 vote yes term 1", told, StringComparison.Ordinal);
         Assert.Contains("n3->n2 vote no term 1", told, StringComparison.Ordinal);
-        Assert.True(told.IndexOf("n3 saves term 1 vote n1", StringComparison.Ordinal) < told.IndexOf("vote yes", StringComparison.Ordinal), "the vote is durable before it is told");
+        Assert.True(
+            told.IndexOf("n3 saves term 1 vote n1", StringComparison.Ordinal) < told.IndexOf("vote yes", StringComparison.Ordinal),
+            "the vote is durable before it is told"
+        );
     }
 
     [Fact]
@@ -89,13 +92,15 @@ public sealed class PaperTests
         MemberId leader = world[1].Id;
         follower.Step(new RaftInput.Received(leader, new RaftMessage.Append(1, 0, 0, 1, [Entry(1, 1)])));
 
-        Assert.Throws<InvariantViolationException>(() => follower.Step(new RaftInput.Received(world[2].Id, new RaftMessage.Append(2, 0, 0, 0, [Entry(1, 2)]))));
+        Assert.Throws<InvariantViolationException>(() =>
+            follower.Step(new RaftInput.Received(world[2].Id, new RaftMessage.Append(2, 0, 0, 0, [Entry(1, 2)])))
+        );
     }
 
     [Theory]
-    [InlineData(2, 5, true)]  // a newer last term, shorter log
+    [InlineData(2, 5, true)] // a newer last term, shorter log
     [InlineData(9, 1, false)] // longer log, older last term
-    [InlineData(3, 2, true)]  // equal
+    [InlineData(3, 2, true)] // equal
     [InlineData(2, 2, false)] // same term, shorter
     public void Section_5_4_1_only_a_log_that_is_up_to_date_gets_a_vote(long lastIndex, long lastTerm, bool isGranted)
     {
@@ -129,7 +134,9 @@ public sealed class PaperTests
         world[1].IsFlushHeld = true;
         world.Advance(TimeSpan.FromSeconds(1));
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
+        world.Deliver(
+            (_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply
+        );
         Assert.Equal(RaftRole.Leader, world[1].Core.Role);
         world.Drop();
         long old = before + 1;
@@ -184,7 +191,9 @@ public sealed class PaperTests
     {
         CoreWorld world = new(3);
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
+        world.Deliver(
+            (_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply
+        );
         MembershipChange.AddLearner four = new(CoreWorld.Member(4));
         Assert.Equal(ErrorCode.MetadataUnavailable, world[1].Core.Check(four)?.Code);
 
@@ -228,7 +237,9 @@ public sealed class PaperTests
     {
         CoreWorld world = new(3);
         world.Timeout("n1");
-        world.Deliver((_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply);
+        world.Deliver(
+            (_, _, message) => message is RaftMessage.PreVote or RaftMessage.PreVoteReply or RaftMessage.Vote or RaftMessage.VoteReply
+        );
         CoreNode leader = world[1];
         leader.Step(new RaftInput.Read([1]));
         world.Deliver((_, _, message) => message is RaftMessage.Heartbeat or RaftMessage.HeartbeatAck { Round: > 0 });
@@ -314,9 +325,11 @@ public sealed class PaperTests
         Assert.Equal((RaftRole.Leader, term), (leader.Core.Role, leader.Core.Term));
     }
 
-    private static void Ask(CoreNode voter, MemberId from, long term) => voter.Step(new RaftInput.Received(from, new RaftMessage.Vote(term, 0, 0, false)));
+    private static void Ask(CoreNode voter, MemberId from, long term) =>
+        voter.Step(new RaftInput.Received(from, new RaftMessage.Vote(term, 0, 0, false)));
 
     private static RaftEntry Entry(long index, long term) => new(index, term, RaftEntryKind.Command, "x"u8.ToArray());
 
-    private static string[] Log(CoreNode node) => [.. Enumerable.Range(1, (int)node.Core.Log.LastIndex).Select(index => CoreWorld.Text(node.Core.Log[index]))];
+    private static string[] Log(CoreNode node) =>
+        [.. Enumerable.Range(1, (int)node.Core.Log.LastIndex).Select(index => CoreWorld.Text(node.Core.Log[index]))];
 }

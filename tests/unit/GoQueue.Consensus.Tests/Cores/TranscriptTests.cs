@@ -16,7 +16,8 @@ public sealed class TranscriptTests
 
     private CoreWorld world = null!;
 
-    public static TheoryData<string> Files => new(Directory.GetFiles(Folder(), "*.txt").Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal));
+    public static TheoryData<string> Files =>
+        new(Directory.GetFiles(Folder(), "*.txt").Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Files))]

@@ -18,7 +18,10 @@ namespace GoQueue.Consensus.Tests.Disk;
 public sealed class DiskCutTests
 {
     private static readonly UnixMillis Now = new(1000);
-    private static readonly QuorumMember[] Members = [.. Enumerable.Range(1, 3).Select(number => OneNode.Member with { Node = new NodeId($"n{number}"), Incarnation = IdOf(number) })];
+    private static readonly QuorumMember[] Members =
+    [
+        .. Enumerable.Range(1, 3).Select(number => OneNode.Member with { Node = new NodeId($"n{number}"), Incarnation = IdOf(number) }),
+    ];
     private static readonly Genesis Genesis = new("cluster", Members, []);
     private static readonly MemberId Self = MemberId.Of(Members[0]);
     private static readonly RaftOptions Options = SteppedLog.SmallSegments(snapshotEvery: 1000);
@@ -44,7 +47,10 @@ public sealed class DiskCutTests
 
             RecoveredRaft found = Open(disk);
 
-            Assert.True(allowed.Exists(promise => Keeps(found, promise)), $"cut at operation {cut}: {Describe(found)} keeps none of\n{string.Join('\n', allowed.Select(Describe))}");
+            Assert.True(
+                allowed.Exists(promise => Keeps(found, promise)),
+                $"cut at operation {cut}: {Describe(found)} keeps none of\n{string.Join('\n', allowed.Select(Describe))}"
+            );
             Assert.True(found.Start.MayVote, $"cut at operation {cut}: the vote is lost");
             GoesOn(found, disk);
             cuts++;
@@ -94,8 +100,9 @@ public sealed class DiskCutTests
         Run(disk, out _);
         disk.Crash(CrashMode.KeepAll);
 
-        MetadataLogUnusableException refusal = Assert.Throws<MetadataLogUnusableException>(
-            () => RaftRecovery.Open(disk.Root, Genesis with { ClusterId = "other" }, Options, Self, Now, NullLogger.Instance));
+        MetadataLogUnusableException refusal = Assert.Throws<MetadataLogUnusableException>(() =>
+            RaftRecovery.Open(disk.Root, Genesis with { ClusterId = "other" }, Options, Self, Now, NullLogger.Instance)
+        );
 
         Assert.Contains("a cluster other than", refusal.Message, StringComparison.Ordinal);
     }
@@ -146,7 +153,10 @@ public sealed class DiskCutTests
             disk.Crash(mode);
 
             RecoveredRaft found = Open(disk);
-            Assert.True(found.Disk.LastIndex == 12 && found.Start.Entries[^1].Index == 12, $"with room for {attempts * 8} bytes: {Describe(found)}");
+            Assert.True(
+                found.Disk.LastIndex == 12 && found.Start.Entries[^1].Index == 12,
+                $"with room for {attempts * 8} bytes: {Describe(found)}"
+            );
             GoesOn(found, disk);
         }
 
@@ -206,7 +216,8 @@ public sealed class DiskCutTests
                 allowed = [now];
             }
 
-            void Vote(long term, MemberId? vote) => Step(now with { Hard = new HardState(term, vote) }, () => device.SaveHardState(new HardState(term, vote), 0, true));
+            void Vote(long term, MemberId? vote) =>
+                Step(now with { Hard = new HardState(term, vote) }, () => device.SaveHardState(new HardState(term, vote), 0, true));
 
             void Append(long term, int count)
             {
@@ -245,7 +256,15 @@ public sealed class DiskCutTests
             Append(5, 4);
             Flush();
             RaftSnapshot own = Snapshot(23, 5);
-            Step(now with { SnapshotIndex = 23, Durable = [.. now.Durable.Where(e => e.Index > 23)], Written = [.. now.Written.Where(e => e.Index > 23)] }, () => device.SaveSnapshot(own));
+            Step(
+                now with
+                {
+                    SnapshotIndex = 23,
+                    Durable = [.. now.Durable.Where(e => e.Index > 23)],
+                    Written = [.. now.Written.Where(e => e.Index > 23)],
+                },
+                () => device.SaveSnapshot(own)
+            );
             Step(now, () => device.Compact(20, Now));
             Install(50, 5);
             Append(5, 1);
@@ -266,8 +285,16 @@ public sealed class DiskCutTests
     private static bool Keeps(RecoveredRaft found, Promise promise)
     {
         IReadOnlyList<RaftEntry> entries = found.Start.Entries;
-        bool isPrefix = entries.Count >= promise.Durable.Count && entries.Count <= promise.Written.Count
-            && entries.Zip(promise.Written).All(pair => pair.First.Index == pair.Second.Index && pair.First.Term == pair.Second.Term && pair.First.Payload.Span.SequenceEqual(pair.Second.Payload.Span));
+        bool isPrefix =
+            entries.Count >= promise.Durable.Count
+            && entries.Count <= promise.Written.Count
+            && entries
+                .Zip(promise.Written)
+                .All(pair =>
+                    pair.First.Index == pair.Second.Index
+                    && pair.First.Term == pair.Second.Term
+                    && pair.First.Payload.Span.SequenceEqual(pair.Second.Payload.Span)
+                );
         return found.Start.HardState == promise.Hard && (found.Start.Snapshot?.Index ?? 0) == promise.SnapshotIndex && isPrefix;
     }
 
@@ -288,7 +315,8 @@ public sealed class DiskCutTests
 
     private static RecoveredRaft Open(VirtualDisk disk) => RaftRecovery.Open(disk.Root, Genesis, Options, Self, Now, NullLogger.Instance);
 
-    private static RaftEntry Entry(long index, long term) => new(index, term, RaftEntryKind.Command, new byte[] { (byte)index, (byte)term });
+    private static RaftEntry Entry(long index, long term) =>
+        new(index, term, RaftEntryKind.Command, new byte[] { (byte)index, (byte)term });
 
     private static RaftSnapshot Snapshot(long index, long term)
     {

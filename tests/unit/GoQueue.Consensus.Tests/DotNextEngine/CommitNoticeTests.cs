@@ -17,8 +17,19 @@ public sealed class CommitNoticeTests
     public async Task A_voter_takes_over_the_commit_that_its_leader_tells_it()
     {
         ConcurrentDictionary<NodeId, long> taken = new();
-        await using TestCluster cluster = await TestCluster.StartAsync(open: (directory, genesis, options, environment) => RaftMetadataLog.OpenWith(
-            (start, wake) => new Listening(new DotNextCore(start, options, environment, wake), start, commit => taken[environment.Node] = commit), directory, genesis, options, environment));
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            open: (directory, genesis, options, environment) =>
+                RaftMetadataLog.OpenWith(
+                    (start, wake) =>
+                        new Listening(new DotNextCore(start, options, environment, wake), start, commit =>
+                            taken[environment.Node] = commit
+                        ),
+                    directory,
+                    genesis,
+                    options,
+                    environment
+                )
+        );
         int topics = 0;
 
         // A round of DotNext may be quicker by chance, so there are decisions until the message has been the first at two nodes.
@@ -28,10 +39,12 @@ public sealed class CommitNoticeTests
                 await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(++topics));
                 return taken.Count >= 2;
             },
-            "both followers learned of a decision from the message");
+            "both followers learned of a decision from the message"
+        );
     }
 
-    private sealed class Listening(IRaftEngine engine, RaftStart start, Action<long> whenTaken) : TracedEngine(engine, start, new CommitTrace(3), seed: 1)
+    private sealed class Listening(IRaftEngine engine, RaftStart start, Action<long> whenTaken)
+        : TracedEngine(engine, start, new CommitTrace(3), seed: 1)
     {
         public override void Step(RaftInput input, TimeSpan at, List<RaftEffect> into)
         {

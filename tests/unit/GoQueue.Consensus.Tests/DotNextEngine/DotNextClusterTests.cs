@@ -28,11 +28,14 @@ public sealed class EngineChangeTests
     [InlineData(MetadataEngine.DotNext)]
     public async Task A_stopped_cluster_goes_on_with_the_other_engine_and_back(MetadataEngine first)
     {
-        OpenLog[] engines = first == MetadataEngine.Builtin ? [RaftMetadataLog.Open, DotNextQuorum.Open] : [DotNextQuorum.Open, RaftMetadataLog.Open];
+        OpenLog[] engines =
+            first == MetadataEngine.Builtin ? [RaftMetadataLog.Open, DotNextQuorum.Open] : [DotNextQuorum.Open, RaftMetadataLog.Open];
         int turn = 0;
         await using TestCluster cluster = await TestCluster.StartAsync(
             options: new RaftOptions { SnapshotEveryEntries = 15 },
-            open: (directory, genesis, options, environment) => engines[Volatile.Read(ref turn) % 2](directory, genesis, options, environment));
+            open: (directory, genesis, options, environment) =>
+                engines[Volatile.Read(ref turn) % 2](directory, genesis, options, environment)
+        );
         for (int round = 0; round < 3; round++)
         {
             for (int i = 1; i <= 20; i++)
@@ -40,7 +43,10 @@ public sealed class EngineChangeTests
                 await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create((round * 100) + i));
             }
 
-            Assert.Equal((round % 2 == 0) == (first == MetadataEngine.Builtin) ? MetadataEngine.Builtin : MetadataEngine.DotNext, cluster[1].Status.Engine);
+            Assert.Equal(
+                (round % 2 == 0) == (first == MetadataEngine.Builtin) ? MetadataEngine.Builtin : MetadataEngine.DotNext,
+                cluster[1].Status.Engine
+            );
             foreach (TestNode node in cluster.Nodes)
             {
                 await node.StopAsync();

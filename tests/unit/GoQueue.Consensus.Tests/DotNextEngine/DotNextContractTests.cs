@@ -7,13 +7,15 @@ namespace GoQueue.Consensus.Tests.DotNextEngine;
 /// <summary>The suite that judges both engines, with DotNext on one node.</summary>
 public sealed class DotNextAloneContractTests : MetadataLogContract
 {
-    protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions(), seed: 11, voters: 1, DotNextQuorum.Open);
+    protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>
+        ClusterHarness.CreateAsync(new RaftOptions(), seed: 11, voters: 1, DotNextQuorum.Open);
 }
 
 /// <summary>On three.</summary>
 public sealed class DotNextContractTests : MetadataLogContract
 {
-    protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions(), seed: 12, voters: 3, DotNextQuorum.Open);
+    protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>
+        ClusterHarness.CreateAsync(new RaftOptions(), seed: 12, voters: 3, DotNextQuorum.Open);
 }
 
 /// <summary>On three, with a snapshot every few entries, so that late members get one.</summary>
@@ -28,5 +30,6 @@ public sealed class DotNextWithSnapshotsContractTests : MetadataLogContract
 [Trait("Speed", "Slow")]
 public sealed class DotNextOnFiveContractTests : MetadataLogContract
 {
-    protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions(), seed: 14, voters: 5, DotNextQuorum.Open);
+    protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>
+        ClusterHarness.CreateAsync(new RaftOptions(), seed: 14, voters: 5, DotNextQuorum.Open);
 }

@@ -17,21 +17,34 @@ public sealed class FollowCallTests
         FollowLogRequest question = new(Commit: 5, Verified: 7, Term: -1, IsCounted: true, SnapshotIndex: 4, SnapshotHeld: 3);
         using SharedBuffer bytes = question.Write();
 
-        Assert.Equal("01" + "0000000000000005" + "0000000000000007" + "FFFFFFFFFFFFFFFF" + "01" + "0000000000000004" + "0000000000000003", Convert.ToHexString(bytes.Span));
+        Assert.Equal(
+            "01" + "0000000000000005" + "0000000000000007" + "FFFFFFFFFFFFFFFF" + "01" + "0000000000000004" + "0000000000000003",
+            Convert.ToHexString(bytes.Span)
+        );
         Assert.Equal(question, FollowLogRequest.Read(bytes.Span));
     }
 
     [Fact]
     public void An_answer_is_read_as_it_was_written_and_damage_is_refused()
     {
-        FollowLogResponse answer = new(3, Leader, 9, 6, [new LogItem(2, RaftEntryKind.Command, new byte[] { 1, 2 }), new LogItem(3, RaftEntryKind.NoOp, default)], new SnapshotPiece(4, 9, 3, new byte[] { 7 }));
+        FollowLogResponse answer = new(
+            3,
+            Leader,
+            9,
+            6,
+            [new LogItem(2, RaftEntryKind.Command, new byte[] { 1, 2 }), new LogItem(3, RaftEntryKind.NoOp, default)],
+            new SnapshotPiece(4, 9, 3, new byte[] { 7 })
+        );
         using SharedBuffer bytes = answer.Write();
 
         FollowLogResponse? read = FollowLogResponse.Read(bytes.Span);
 
         Assert.NotNull(read);
         Assert.Equal((3L, Leader, 9L, 6L), (read.Term, read.Leader!.Value, read.Commit, read.Start));
-        Assert.Equal([(2L, RaftEntryKind.Command, 2), (3L, RaftEntryKind.NoOp, 0)], read.Entries.Select(entry => (entry.Term, entry.Kind, entry.Payload.Length)));
+        Assert.Equal(
+            [(2L, RaftEntryKind.Command, 2), (3L, RaftEntryKind.NoOp, 0)],
+            read.Entries.Select(entry => (entry.Term, entry.Kind, entry.Payload.Length))
+        );
         Assert.Equal((4L, 9L, 3L), (read.Snapshot.Index, read.Snapshot.TotalBytes, read.Snapshot.Position));
         Assert.Equal([7], read.Snapshot.Data.ToArray());
         for (int length = 0; length < bytes.Length; length++)

@@ -15,8 +15,19 @@ public sealed class LostLeadTests
     public async Task A_lead_that_is_lost_between_the_question_and_the_proposal_costs_neither()
     {
         Action<NodeId> whenAboutToPropose = static _ => { };
-        await using TestCluster cluster = await TestCluster.StartAsync(open: (directory, genesis, options, environment) => RaftMetadataLog.OpenWith(
-            (start, wake) => new Hesitant(new DotNextCore(start, options, environment, wake), start, () => Volatile.Read(ref whenAboutToPropose)(environment.Node)), directory, genesis, options, environment));
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            open: (directory, genesis, options, environment) =>
+                RaftMetadataLog.OpenWith(
+                    (start, wake) =>
+                        new Hesitant(new DotNextCore(start, options, environment, wake), start, () =>
+                            Volatile.Read(ref whenAboutToPropose)(environment.Node)
+                        ),
+                    directory,
+                    genesis,
+                    options,
+                    environment
+                )
+        );
         TestNode leader = await cluster.LeaderAsync();
         int times = 0;
         Volatile.Write(ref whenAboutToPropose, node =>
@@ -36,7 +47,8 @@ public sealed class LostLeadTests
         Assert.Equal(2, leader.Log.Image.TopicCount);
     }
 
-    private sealed class Hesitant(IRaftEngine engine, RaftStart start, Action whenAboutToPropose) : TracedEngine(engine, start, new CommitTrace(3), seed: 1)
+    private sealed class Hesitant(IRaftEngine engine, RaftStart start, Action whenAboutToPropose)
+        : TracedEngine(engine, start, new CommitTrace(3), seed: 1)
     {
         public override Error? ProposalError
         {

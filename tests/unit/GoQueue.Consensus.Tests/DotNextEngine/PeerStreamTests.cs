@@ -19,10 +19,20 @@ public sealed class PeerStreamTests
         piece[0] = PeerStreams.Version + 1;
         foreach (byte[] bytes in new[] { piece, [], [PeerStreams.Version] })
         {
-            Result<SharedBuffer> answer = await old.CallAsync(cluster[1].Member.Node, PeerMessageKind.RaftStream, PeerChannel.Control, SharedBuffer.CopyOf(bytes), TimeSpan.FromMinutes(1), CancellationToken.None);
+            Result<SharedBuffer> answer = await old.CallAsync(
+                cluster[1].Member.Node,
+                PeerMessageKind.RaftStream,
+                PeerChannel.Control,
+                SharedBuffer.CopyOf(bytes),
+                TimeSpan.FromMinutes(1),
+                CancellationToken.None
+            );
 
             Assert.Equal(bytes == piece ? ErrorCode.PreconditionFailed : ErrorCode.MalformedRequest, answer.Error.Code);
-            Assert.True(bytes != piece || answer.Error.Detail!.Contains("run the same GoQueue version on both", StringComparison.Ordinal), answer.Error.Detail);
+            Assert.True(
+                bytes != piece || answer.Error.Detail!.Contains("run the same GoQueue version on both", StringComparison.Ordinal),
+                answer.Error.Detail
+            );
         }
 
         await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(1));

@@ -15,7 +15,10 @@ public sealed class TrailTests
     {
         Version used = typeof(RaftCluster).Assembly.GetName().Version!;
 
-        Assert.True(used is { Major: 6, Minor: 12 }, $"DotNext.Net.Cluster is at {used}: raise PeerStreams.Version if its messages differ from those of 6.12, then name the new version here");
+        Assert.True(
+            used is { Major: 6, Minor: 12 },
+            $"DotNext.Net.Cluster is at {used}: raise PeerStreams.Version if its messages differ from those of 6.12, then name the new version here"
+        );
     }
 
     /// <summary>
@@ -29,10 +32,14 @@ public sealed class TrailTests
     {
         InterfaceMapping map = typeof(DotNextLogAdapter).GetInterfaceMap(port);
 
-        string[] inherited = [.. map.InterfaceMethods.Zip(map.TargetMethods)
-            .Where(pair => !pair.First.IsStatic && pair.Second?.DeclaringType != typeof(DotNextLogAdapter))
-            .Select(pair => pair.First.Name)
-            .Where(name => name is not ("get_ConfigurationStorage" or "set_ConfigurationStorage"))];
+        string[] inherited =
+        [
+            .. map
+                .InterfaceMethods.Zip(map.TargetMethods)
+                .Where(pair => !pair.First.IsStatic && pair.Second?.DeclaringType != typeof(DotNextLogAdapter))
+                .Select(pair => pair.First.Name)
+                .Where(name => name is not ("get_ConfigurationStorage" or "set_ConfigurationStorage")),
+        ];
 
         Assert.Equal(port == typeof(IAuditTrail<IRaftLogEntry>) ? ["DotNext.IO.Log.IAuditTrail.ReadAsync"] : [], inherited);
     }

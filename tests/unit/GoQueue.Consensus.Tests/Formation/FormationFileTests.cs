@@ -10,16 +10,37 @@ public sealed class FormationFileTests
 {
     private static readonly FormationRecord Record = new(
         FormationStage.Formed,
-        new FormationProposal(new NodeId("n1"), new Guid("00112233-4455-6677-8899-aabbccddeeff"), 2, new Guid("ffeeddcc-bbaa-9988-7766-554433221100")),
+        new FormationProposal(
+            new NodeId("n1"),
+            new Guid("00112233-4455-6677-8899-aabbccddeeff"),
+            2,
+            new Guid("ffeeddcc-bbaa-9988-7766-554433221100")
+        ),
         new Genesis("prod", [new QuorumMember(new NodeId("n1"), new Guid("00112233-4455-6677-8899-aabbccddeeff"), "n1.example", 7000)], []),
-        3);
+        3
+    );
 
     [Fact]
     public void A_golden_file_is_read_and_written()
     {
         const string Golden =
-            "47510147" + "07E55F2B" + "03" + "0000000000000003" + "00026E31" + "00112233445566778899AABBCCDDEEFF" + "0000000000000002" + "FFEEDDCCBBAA99887766554433221100" +
-            "00000033" + "01" + "000470726F64" + "00000001" + "00026E31" + "00112233445566778899AABBCCDDEEFF" + "000A6E312E6578616D706C65" + "00001B58" + "00000000";
+            "47510147"
+            + "07E55F2B"
+            + "03"
+            + "0000000000000003"
+            + "00026E31"
+            + "00112233445566778899AABBCCDDEEFF"
+            + "0000000000000002"
+            + "FFEEDDCCBBAA99887766554433221100"
+            + "00000033"
+            + "01"
+            + "000470726F64"
+            + "00000001"
+            + "00026E31"
+            + "00112233445566778899AABBCCDDEEFF"
+            + "000A6E312E6578616D706C65"
+            + "00001B58"
+            + "00000000";
         Assert.Equal(Golden, Convert.ToHexString(FormationFile.Encode(Record)));
         Assert.Equal(Record, FormationFile.Decode(Convert.FromHexString(Golden)).Value);
     }

@@ -226,7 +226,13 @@ public sealed class FormationMachineTests
     }
 
     private FormationOptions Options(int index, PeerAddress[] list, string? cluster) =>
-        new() { Self = Ids[index], Incarnation = NewId(), Members = list, ClusterId = cluster };
+        new()
+        {
+            Self = Ids[index],
+            Incarnation = NewId(),
+            Members = list,
+            ClusterId = cluster,
+        };
 
     private Guid NewId() => new(++drawn, 0, 0, new byte[8]);
 

@@ -31,11 +31,15 @@ internal sealed class FormationNetwork
     }
 
     /// <summary>Every genesis that was ever decided on a disk, with the disks that were wiped since left out.</summary>
-    public IReadOnlyCollection<Guid> DecidedNow => [.. nodes.Values.Where(node => node.Disk is { IsDecided: true }).Select(node => node.Disk!.Proposal.Id).Distinct()];
+    public IReadOnlyCollection<Guid> DecidedNow =>
+        [.. nodes.Values.Where(node => node.Disk is { IsDecided: true }).Select(node => node.Disk!.Proposal.Id).Distinct()];
 
     public IEnumerable<FormationRecord?> Disks => nodes.Values.Select(node => node.Disk);
 
-    public IEnumerable<string> Problems => nodes.Values.Select(node => $"{node.Id}: {node.Disk?.Stage} {node.Disk?.Proposal.Attempt} of {node.Disk?.Proposal.Coordinator} [{string.Join(' ', node.Disk?.Genesis.Voters.Concat(node.Disk.Genesis.Learners).Select(member => member.Node.Value) ?? [])}] {node.Machine.Problem}");
+    public IEnumerable<string> Problems =>
+        nodes.Values.Select(node =>
+            $"{node.Id}: {node.Disk?.Stage} {node.Disk?.Proposal.Attempt} of {node.Disk?.Proposal.Coordinator} [{string.Join(' ', node.Disk?.Genesis.Voters.Concat(node.Disk.Genesis.Learners).Select(member => member.Node.Value) ?? [])}] {node.Machine.Problem}"
+        );
 
     public string? Fatal => nodes.Values.Select(node => node.Machine.Fatal).FirstOrDefault(fatal => fatal is not null);
 

@@ -62,8 +62,14 @@ public sealed class FormationRandomTests
 
             FindSome(network, ids, random, all: true);
             network.Heal();
-            Assert.True(network.DecidedNow.Count == 1, $"seed {seed}: {network.DecidedNow.Count} clusters of {count} nodes in the end\n{string.Join('\n', network.Problems)}");
-            Assert.True(network.Disks.All(disk => disk is { IsDecided: true }), $"seed {seed}: not everybody is part of it\n{string.Join('\n', network.Problems)}");
+            Assert.True(
+                network.DecidedNow.Count == 1,
+                $"seed {seed}: {network.DecidedNow.Count} clusters of {count} nodes in the end\n{string.Join('\n', network.Problems)}"
+            );
+            Assert.True(
+                network.Disks.All(disk => disk is { IsDecided: true }),
+                $"seed {seed}: not everybody is part of it\n{string.Join('\n', network.Problems)}"
+            );
             Assert.True(network.Fatal is null, $"seed {seed}: {network.Fatal}");
         }
     }

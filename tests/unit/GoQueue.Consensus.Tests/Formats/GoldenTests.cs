@@ -17,9 +17,16 @@ namespace GoQueue.Consensus.Tests.Formats;
 public sealed class GoldenTests
 {
     private static readonly Guid To = IdOf(9);
-    private static readonly QuorumMember[] Members = [.. Enumerable.Range(1, 4).Select(number => new QuorumMember(new NodeId($"n{number}"), IdOf(number), $"host-{number}", 7000 + number))];
+    private static readonly QuorumMember[] Members =
+    [
+        .. Enumerable
+            .Range(1, 4)
+            .Select(number => new QuorumMember(new NodeId($"n{number}"), IdOf(number), $"host-{number}", 7000 + number)),
+    ];
     private static readonly RaftConfiguration Configuration = new(Members[..3], Members[3..]);
-    private static readonly ReadOnlyMemory<byte> Command = new CommandEnvelope(IdOf(1), 3, 12, 10).Wrap(Encode(new AllocateProducerIdsCommand(123)));
+    private static readonly ReadOnlyMemory<byte> Command = new CommandEnvelope(IdOf(1), 3, 12, 10).Wrap(
+        Encode(new AllocateProducerIdsCommand(123))
+    );
 
     public static TheoryData<string> MessageNames => [.. Messages().Keys];
 
@@ -28,7 +35,12 @@ public sealed class GoldenTests
     {
         byte[] golden = Golden("hard-state-slot");
         StoredHardState state = new(
-            new HardState(5, new MemberId(new NodeId("n2"), IdOf(2))), Commit: 41, Boot: 3, Crc32C.Compute("cluster"u8), IsVoteLost: false);
+            new HardState(5, new MemberId(new NodeId("n2"), IdOf(2))),
+            Commit: 41,
+            Boot: 3,
+            Crc32C.Compute("cluster"u8),
+            IsVoteLost: false
+        );
         byte[] slot = new byte[HardStateFile.SlotSize];
 
         HardStateFile.Format(slot, 7, state);
@@ -66,7 +78,9 @@ public sealed class GoldenTests
     [Fact]
     public void A_command_names_its_proposer()
     {
-        (CommandEnvelope envelope, MetadataCommand command) = CommandEnvelope.Read(Golden("entry-command").AsSpan(EntryRecord.HeaderSize)).Value;
+        (CommandEnvelope envelope, MetadataCommand command) = CommandEnvelope
+            .Read(Golden("entry-command").AsSpan(EntryRecord.HeaderSize))
+            .Value;
 
         Assert.Equal(new CommandEnvelope(IdOf(1), 3, 12, 10), envelope);
         Assert.Equal(new AllocateProducerIdsCommand(123), command);
@@ -156,8 +170,16 @@ public sealed class GoldenTests
             ["message-07-rejected"] = new RaftMessage.AppendRejected(6, 41, 30, 4),
             ["message-08-heartbeat"] = new RaftMessage.Heartbeat(6, 77, 40),
             ["message-09-heartbeat-answer"] = new RaftMessage.HeartbeatAck(6, 77, false),
-            ["message-10-snapshot-chunk"] =
-                new RaftMessage.SnapshotChunk(6, 42, 5, snapshot.Bytes.Length, snapshot.Checksum, 0, Crc32C.Compute(piece.Span), piece),
+            ["message-10-snapshot-chunk"] = new RaftMessage.SnapshotChunk(
+                6,
+                42,
+                5,
+                snapshot.Bytes.Length,
+                snapshot.Checksum,
+                0,
+                Crc32C.Compute(piece.Span),
+                piece
+            ),
             ["message-11-snapshot-answer"] = new RaftMessage.SnapshotAck(6, 42, 16, 0, true),
             ["message-12-timeout-now"] = new RaftMessage.TimeoutNow(6),
         };
@@ -171,7 +193,9 @@ public sealed class GoldenTests
     }
 
     internal static byte[] Golden(string name, [CallerFilePath] string here = "") =>
-        Convert.FromHexString(File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "Golden", name + ".hex")).ReplaceLineEndings(string.Empty));
+        Convert.FromHexString(
+            File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "Golden", name + ".hex")).ReplaceLineEndings(string.Empty)
+        );
 
     private static Guid IdOf(int number) => new(number, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 

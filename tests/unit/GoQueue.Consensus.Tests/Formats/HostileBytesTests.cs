@@ -28,8 +28,8 @@ public sealed class HostileBytesTests
     }
 
     [Theory]
-    [InlineData(0, 2)]   // a later version
-    [InlineData(1, 13)]  // an unknown type
+    [InlineData(0, 2)] // a later version
+    [InlineData(1, 13)] // an unknown type
     [InlineData(18, 255)] // a negative term
     public void A_message_of_another_version_type_or_a_term_out_of_bounds_is_none(int position, byte value)
     {
@@ -86,11 +86,11 @@ public sealed class HostileBytesTests
         RaftEntry Entry(long index, long term, RaftEntryKind kind = RaftEntryKind.NoOp) => new(index, term, kind, default);
         RaftMessage[] crooked =
         [
-            new RaftMessage.Append(1, 0, 0, 0, [Entry(2, 1)]),                                   // a gap
-            new RaftMessage.Append(1, 0, 0, 0, [Entry(1, 2)]),                                   // a term above the leader's
-            new RaftMessage.Append(3, 0, 0, 0, [Entry(1, 2), Entry(2, 1)]),                      // a term that falls
-            new RaftMessage.Append(3, 0, 0, 0, [Entry(1, 1, RaftEntryKind.Configuration)]),      // no configuration
-            new RaftMessage.SnapshotChunk(3, 5, 1, long.MaxValue / 8, 0, 0, 0, default),         // more than anybody keeps
+            new RaftMessage.Append(1, 0, 0, 0, [Entry(2, 1)]), // a gap
+            new RaftMessage.Append(1, 0, 0, 0, [Entry(1, 2)]), // a term above the leader's
+            new RaftMessage.Append(3, 0, 0, 0, [Entry(1, 2), Entry(2, 1)]), // a term that falls
+            new RaftMessage.Append(3, 0, 0, 0, [Entry(1, 1, RaftEntryKind.Configuration)]), // no configuration
+            new RaftMessage.SnapshotChunk(3, 5, 1, long.MaxValue / 8, 0, 0, 0, default), // more than anybody keeps
             new RaftMessage.SnapshotChunk(3, 5, 1, 100, 0, 50, Crc32C.Compute(default), default), // an empty piece
         ];
         foreach (RaftMessage message in crooked)
@@ -142,7 +142,10 @@ public sealed class HostileBytesTests
     {
         byte[] slot = GoldenTests.Golden("hard-state-slot");
         slot[2] = 2;
-        BitConverter.TryWriteBytes(slot.AsSpan(4), System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, 4)), slot.AsSpan(8))));
+        BitConverter.TryWriteBytes(
+            slot.AsSpan(4),
+            System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(Crc32C.Append(Crc32C.Compute(slot.AsSpan(0, 4)), slot.AsSpan(8)))
+        );
         Assert.Throws<GoQueue.Storage.Directories.NewerFormatException>(() => HardStateFile.TryParse(slot, "path", out _, out _));
 
         byte[] snapshot = GoldenTests.Golden("snapshot");

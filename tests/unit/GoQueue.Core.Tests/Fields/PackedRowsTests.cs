@@ -8,8 +8,19 @@ public sealed class PackedRowsTests
     [Fact]
     public void Only_bytes_that_differ_are_kept_column_by_column()
     {
-        byte[] rows = Convert.FromHexString("ff" + "101112131415161718" + "eeeeeeeeee" + "01" + "ff" + "202122232425262728" + "eeeeeeeeee" + "02");
-        string packed = "10" + "00000000000083fe" + "ff101112131415161718eeeeeeeeee01" + "1011121314151617" + "2021222324252627" + "18" + "28" + "01" + "02";
+        byte[] rows = Convert.FromHexString(
+            "ff" + "101112131415161718" + "eeeeeeeeee" + "01" + "ff" + "202122232425262728" + "eeeeeeeeee" + "02"
+        );
+        string packed =
+            "10"
+            + "00000000000083fe"
+            + "ff101112131415161718eeeeeeeeee01"
+            + "1011121314151617"
+            + "2021222324252627"
+            + "18"
+            + "28"
+            + "01"
+            + "02";
 
         Assert.Equal(packed, Convert.ToHexStringLower(Pack(rows, 16)));
         Assert.Equal(rows, PackedRows.Unpack(Convert.FromHexString(packed)));

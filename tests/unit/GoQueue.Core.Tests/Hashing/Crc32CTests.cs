@@ -24,7 +24,17 @@ public class Crc32CTests
     {
         byte[] data = new byte[13_000];
         new Random(7).NextBytes(data);
-        int[] lengths = [.. Enumerable.Range(0, 70), .. Enumerable.Range(1020, 10), .. Enumerable.Range(1275, 10), .. Enumerable.Range(3060, 30), .. Enumerable.Range(6135, 20), 9216, 12_999, 13_000];
+        int[] lengths =
+        [
+            .. Enumerable.Range(0, 70),
+            .. Enumerable.Range(1020, 10),
+            .. Enumerable.Range(1275, 10),
+            .. Enumerable.Range(3060, 30),
+            .. Enumerable.Range(6135, 20),
+            9216,
+            12_999,
+            13_000,
+        ];
         foreach (int length in lengths)
         {
             for (int start = 0; start < 3 && start <= length; start++)

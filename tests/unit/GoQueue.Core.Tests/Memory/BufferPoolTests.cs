@@ -9,7 +9,11 @@ public sealed class BufferPoolTests
     [Fact]
     public void A_new_array_is_at_most_a_quarter_longer_than_asked_for()
     {
-        foreach (int length in Enumerable.Range(0, 3000).Concat(Enumerable.Range(12, 14).SelectMany(static bits => new[] { (1 << bits) - 1, 1 << bits, (1 << bits) + 1 })))
+        foreach (
+            int length in Enumerable
+                .Range(0, 3000)
+                .Concat(Enumerable.Range(12, 14).SelectMany(static bits => new[] { (1 << bits) - 1, 1 << bits, (1 << bits) + 1 }))
+        )
         {
             Assert.InRange(pool.Rent(length).Length, length, Math.Max(64, length + (length / 4)));
         }

@@ -7,7 +7,25 @@ namespace GoQueue.Core.Tests.Records;
 
 public class CompressionTests
 {
-    private static readonly byte[] SnappyFraming = [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
+    private static readonly byte[] SnappyFraming =
+    [
+        0x82,
+        (byte)'S',
+        (byte)'N',
+        (byte)'A',
+        (byte)'P',
+        (byte)'P',
+        (byte)'Y',
+        0,
+        0,
+        0,
+        0,
+        1,
+        0,
+        0,
+        0,
+        1,
+    ];
 
     [Fact]
     public void Snappy_is_written_in_the_framing_of_Kafka_clients_in_blocks_of_32_KiB()
@@ -61,7 +79,10 @@ public class CompressionTests
     public void Frames_of_the_reference_tools_are_read(CompressionCodec codec, string hexadecimal)
     {
         byte[] batch = TestBatches.Around(Convert.FromHexString(hexadecimal), 1, codec);
-        Assert.Equal(string.Concat(Enumerable.Repeat("abcdefgh", 40)), Encoding.ASCII.GetString(Assert.Single(TestBatches.Decode(batch)).Value!));
+        Assert.Equal(
+            string.Concat(Enumerable.Repeat("abcdefgh", 40)),
+            Encoding.ASCII.GetString(Assert.Single(TestBatches.Decode(batch)).Value!)
+        );
     }
 
     [Fact]
@@ -101,7 +122,11 @@ public class CompressionTests
     [InlineData("ffffffff7f 00", false)] // announces 2 GiB and more from one byte
     public void Snappy_elements_are_checked_one_by_one(string hexadecimal, bool isSound)
     {
-        byte[] batch = TestBatches.Around(Convert.FromHexString(hexadecimal.Replace(" ", "", StringComparison.Ordinal)), 1, CompressionCodec.Snappy);
+        byte[] batch = TestBatches.Around(
+            Convert.FromHexString(hexadecimal.Replace(" ", "", StringComparison.Ordinal)),
+            1,
+            CompressionCodec.Snappy
+        );
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
 
         Assert.Equal(isSound ? null : ErrorCode.CorruptBatch, error?.Code);
@@ -119,8 +144,17 @@ public class CompressionTests
     public void A_snappy_bomb_is_refused_before_anything_is_inflated()
     {
         byte[] block = Snappier.Snappy.CompressToArray(new byte[32768]);
-        byte[] framed = [.. SnappyFraming, .. Enumerable.Repeat<byte[]>([0, 0, (byte)(block.Length >> 8), (byte)block.Length, .. block], 600).SelectMany(b => b)];
-        AssertRefusedWithinBounds(TestBatches.Around(framed, 1, CompressionCodec.Snappy), 16 << 20, ErrorCode.DecompressionTooLarge, maxAllocated: 1 << 20);
+        byte[] framed =
+        [
+            .. SnappyFraming,
+            .. Enumerable.Repeat<byte[]>([0, 0, (byte)(block.Length >> 8), (byte)block.Length, .. block], 600).SelectMany(b => b),
+        ];
+        AssertRefusedWithinBounds(
+            TestBatches.Around(framed, 1, CompressionCodec.Snappy),
+            16 << 20,
+            ErrorCode.DecompressionTooLarge,
+            maxAllocated: 1 << 20
+        );
     }
 
     [Fact]
@@ -134,14 +168,20 @@ public class CompressionTests
     [Fact]
     public void The_cap_itself_is_allowed_and_one_byte_more_is_not()
     {
-        foreach (CompressionCodec codec in (CompressionCodec[])[CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd])
+        foreach (
+            CompressionCodec codec in (CompressionCodec[])
+                [CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd]
+        )
         {
             byte[] plain = TestBatches.Small(500);
             byte[] batch = TestBatches.Small(500, codec);
             int inflatedBytes = plain.Length - RecordBatchLayout.HeaderSize;
 
             Assert.Null(RecordBatchValidator.ValidateRecords(batch, new RecordReadLimits(inflatedBytes)));
-            Assert.Equal(ErrorCode.DecompressionTooLarge, RecordBatchValidator.ValidateRecords(batch, new RecordReadLimits(inflatedBytes - 1))?.Code);
+            Assert.Equal(
+                ErrorCode.DecompressionTooLarge,
+                RecordBatchValidator.ValidateRecords(batch, new RecordReadLimits(inflatedBytes - 1))?.Code
+            );
             Assert.Equal(ErrorCode.DecompressionTooLarge, RecordBatchValidator.ValidateRecords(batch, new RecordReadLimits(0))?.Code);
         }
     }
@@ -179,7 +219,8 @@ public class CompressionTests
     }
 
     /// <summary>The Around helper keeps the first record's base timestamp, so times agree as well.</summary>
-    private static void AssertSameRecords(byte[] expected, byte[] actual) => TestBatches.AssertSame(TestBatches.Decode(expected), TestBatches.Decode(actual));
+    private static void AssertSameRecords(byte[] expected, byte[] actual) =>
+        TestBatches.AssertSame(TestBatches.Decode(expected), TestBatches.Decode(actual));
 
     private static byte[] Gzip(ReadOnlySpan<byte> source)
     {

@@ -7,7 +7,8 @@ public class GoldenBatchTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Golden");
 
-    public static TheoryData<string> Names => [.. Directory.GetFiles(Folder, "*.bin").Select(file => Path.GetFileNameWithoutExtension(file)).Order()];
+    public static TheoryData<string> Names =>
+        [.. Directory.GetFiles(Folder, "*.bin").Select(file => Path.GetFileNameWithoutExtension(file)).Order()];
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -43,8 +44,17 @@ public class GoldenBatchTests
         foreach (RecordDescription record in said.Records)
         {
             RecordHeader[] headers = [.. record.Headers.Select(h => new RecordHeader(h[0]!, Bytes(h[1]), h[1] is null))];
-            Assert.True(builder.TryAppend(
-                new UnixMillis(Number(record.Timestamp)), Bytes(record.Key), record.Key is null, Bytes(record.Value), record.Value is null, headers, TestBatches.Limit));
+            Assert.True(
+                builder.TryAppend(
+                    new UnixMillis(Number(record.Timestamp)),
+                    Bytes(record.Key),
+                    record.Key is null,
+                    Bytes(record.Value),
+                    record.Value is null,
+                    headers,
+                    TestBatches.Limit
+                )
+            );
         }
 
         using SharedBuffer batch = builder.Build(new ProducerId(Number(said.ProducerId)), (short)said.ProducerEpoch, said.BaseSequence);

@@ -165,7 +165,15 @@ public class RecordBatchBuilderTests
         using RecordBatchBuilder builder = new();
         builder.TryAppend(new UnixMillis(1), "k"u8, "v"u8, TestBatches.Limit);
         using SharedBuffer plain = builder.Build();
-        builder.TryAppend(new UnixMillis(1), default, true, "v"u8, false, [RecordHeader.OfText(FairnessKey.HeaderName, "acme")], TestBatches.Limit);
+        builder.TryAppend(
+            new UnixMillis(1),
+            default,
+            true,
+            "v"u8,
+            false,
+            [RecordHeader.OfText(FairnessKey.HeaderName, "acme")],
+            TestBatches.Limit
+        );
         using SharedBuffer fair = builder.Build();
         Assert.Equal((false, true), (new RecordBatchHeader(plain.Span).HasFairnessKeys, new RecordBatchHeader(fair.Span).HasFairnessKeys));
 
@@ -189,7 +197,17 @@ public class RecordBatchBuilderTests
         for (int i = 0; i < 100; i++)
         {
             byte[] key = Encoding.ASCII.GetBytes($"{i}");
-            Assert.True(builder.TryAppend(new UnixMillis(1000 + i), key, keyIsNull: i % 3 == 0, new byte[i * 2], valueIsNull: i % 7 == 0, [RecordHeader.OfText("h", $"{i}")], TestBatches.Limit));
+            Assert.True(
+                builder.TryAppend(
+                    new UnixMillis(1000 + i),
+                    key,
+                    keyIsNull: i % 3 == 0,
+                    new byte[i * 2],
+                    valueIsNull: i % 7 == 0,
+                    [RecordHeader.OfText("h", $"{i}")],
+                    TestBatches.Limit
+                )
+            );
         }
 
         using SharedBuffer batch = builder.Build();
@@ -207,7 +225,11 @@ public class RecordBatchBuilderTests
             using SharedBuffer copy = builder.Build();
             Record copied = RecordBatchReader.RecordAt(copy.Span, 0);
             Assert.Equal((true, record.KeyIsNull, record.Timestamp), (copied.ValueIsNull, copied.KeyIsNull, copied.Timestamp));
-            Assert.True(copied.Key.SequenceEqual(record.Key) && copied.Headers.TryGetLast("h"u8, out RecordHeaderView header) && header.Value.SequenceEqual(Encoding.ASCII.GetBytes($"{index - 1}")));
+            Assert.True(
+                copied.Key.SequenceEqual(record.Key)
+                    && copied.Headers.TryGetLast("h"u8, out RecordHeaderView header)
+                    && header.Value.SequenceEqual(Encoding.ASCII.GetBytes($"{index - 1}"))
+            );
         }
 
         Assert.Equal(100, index);
@@ -218,18 +240,29 @@ public class RecordBatchBuilderTests
     {
         using RecordBatchBuilder builder = new();
         RecordHeader[] headers = [RecordHeader.OfText("trace", "abc")];
-        Assert.Equal(0, Allocated.By(() =>
-        {
-            builder.Reset();
-            Fill(builder, headers);
-        }));
+        Assert.Equal(
+            0,
+            Allocated.By(() =>
+            {
+                builder.Reset();
+                Fill(builder, headers);
+            })
+        );
     }
 
     private static void Fill(RecordBatchBuilder builder, RecordHeader[] headers)
     {
         for (int i = 0; i < 500; i++)
         {
-            builder.TryAppend(new UnixMillis(1000 + i), "key"u8, keyIsNull: false, "value"u8, valueIsNull: false, headers, TestBatches.Limit);
+            builder.TryAppend(
+                new UnixMillis(1000 + i),
+                "key"u8,
+                keyIsNull: false,
+                "value"u8,
+                valueIsNull: false,
+                headers,
+                TestBatches.Limit
+            );
         }
     }
 }

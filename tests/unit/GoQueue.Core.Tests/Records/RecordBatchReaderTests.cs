@@ -49,15 +49,31 @@ public class RecordBatchReaderTests
     [Fact]
     public void Deep_validation_wants_dense_deltas_and_the_true_max_timestamp()
     {
-        byte[] sparse = TestBatches.Changed(
-            TestBatches.Around([0x0c, 0, 0, 0x04, 1, 1, 0], 1), b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 2));
-        byte[] wrongMax = TestBatches.Changed(TestBatches.Small(), b => BinaryPrimitives.WriteInt64BigEndian(b.AsSpan(RecordBatchLayout.MaxTimestamp), 5));
-        byte[] negativeTime = TestBatches.Changed(
-            TestBatches.Around([0x0c, 0, 0x03, 0, 1, 1, 0], 1), b => b.AsSpan(RecordBatchLayout.BaseTimestamp, 16).Clear());
+        byte[] sparse = TestBatches.Changed(TestBatches.Around([0x0c, 0, 0, 0x04, 1, 1, 0], 1), b =>
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 2)
+        );
+        byte[] wrongMax = TestBatches.Changed(TestBatches.Small(), b =>
+            BinaryPrimitives.WriteInt64BigEndian(b.AsSpan(RecordBatchLayout.MaxTimestamp), 5)
+        );
+        byte[] negativeTime = TestBatches.Changed(TestBatches.Around([0x0c, 0, 0x03, 0, 1, 1, 0], 1), b =>
+            b.AsSpan(RecordBatchLayout.BaseTimestamp, 16).Clear()
+        );
 
-        Assert.Contains("offset delta 2", RecordBatchValidator.ValidateRecords(sparse, RecordReadLimits.Default)!.Value.Detail, StringComparison.Ordinal);
-        Assert.Contains("max timestamp", RecordBatchValidator.ValidateRecords(wrongMax, RecordReadLimits.Default)!.Value.Detail, StringComparison.Ordinal);
-        Assert.Contains("timestamp -2", RecordBatchValidator.ValidateRecords(negativeTime, RecordReadLimits.Default)!.Value.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "offset delta 2",
+            RecordBatchValidator.ValidateRecords(sparse, RecordReadLimits.Default)!.Value.Detail,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "max timestamp",
+            RecordBatchValidator.ValidateRecords(wrongMax, RecordReadLimits.Default)!.Value.Detail,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "timestamp -2",
+            RecordBatchValidator.ValidateRecords(negativeTime, RecordReadLimits.Default)!.Value.Detail,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -83,12 +99,16 @@ public class RecordBatchReaderTests
     [InlineData(CompressionCodec.Zstd)]
     public void A_batch_without_bytes_for_its_records_reads_as_empty_only_if_it_counts_none(CompressionCodec codec)
     {
-        byte[] emptied = TestBatches.Changed(
-            TestBatches.Around([], 0, codec), b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 4));
+        byte[] emptied = TestBatches.Changed(TestBatches.Around([], 0, codec), b =>
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 4)
+        );
         Assert.Null(RecordBatchValidator.ValidateStored(emptied));
         Assert.Empty(TestBatches.Decode(emptied));
 
-        Assert.Equal(ErrorCode.CorruptBatch, RecordBatchValidator.ValidateRecords(TestBatches.Around([], 1, codec), RecordReadLimits.Default)?.Code);
+        Assert.Equal(
+            ErrorCode.CorruptBatch,
+            RecordBatchValidator.ValidateRecords(TestBatches.Around([], 1, codec), RecordReadLimits.Default)?.Code
+        );
     }
 
     [Fact]

@@ -62,7 +62,14 @@ public class RecordBatchRewriterTests
         builder.Reset(lane: PriorityLane.High, codec: codec);
         for (int i = 0; i < count; i++)
         {
-            Assert.True(builder.TryAppend(new UnixMillis(10_000 + (i * 7 % 11)), "some key"u8, "some longer value, the same each time"u8, TestBatches.Limit));
+            Assert.True(
+                builder.TryAppend(
+                    new UnixMillis(10_000 + (i * 7 % 11)),
+                    "some key"u8,
+                    "some longer value, the same each time"u8,
+                    TestBatches.Limit
+                )
+            );
         }
 
         using SharedBuffer batch = builder.Build(new ProducerId(12), 3, 77);

@@ -9,38 +9,39 @@ public class RecordBatchValidatorTests
     /// <summary>
     /// Each change makes a sound batch unsound in one way; the CRC is made right again, so that only the named check can refuse it.
     /// </summary>
-    public static TheoryData<string, ErrorCode, string> Refusals => new()
-    {
-        { "magic 1", ErrorCode.UnsupportedBatchVersion, "magic 1" },
-        { "magic 0", ErrorCode.UnsupportedBatchVersion, "magic 0" },
-        { "negative length", ErrorCode.CorruptBatch, "declares a batch of -" },
-        { "length 0", ErrorCode.CorruptBatch, "declares a batch of 12 bytes" },
-        { "length too short by 1", ErrorCode.CorruptBatch, "declares a batch of" },
-        { "length too long by 1", ErrorCode.CorruptBatch, "declares a batch of" },
-        { "length of 2^31-1", ErrorCode.CorruptBatch, "declares a batch of 2147483659 bytes" },
-        { "count 0", ErrorCode.CorruptBatch, "declares 0 records" },
-        { "count -1", ErrorCode.CorruptBatch, "declares -1 records" },
-        { "count without delta", ErrorCode.CorruptBatch, "the last offset delta is 2, 4 records need 3" },
-        { "delta without count", ErrorCode.CorruptBatch, "the last offset delta is 9, 3 records need 2" },
-        { "negative delta", ErrorCode.CorruptBatch, "the last offset delta is -1" },
-        { "count beyond the bytes", ErrorCode.CorruptBatch, "1000000 records do not fit" },
-        { "codec 5", ErrorCode.UnsupportedCompression, "codec 5" },
-        { "codec 7", ErrorCode.UnsupportedCompression, "codec 7" },
-        { "lane 5", ErrorCode.CorruptBatch, "lane 5" },
-        { "lane 7", ErrorCode.CorruptBatch, "lane 7" },
-        { "bit 6", ErrorCode.CorruptBatch, "must be zero" },
-        { "bit 7", ErrorCode.CorruptBatch, "must be zero" },
-        { "bit 13", ErrorCode.CorruptBatch, "must be zero" },
-        { "bit 15", ErrorCode.CorruptBatch, "must be zero" },
-        { "control", ErrorCode.InvalidArgument, "control batches" },
-        { "transactional", ErrorCode.InvalidArgument, "transactional" },
-        { "append time", ErrorCode.InvalidArgument, "append time" },
-        { "base timestamp -1", ErrorCode.InvalidArgument, "base and max timestamp" },
-        { "max timestamp -1", ErrorCode.InvalidArgument, "base and max timestamp" },
-        { "producer id -2", ErrorCode.InvalidArgument, "producer id -2" },
-        { "producer without epoch", ErrorCode.InvalidArgument, "producer 9 sent epoch -1" },
-        { "producer without sequence", ErrorCode.InvalidArgument, "base sequence -1" },
-    };
+    public static TheoryData<string, ErrorCode, string> Refusals =>
+        new()
+        {
+            { "magic 1", ErrorCode.UnsupportedBatchVersion, "magic 1" },
+            { "magic 0", ErrorCode.UnsupportedBatchVersion, "magic 0" },
+            { "negative length", ErrorCode.CorruptBatch, "declares a batch of -" },
+            { "length 0", ErrorCode.CorruptBatch, "declares a batch of 12 bytes" },
+            { "length too short by 1", ErrorCode.CorruptBatch, "declares a batch of" },
+            { "length too long by 1", ErrorCode.CorruptBatch, "declares a batch of" },
+            { "length of 2^31-1", ErrorCode.CorruptBatch, "declares a batch of 2147483659 bytes" },
+            { "count 0", ErrorCode.CorruptBatch, "declares 0 records" },
+            { "count -1", ErrorCode.CorruptBatch, "declares -1 records" },
+            { "count without delta", ErrorCode.CorruptBatch, "the last offset delta is 2, 4 records need 3" },
+            { "delta without count", ErrorCode.CorruptBatch, "the last offset delta is 9, 3 records need 2" },
+            { "negative delta", ErrorCode.CorruptBatch, "the last offset delta is -1" },
+            { "count beyond the bytes", ErrorCode.CorruptBatch, "1000000 records do not fit" },
+            { "codec 5", ErrorCode.UnsupportedCompression, "codec 5" },
+            { "codec 7", ErrorCode.UnsupportedCompression, "codec 7" },
+            { "lane 5", ErrorCode.CorruptBatch, "lane 5" },
+            { "lane 7", ErrorCode.CorruptBatch, "lane 7" },
+            { "bit 6", ErrorCode.CorruptBatch, "must be zero" },
+            { "bit 7", ErrorCode.CorruptBatch, "must be zero" },
+            { "bit 13", ErrorCode.CorruptBatch, "must be zero" },
+            { "bit 15", ErrorCode.CorruptBatch, "must be zero" },
+            { "control", ErrorCode.InvalidArgument, "control batches" },
+            { "transactional", ErrorCode.InvalidArgument, "transactional" },
+            { "append time", ErrorCode.InvalidArgument, "append time" },
+            { "base timestamp -1", ErrorCode.InvalidArgument, "base and max timestamp" },
+            { "max timestamp -1", ErrorCode.InvalidArgument, "base and max timestamp" },
+            { "producer id -2", ErrorCode.InvalidArgument, "producer id -2" },
+            { "producer without epoch", ErrorCode.InvalidArgument, "producer 9 sent epoch -1" },
+            { "producer without sequence", ErrorCode.InvalidArgument, "base sequence -1" },
+        };
 
     [Theory]
     [MemberData(nameof(Refusals))]
@@ -139,7 +140,8 @@ public class RecordBatchValidatorTests
         {
             byte[] flipped = [.. batch];
             flipped[bit / 8] ^= (byte)(1 << (bit % 8));
-            bool isLeaderField = bit / 8 is < RecordBatchLayout.BatchLength or >= RecordBatchLayout.PartitionLeaderEpoch and < RecordBatchLayout.Magic;
+            bool isLeaderField =
+                bit / 8 is < RecordBatchLayout.BatchLength or >= RecordBatchLayout.PartitionLeaderEpoch and < RecordBatchLayout.Magic;
 
             Assert.Equal(isLeaderField, RecordBatchValidator.Validate(flipped, TestBatches.Limit) is null);
             Assert.Equal(isLeaderField, RecordBatchValidator.ValidateStored(flipped) is null);
@@ -161,9 +163,12 @@ public class RecordBatchValidatorTests
     [Fact]
     public void A_compacted_batch_is_sound_when_stored_and_refused_when_fresh()
     {
-        byte[] gaps = TestBatches.Changed(TestBatches.Small(3), b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 10));
-        byte[] empty = TestBatches.Changed(
-            TestBatches.Around([], 0), b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 4));
+        byte[] gaps = TestBatches.Changed(TestBatches.Small(3), b =>
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 10)
+        );
+        byte[] empty = TestBatches.Changed(TestBatches.Around([], 0), b =>
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 4)
+        );
 
         Assert.Null(RecordBatchValidator.ValidateStored(gaps));
         Assert.Null(RecordBatchValidator.ValidateStored(empty));
@@ -174,13 +179,16 @@ public class RecordBatchValidatorTests
     [Fact]
     public void A_stored_batch_with_more_records_than_offsets_is_refused()
     {
-        byte[] batch = TestBatches.Changed(TestBatches.Small(3), b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 1));
+        byte[] batch = TestBatches.Changed(TestBatches.Small(3), b =>
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(RecordBatchLayout.LastOffsetDelta), 1)
+        );
         Assert.Equal(ErrorCode.CorruptBatch, RecordBatchValidator.ValidateStored(batch)?.Code);
     }
 
     private static void CheckAll(byte[] batch)
     {
-        bool isSound = RecordBatchValidator.Validate(batch, TestBatches.Limit) is null
+        bool isSound =
+            RecordBatchValidator.Validate(batch, TestBatches.Limit) is null
             && RecordBatchValidator.ValidateStored(batch) is null
             && RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default) is null;
         Invariant.Check(isSound, "the batch of this test is sound");
@@ -217,8 +225,7 @@ public class RecordBatchValidatorTests
             {
                 Int32(RecordBatchLayout.RecordCount, 1_000_000);
                 Int32(RecordBatchLayout.LastOffsetDelta, 999_999);
-            }
-            ,
+            },
             "codec 5" => () => Int16(RecordBatchLayout.Attributes, 5),
             "codec 7" => () => Int16(RecordBatchLayout.Attributes, 7),
             "lane 5" => () => Int16(RecordBatchLayout.Attributes, 5 << 8),

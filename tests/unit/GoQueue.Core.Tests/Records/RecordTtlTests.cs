@@ -21,18 +21,21 @@ public class RecordTtlTests
     [InlineData("1.5", 1_000_000, false)]
     public void A_record_expires_when_its_milliseconds_have_passed_and_nonsense_is_ignored(string header, long ageMillis, bool isExpired)
     {
-        byte[] batch = TestBatches.Encode([new PlainRecord(0, 1_000_000, null, null, [(RecordTtl.HeaderName, Encoding.UTF8.GetBytes(header))])]);
+        byte[] batch = TestBatches.Encode([
+            new PlainRecord(0, 1_000_000, null, null, [(RecordTtl.HeaderName, Encoding.UTF8.GetBytes(header))]),
+        ]);
         Assert.Equal(isExpired, AnyExpired(batch, new UnixMillis(1_000_000 + ageMillis)));
     }
 
     [Fact]
-    public void A_record_without_the_header_never_expires() =>
-        Assert.False(AnyExpired(TestBatches.Small(), new UnixMillis(long.MaxValue)));
+    public void A_record_without_the_header_never_expires() => Assert.False(AnyExpired(TestBatches.Small(), new UnixMillis(long.MaxValue)));
 
     [Fact]
     public void The_last_header_counts()
     {
-        byte[] batch = TestBatches.Encode([new PlainRecord(0, 0, null, null, [(RecordTtl.HeaderName, "5"u8.ToArray()), (RecordTtl.HeaderName, "500"u8.ToArray())])]);
+        byte[] batch = TestBatches.Encode([
+            new PlainRecord(0, 0, null, null, [(RecordTtl.HeaderName, "5"u8.ToArray()), (RecordTtl.HeaderName, "500"u8.ToArray())]),
+        ]);
         Assert.False(AnyExpired(batch, new UnixMillis(499)));
         Assert.True(AnyExpired(batch, new UnixMillis(500)));
     }

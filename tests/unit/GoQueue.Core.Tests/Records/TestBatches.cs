@@ -5,7 +5,13 @@ using GoQueue.Core.Records;
 namespace GoQueue.Core.Tests.Records;
 
 /// <summary>A record as plain data, for comparing what was written with what is read.</summary>
-public sealed record PlainRecord(long Offset, long Timestamp, byte[]? Key, byte[]? Value, IReadOnlyList<(string Key, byte[]? Value)> Headers)
+public sealed record PlainRecord(
+    long Offset,
+    long Timestamp,
+    byte[]? Key,
+    byte[]? Value,
+    IReadOnlyList<(string Key, byte[]? Value)> Headers
+)
 {
     public static PlainRecord Of(in Record record)
     {
@@ -20,7 +26,8 @@ public sealed record PlainRecord(long Offset, long Timestamp, byte[]? Key, byte[
             record.Timestamp.Value,
             record.KeyIsNull ? null : record.Key.ToArray(),
             record.ValueIsNull ? null : record.Value.ToArray(),
-            headers);
+            headers
+        );
     }
 
     /// <summary>Every field as one line, so that a failed comparison shows the difference.</summary>
@@ -38,15 +45,28 @@ internal static class TestBatches
     public static RecordHeader ToHeader((string Key, byte[]? Value) header) => new(header.Key, header.Value, header.Value is null);
 
     /// <summary>Encodes records whose offsets are 0, 1, ... </summary>
-    public static byte[] Encode(IEnumerable<PlainRecord> records, CompressionCodec codec = CompressionCodec.None, PriorityLane lane = PriorityLane.Normal)
+    public static byte[] Encode(
+        IEnumerable<PlainRecord> records,
+        CompressionCodec codec = CompressionCodec.None,
+        PriorityLane lane = PriorityLane.Normal
+    )
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(lane: lane, codec: codec);
         foreach (PlainRecord record in records)
         {
             RecordHeader[] headers = [.. record.Headers.Select(ToHeader)];
-            Assert.True(builder.TryAppend(
-                new UnixMillis(record.Timestamp), record.Key, record.Key is null, record.Value, record.Value is null, headers, 64 << 20));
+            Assert.True(
+                builder.TryAppend(
+                    new UnixMillis(record.Timestamp),
+                    record.Key,
+                    record.Key is null,
+                    record.Value,
+                    record.Value is null,
+                    headers,
+                    64 << 20
+                )
+            );
         }
 
         using SharedBuffer batch = builder.Build();
@@ -56,9 +76,17 @@ internal static class TestBatches
     /// <summary>A plain batch of <paramref name="count"/> small records.</summary>
     public static byte[] Small(int count = 3, CompressionCodec codec = CompressionCodec.None) =>
         Encode(
-            Enumerable.Range(0, count).Select(i => new PlainRecord(
-                i, 1_700_000_000_000 + i, Encoding.UTF8.GetBytes($"key-{i}"), Encoding.UTF8.GetBytes($"value of record number {i}"), [("h", [1, 2])])),
-            codec);
+            Enumerable
+                .Range(0, count)
+                .Select(i => new PlainRecord(
+                    i,
+                    1_700_000_000_000 + i,
+                    Encoding.UTF8.GetBytes($"key-{i}"),
+                    Encoding.UTF8.GetBytes($"value of record number {i}"),
+                    [("h", [1, 2])]
+                )),
+            codec
+        );
 
     /// <summary>A batch around given record bytes, with a correct CRC, for records that no builder would write.</summary>
     public static byte[] Around(ReadOnlySpan<byte> records, int count, CompressionCodec codec = CompressionCodec.None)

@@ -43,5 +43,6 @@ public sealed class TraceContextTests
     [InlineData("0x-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")]
     [InlineData("00_4bf92f3577b34da6a3ce929d0e0e4736_00f067aa0ba902b7_01")]
     [InlineData(" 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")]
-    public void W1_anything_else_is_ignored_as_a_whole(string text) => Assert.False(TraceContext.TryParse(Encoding.UTF8.GetBytes(text), out _));
+    public void W1_anything_else_is_ignored_as_a_whole(string text) =>
+        Assert.False(TraceContext.TryParse(Encoding.UTF8.GetBytes(text), out _));
 }

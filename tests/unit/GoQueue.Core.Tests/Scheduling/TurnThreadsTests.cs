@@ -15,11 +15,13 @@ public sealed class TurnThreadsTests
         for (int i = 0; i < 1000; i++)
         {
             int number = i;
-            threads.Schedule(new Turn(() =>
-            {
-                order.Add(number);
-                left.Signal();
-            }));
+            threads.Schedule(
+                new Turn(() =>
+                {
+                    order.Add(number);
+                    left.Signal();
+                })
+            );
         }
 
         Assert.True(left.Wait(Patience));
@@ -49,12 +51,14 @@ public sealed class TurnThreadsTests
         using ManualResetEventSlim begun = new();
         int ended = 0;
         TurnThreads threads = new("closing", 1);
-        threads.Schedule(new Turn(() =>
-        {
-            begun.Set();
-            Thread.Yield();
-            ended++;
-        }));
+        threads.Schedule(
+            new Turn(() =>
+            {
+                begun.Set();
+                Thread.Yield();
+                ended++;
+            })
+        );
         Assert.True(begun.Wait(Patience));
         threads.Dispose();
         Assert.Equal(1, ended);

@@ -8,7 +8,15 @@ namespace GoQueue.History.Tests.Checking;
 /// </summary>
 public sealed class AnomalyTests
 {
-    private static readonly Case[] Cases = [.. LogCases.All, .. GroupCases.All, .. TransactionCases.All, .. QueueCases.All, .. DelayCases.All, .. ClusterCases.All];
+    private static readonly Case[] Cases =
+    [
+        .. LogCases.All,
+        .. GroupCases.All,
+        .. TransactionCases.All,
+        .. QueueCases.All,
+        .. DelayCases.All,
+        .. ClusterCases.All,
+    ];
 
     public static TheoryData<string> Names => [.. Cases.Select(static written => written.ToString())];
 
@@ -30,7 +38,8 @@ public sealed class AnomalyTests
             folder = folder.Parent;
         }
 
-        IEnumerable<string> rows = File.ReadLines(Path.Combine(folder!.FullName, "docs", "anomalies.md")).Where(static line => line.StartsWith("| ", StringComparison.Ordinal) && char.IsDigit(line, 3));
+        IEnumerable<string> rows = File.ReadLines(Path.Combine(folder!.FullName, "docs", "anomalies.md"))
+            .Where(static line => line.StartsWith("| ", StringComparison.Ordinal) && char.IsDigit(line, 3));
         Assert.Equal(AnomalyCatalog.All.Select(static definition => $"| {definition.Id} | {definition.Name} | {definition.Words} |"), rows);
     }
 
@@ -46,7 +55,16 @@ public sealed class AnomalyTests
 
         Assert.Equal(
             string.Join(", ", written.Expected.Order()),
-            string.Join(", ", verdict.Anomalies.Select(static anomaly => anomaly.Definition.Id + (anomaly.Level == AnomalyLevel.Error || anomaly.Definition.Level == AnomalyLevel.Information ? "" : " I")).Order()));
+            string.Join(
+                ", ",
+                verdict
+                    .Anomalies.Select(static anomaly =>
+                        anomaly.Definition.Id
+                        + (anomaly.Level == AnomalyLevel.Error || anomaly.Definition.Level == AnomalyLevel.Information ? "" : " I")
+                    )
+                    .Order()
+            )
+        );
         Assert.DoesNotContain(verdict.Reasons, static reason => reason.Contains("ignored", StringComparison.Ordinal));
         Assert.All(verdict.Anomalies, static anomaly => Assert.NotEmpty(anomaly.Evidence));
     }

@@ -10,7 +10,8 @@ internal sealed record Case(string Id, string Name, string[] Expected, Action<Sc
     /// <summary>
     /// Must show its id, and beside it only <paramref name="companions"/>: other definitions that hold for the same fact.
     /// </summary>
-    public static Case Flagged(string id, string name, Action<Script> write, params string[] companions) => new(id, name, [id, .. companions], write);
+    public static Case Flagged(string id, string name, Action<Script> write, params string[] companions) =>
+        new(id, name, [id, .. companions], write);
 
     /// <summary>The id in a mode that promises less: shown, and no error.</summary>
     public static Case Shown(string id, string name, Action<Script> write) => new(id, name, [id + " I"], write);

@@ -12,8 +12,13 @@ public sealed class FaultEffectTests
     public void A_fault_without_effect_makes_a_run_unknown_whatever_the_same_fault_did_before() =>
         Assert.Contains(
             "not seen to take effect",
-            Assert.Single(Reasons(static h => h.Fault(1, FaultEdge.Begin).Fault(1, FaultEdge.End).Fault(2, FaultEdge.Begin, effect: false).Fault(2, FaultEdge.End))),
-            StringComparison.Ordinal);
+            Assert.Single(
+                Reasons(static h =>
+                    h.Fault(1, FaultEdge.Begin).Fault(1, FaultEdge.End).Fault(2, FaultEdge.Begin, effect: false).Fault(2, FaultEdge.End)
+                )
+            ),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void A_repeat_that_found_nothing_to_happen_to_does_not_when_another_took_effect() =>
@@ -24,12 +29,20 @@ public sealed class FaultEffectTests
         Assert.Contains(
             "cut never took effect",
             Assert.Single(Reasons(static h => h.Skipped(1, "cut").Fault(2, FaultEdge.Begin).Fault(2, FaultEdge.End).Skipped(3, "cut"))),
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Of_faults_drawn_from_many_one_that_took_effect_is_enough()
     {
-        Assert.Empty(Reasons(static h => h.Configure(static run => run with { AreFaultsDrawn = true }).Skipped(1, "cut").Fault(2, FaultEdge.Begin).Fault(2, FaultEdge.End)));
+        Assert.Empty(
+            Reasons(static h =>
+                h.Configure(static run => run with { AreFaultsDrawn = true })
+                    .Skipped(1, "cut")
+                    .Fault(2, FaultEdge.Begin)
+                    .Fault(2, FaultEdge.End)
+            )
+        );
         Assert.Single(Reasons(static h => h.Configure(static run => run with { AreFaultsDrawn = true }).Skipped(1, "cut")));
     }
 

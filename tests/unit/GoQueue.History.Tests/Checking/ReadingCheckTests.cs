@@ -18,7 +18,10 @@ public sealed class ReadingCheckTests
         Verdict verdict = Run(90, read).Check();
 
         Assert.Equal(isEnough ? Validity.True : Validity.Unknown, verdict.Valid);
-        Assert.Equal(isEnough ? 0 : 1, verdict.Reasons.Count(static reason => reason.Contains("readers had read", StringComparison.Ordinal)));
+        Assert.Equal(
+            isEnough ? 0 : 1,
+            verdict.Reasons.Count(static reason => reason.Contains("readers had read", StringComparison.Ordinal))
+        );
     }
 
     [Fact]

@@ -35,14 +35,25 @@ internal static class PlainRegisters
                 _ => RegisterAction.CompareAndSet,
             };
             registers.TryAdd(key, []);
-            registers[key].Add(new RegisterOperation(
-                action,
-                Number(action == RegisterAction.Read ? output : input, "value"),
-                Number(input, "expected"),
-                operation.GetProperty("call").GetInt64(),
-                operation.GetProperty("return") is { ValueKind: JsonValueKind.Number } end ? end.GetInt64() : RegisterOperation.Never));
+            registers[key]
+                .Add(
+                    new RegisterOperation(
+                        action,
+                        Number(action == RegisterAction.Read ? output : input, "value"),
+                        Number(input, "expected"),
+                        operation.GetProperty("call").GetInt64(),
+                        operation.GetProperty("return") is { ValueKind: JsonValueKind.Number } end
+                            ? end.GetInt64()
+                            : RegisterOperation.Never
+                    )
+                );
         }
 
-        return [.. registers.Where(static register => RegisterSearch.Run(register.Value).Outcome != SearchOutcome.Linearizable).Select(static register => register.Key)];
+        return
+        [
+            .. registers
+                .Where(static register => RegisterSearch.Run(register.Value).Outcome != SearchOutcome.Linearizable)
+                .Select(static register => register.Key),
+        ];
     }
 }

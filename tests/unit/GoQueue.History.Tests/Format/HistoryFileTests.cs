@@ -51,15 +51,21 @@ public sealed class HistoryFileTests
         MemoryStream stream = new();
         using (HistoryWriter writer = new(stream, SampleEvents.Run))
         {
-            await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() =>
-            {
-                int process = writer.NewProcess();
-                for (int i = 0; i < 500; i++)
-                {
-                    writer.Invoke(process, Operation.Send, SampleEvents.ValueOf(Operation.Send));
-                    writer.Ok(process, Operation.Send, SampleEvents.ValueOf(Operation.Send));
-                }
-            })));
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 8)
+                    .Select(_ =>
+                        Task.Run(() =>
+                        {
+                            int process = writer.NewProcess();
+                            for (int i = 0; i < 500; i++)
+                            {
+                                writer.Invoke(process, Operation.Send, SampleEvents.ValueOf(Operation.Send));
+                                writer.Ok(process, Operation.Send, SampleEvents.ValueOf(Operation.Send));
+                            }
+                        })
+                    )
+            );
             writer.Complete();
         }
 
@@ -143,8 +149,14 @@ public sealed class HistoryFileTests
     [InlineData("""{"index":0,"time":1,"process":0,"type":"ok","f":"phase","value":{"phase":"later"}}""", ProblemKind.BrokenLine)]
     [InlineData("""{"index":0,"time":1,"process":0,"type":"ok","f":"phase","value":null}""", ProblemKind.BrokenLine)]
     [InlineData("""{"index":0,"time":1,"process":0,"type":"ok","f":"phase"}""", ProblemKind.BrokenLine)]
-    [InlineData("""{"index":0,"time":1,"process":0,"type":"ok","f":"send","value":{"topic":"t","records":[[1,"x"]]}}""", ProblemKind.BrokenLine)]
-    [InlineData("""{"index":0,"time":1,"process":0,"type":"ok","f":"send","value":{"topic":"t","records":[[1,"1-1",{]]}}""", ProblemKind.BrokenLine)]
+    [InlineData(
+        """{"index":0,"time":1,"process":0,"type":"ok","f":"send","value":{"topic":"t","records":[[1,"x"]]}}""",
+        ProblemKind.BrokenLine
+    )]
+    [InlineData(
+        """{"index":0,"time":1,"process":0,"type":"ok","f":"send","value":{"topic":"t","records":[[1,"1-1",{]]}}""",
+        ProblemKind.BrokenLine
+    )]
     [InlineData("""{"index":"0","time":1,"process":0,"type":"ok","f":"phase","value":{"phase":"done"}}""", ProblemKind.BrokenLine)]
     [InlineData("[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[", ProblemKind.BrokenLine)]
     [InlineData("", ProblemKind.BrokenLine)]
@@ -165,7 +177,10 @@ public sealed class HistoryFileTests
     {
         string[] lines = Encoding.UTF8.GetString(Whole(3)).Split('\n');
         lines[2] = new string('x', 300_000);
-        using HistoryReader reader = HistoryReader.Open(new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines))), maxLineBytes: 2_000);
+        using HistoryReader reader = HistoryReader.Open(
+            new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines))),
+            maxLineBytes: 2_000
+        );
 
         Assert.Equal([0L, 2], reader.Events().Select(static read => read.Index));
         HistoryProblem problem = Assert.Single(reader.Problems);
@@ -178,7 +193,9 @@ public sealed class HistoryFileTests
         using HistoryWriter writer = new(new MemoryStream(), SampleEvents.Run);
         PhaseValue phase = new() { Phase = RunPhase.Done };
 
-        Assert.Throws<ArgumentException>(() => writer.Record(0, EventType.Ok, Operation.Phase, phase, error: new string('x', HistoryFormat.MaxLineBytes)));
+        Assert.Throws<ArgumentException>(() =>
+            writer.Record(0, EventType.Ok, Operation.Phase, phase, error: new string('x', HistoryFormat.MaxLineBytes))
+        );
         Assert.Throws<ArgumentException>(() => writer.Observe(Operation.Nemesis, phase));
         Assert.Equal(0, writer.Observe(Operation.Phase, phase).Index);
     }
@@ -191,7 +208,9 @@ public sealed class HistoryFileTests
         Assert.Equal(3, twice.Events().Count());
         Assert.Equal(ProblemKind.WrongEnd, Assert.Single(twice.Problems).Kind);
 
-        using HistoryReader wrong = HistoryReader.Open(new MemoryStream(Encoding.UTF8.GetBytes(text.Replace("\"events\":3", "\"events\":4", StringComparison.Ordinal))));
+        using HistoryReader wrong = HistoryReader.Open(
+            new MemoryStream(Encoding.UTF8.GetBytes(text.Replace("\"events\":3", "\"events\":4", StringComparison.Ordinal)))
+        );
         Assert.Equal(3, wrong.Events().Count());
         Assert.Equal(ProblemKind.WrongEnd, Assert.Single(wrong.Problems).Kind);
         Assert.False(wrong.IsComplete);
@@ -201,7 +220,9 @@ public sealed class HistoryFileTests
     public void Problems_are_counted_and_only_the_first_are_kept()
     {
         string first = Encoding.UTF8.GetString(Whole(0)).Split('\n')[0];
-        using HistoryReader reader = HistoryReader.Open(new MemoryStream(Encoding.UTF8.GetBytes(first + string.Concat(Enumerable.Repeat("\nx", 1000)))));
+        using HistoryReader reader = HistoryReader.Open(
+            new MemoryStream(Encoding.UTF8.GetBytes(first + string.Concat(Enumerable.Repeat("\nx", 1000))))
+        );
 
         Assert.Empty(reader.Events());
         Assert.Equal(HistoryReader.MaxProblems, reader.Problems.Count);

@@ -17,11 +17,30 @@ public sealed class ModelHistoryTests
     {
         for (int seed = 0; seed < 150; seed++)
         {
-            ModelOptions options = new() { Seed = seed, Operations = 100 + (seed * 10), Clients = 1 + (seed % 20), UnknownPercent = seed % 4 * 7, Partitions = 1 + (seed % 5), IsLogOnly = seed % 7 == 0 };
-            Verdict verdict = HistoryChecker.Check(ModelHistory.Generate(options), new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 0 });
+            ModelOptions options = new()
+            {
+                Seed = seed,
+                Operations = 100 + (seed * 10),
+                Clients = 1 + (seed % 20),
+                UnknownPercent = seed % 4 * 7,
+                Partitions = 1 + (seed % 5),
+                IsLogOnly = seed % 7 == 0,
+            };
+            Verdict verdict = HistoryChecker.Check(
+                ModelHistory.Generate(options),
+                new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 0 }
+            );
 
-            List<Anomaly> found = [.. verdict.Anomalies.Where(static anomaly => anomaly.Definition.Id is not "T1" and not "T4" || anomaly.Level == AnomalyLevel.Error)];
-            Assert.True(found.Count == 0 && verdict.Reasons.Count == 0, $"seed {seed}: {verdict}: {string.Join("; ", verdict.Anomalies.SelectMany(static anomaly => anomaly.Evidence))}");
+            List<Anomaly> found =
+            [
+                .. verdict.Anomalies.Where(static anomaly =>
+                    anomaly.Definition.Id is not "T1" and not "T4" || anomaly.Level == AnomalyLevel.Error
+                ),
+            ];
+            Assert.True(
+                found.Count == 0 && verdict.Reasons.Count == 0,
+                $"seed {seed}: {verdict}: {string.Join("; ", verdict.Anomalies.SelectMany(static anomaly => anomaly.Evidence))}"
+            );
         }
     }
 
@@ -29,9 +48,21 @@ public sealed class ModelHistoryTests
     [Fact]
     public void A_long_history_of_a_correct_broker_is_valid()
     {
-        ModelOptions options = new() { Seed = 1, Operations = 40_000, Clients = 20, UnknownPercent = 1 };
-        Verdict verdict = HistoryChecker.Check(ModelHistory.Generate(options), new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 1 });
-        Assert.True(verdict.Valid == Validity.True, $"{verdict}: {string.Join("; ", verdict.Errors.SelectMany(static anomaly => anomaly.Evidence))}");
+        ModelOptions options = new()
+        {
+            Seed = 1,
+            Operations = 40_000,
+            Clients = 20,
+            UnknownPercent = 1,
+        };
+        Verdict verdict = HistoryChecker.Check(
+            ModelHistory.Generate(options),
+            new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 1 }
+        );
+        Assert.True(
+            verdict.Valid == Validity.True,
+            $"{verdict}: {string.Join("; ", verdict.Errors.SelectMany(static anomaly => anomaly.Evidence))}"
+        );
     }
 
     [Fact]

@@ -24,7 +24,8 @@ public sealed class RegisterSearchTests
 
             Assert.True(
                 found.Outcome == (expected ? SearchOutcome.Linearizable : SearchOutcome.NotLinearizable),
-                $"history {i} is {(expected ? "" : "not ")}linearizable, the search says {found.Outcome}: {string.Join("; ", operations.Select(static operation => $"{operation} [{operation.Call},{operation.Return}]"))}");
+                $"history {i} is {(expected ? "" : "not ")}linearizable, the search says {found.Outcome}: {string.Join("; ", operations.Select(static operation => $"{operation} [{operation.Call},{operation.Return}]"))}"
+            );
             linearizable += expected ? 1 : 0;
         }
 
@@ -34,7 +35,10 @@ public sealed class RegisterSearchTests
     [Fact]
     public void The_operation_by_whose_return_no_order_is_left_is_named()
     {
-        SearchResult found = RegisterSearch.Run([new(Write, 1, 0, 0, 1), new(Write, 2, 0, 2, 3), new(Read, 1, 0, 4, 5), new(Read, 2, 0, 6, 7)], initial: 0);
+        SearchResult found = RegisterSearch.Run(
+            [new(Write, 1, 0, 0, 1), new(Write, 2, 0, 2, 3), new(Read, 1, 0, 4, 5), new(Read, 2, 0, 6, 7)],
+            initial: 0
+        );
 
         Assert.Equal((SearchOutcome.NotLinearizable, 2), (found.Outcome, found.At));
         Assert.Equal([2L], found.Before);
@@ -75,7 +79,10 @@ public sealed class RegisterSearchTests
     [Fact]
     public void The_search_gives_up_at_its_bound()
     {
-        List<RegisterOperation> operations = [.. Enumerable.Range(0, 20).Select(static i => new RegisterOperation(Write, i, 0, 0, 1000 + i))];
+        List<RegisterOperation> operations =
+        [
+            .. Enumerable.Range(0, 20).Select(static i => new RegisterOperation(Write, i, 0, 0, 1000 + i)),
+        ];
         operations.Add(new RegisterOperation(Read, 99, 0, 1, 2000));
 
         Assert.Equal(SearchOutcome.GaveUp, RegisterSearch.Run(operations, initial: 0, maxSteps: 10_000).Outcome);
@@ -97,7 +104,13 @@ public sealed class RegisterSearchTests
         {
             int call = Math.Min(moments[2 * i], moments[(2 * i) + 1]);
             int end = Math.Max(moments[2 * i], moments[(2 * i) + 1]);
-            operations[i] = new RegisterOperation((RegisterAction)random.Next(5), random.Next(3), random.Next(3), call, random.Next(5) == 0 ? RegisterOperation.Never : end);
+            operations[i] = new RegisterOperation(
+                (RegisterAction)random.Next(5),
+                random.Next(3),
+                random.Next(3),
+                call,
+                random.Next(5) == 0 ? RegisterOperation.Never : end
+            );
         }
 
         return operations;

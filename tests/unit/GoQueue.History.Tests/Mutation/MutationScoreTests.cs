@@ -2,7 +2,6 @@ using GoQueue.History.Checking;
 using GoQueue.History.Events;
 using GoQueue.History.Generation;
 using GoQueue.History.Mutation;
-
 using Xunit.Abstractions;
 
 namespace GoQueue.History.Tests.Mutation;
@@ -19,7 +18,14 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
     [Fact]
     public void A_place_that_there_is_is_found_with_every_seed()
     {
-        IReadOnlyList<HistoryEvent> valid = ModelHistory.Generate(new ModelOptions { Seed = 1, Operations = 600, Partitions = 3 });
+        IReadOnlyList<HistoryEvent> valid = ModelHistory.Generate(
+            new ModelOptions
+            {
+                Seed = 1,
+                Operations = 600,
+                Partitions = 3,
+            }
+        );
 
         Assert.All(Enumerable.Range(0, 30), seed => Assert.NotNull(HistoryMutator.Mutate(valid, MutationKind.MoveToPartition, seed)));
     }
@@ -36,7 +42,13 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
         List<string> missed = [];
         for (int seed = 0; seed < Histories; seed++)
         {
-            ModelOptions options = new() { Seed = seed, Operations = 600, UnknownPercent = seed % 3, Partitions = 3 };
+            ModelOptions options = new()
+            {
+                Seed = seed,
+                Operations = 600,
+                UnknownPercent = seed % 3,
+                Partitions = 3,
+            };
             IReadOnlyList<HistoryEvent> valid = ModelHistory.Generate(options);
             if (HistoryMutator.Mutate(valid, kind, seed) is not { } mutation)
             {
@@ -44,7 +56,10 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
             }
 
             made++;
-            Verdict verdict = HistoryChecker.Check(mutation.Events, new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 0 });
+            Verdict verdict = HistoryChecker.Check(
+                mutation.Events,
+                new CheckOptions { Configuration = ModelHistory.Configuration(options), MinimumOk = 0 }
+            );
             if (verdict.Valid == Validity.False && verdict.Errors.Any(anomaly => mutation.Expected.Contains(anomaly.Definition.Id)))
             {
                 detected++;

@@ -34,11 +34,20 @@ public sealed class ReportPageTests : IDisposable
     [Fact]
     public void The_page_needs_nothing_else_and_its_markup_is_sound()
     {
-        string page = ReportPage.Render(Of(Read(Lost())) with { Title = "<script>alert('x')</script> & \"more\"", Command = "goqueue verify --seed 7", LeftOut = ["left out, no <nft>: cut-one"] });
+        string page = ReportPage.Render(
+            Of(Read(Lost())) with
+            {
+                Title = "<script>alert('x')</script> & \"more\"",
+                Command = "goqueue verify --seed 7",
+                LeftOut = ["left out, no <nft>: cut-one"],
+            }
+        );
         Assert.DoesNotContain("<script>alert", page, StringComparison.Ordinal);
         Assert.DoesNotMatch(new Regex("(src|href)=\"(?!#)|@import|url\\(|https?:"), page);
         string body = page[page.IndexOf("<main>", StringComparison.Ordinal)..(page.IndexOf("</main>", StringComparison.Ordinal) + 7)];
-        XDocument.Parse(Regex.Replace(body, "<details([^>]*) open>", "<details$1 open=\"\">").Replace("&nbsp;", " ", StringComparison.Ordinal));
+        XDocument.Parse(
+            Regex.Replace(body, "<details([^>]*) open>", "<details$1 open=\"\">").Replace("&nbsp;", " ", StringComparison.Ordinal)
+        );
         Assert.Contains("@media (prefers-color-scheme: dark)", page, StringComparison.Ordinal);
     }
 
@@ -47,7 +56,11 @@ public sealed class ReportPageTests : IDisposable
     {
         TrialReport sound = Read(Lost()) with { Valid = Validity.True, Name = "sound" };
         Assert.Contains("Invalid: ", ReportPage.Render(Of(sound, sound with { Valid = Validity.False })), StringComparison.Ordinal);
-        Assert.Contains("Unknown: no violation was found", ReportPage.Render(Of(sound, sound with { Valid = Validity.Unknown })), StringComparison.Ordinal);
+        Assert.Contains(
+            "Unknown: no violation was found",
+            ReportPage.Render(Of(sound, sound with { Valid = Validity.Unknown })),
+            StringComparison.Ordinal
+        );
         Assert.Equal(Validity.Unknown, Of().Valid);
         Assert.Equal(Validity.True, Of(sound).Valid);
     }
@@ -70,7 +83,12 @@ public sealed class ReportPageTests : IDisposable
         {
             for (int partition = 0; partition < 3; partition++)
             {
-                tape.Send(second, second + 0.003 + (0.9 * (second * 7919 % 101) / 101), partition, second % 5 == 0 ? EventType.Info : EventType.Ok);
+                tape.Send(
+                    second,
+                    second + 0.003 + (0.9 * (second * 7919 % 101) / 101),
+                    partition,
+                    second % 5 == 0 ? EventType.Info : EventType.Ok
+                );
             }
         }
 
@@ -94,15 +112,38 @@ public sealed class ReportPageTests : IDisposable
     }
 
     /// <summary>One acknowledged message that the final read lacks.</summary>
-    private static Tape Lost() => new Tape().Phase(0, RunPhase.Workload).Send(0.5, 0.7).Fault(1, 2).Send(2.1, 2.2).Phase(2.5, RunPhase.Healed).Phase(3, RunPhase.Recovered).Phase(3.5, RunPhase.FinalReads);
+    private static Tape Lost() =>
+        new Tape()
+            .Phase(0, RunPhase.Workload)
+            .Send(0.5, 0.7)
+            .Fault(1, 2)
+            .Send(2.1, 2.2)
+            .Phase(2.5, RunPhase.Healed)
+            .Phase(3, RunPhase.Recovered)
+            .Phase(3.5, RunPhase.FinalReads);
 
-    private static RunReport Of(params TrialReport[] trials) => new() { Title = "test", ProductVersion = "0.1.0", Seed = 7, Started = DateTimeOffset.UnixEpoch, Trials = trials };
+    private static RunReport Of(params TrialReport[] trials) =>
+        new()
+        {
+            Title = "test",
+            ProductVersion = "0.1.0",
+            Seed = 7,
+            Started = DateTimeOffset.UnixEpoch,
+            Trials = trials,
+        };
 
     private TrialReport Read(Tape tape)
     {
         string file = Path.Combine(folder, "history.jsonl");
         DateTimeOffset started = new(2026, 11, 21, 18, 0, 0, TimeSpan.Zero);
-        RunDescription run = new() { Id = "r", Seed = 7, ProductVersion = "0.1.0", Started = started, Configuration = new RunConfiguration { Topics = [new TopicConfiguration { Name = "t", Partitions = 1 }] } };
+        RunDescription run = new()
+        {
+            Id = "r",
+            Seed = 7,
+            ProductVersion = "0.1.0",
+            Started = started,
+            Configuration = new RunConfiguration { Topics = [new TopicConfiguration { Name = "t", Partitions = 1 }] },
+        };
         long now = 0;
         using (HistoryWriter history = HistoryWriter.Create(file, run, () => now))
         {
@@ -110,18 +151,37 @@ public sealed class ReportPageTests : IDisposable
             foreach (HistoryEvent next in tape.InOrder())
             {
                 now = next.Time;
-                OperationValue value = next.Value is SendValue send ? send with { Records = [new HistoryRecord(next.Type == EventType.Ok ? number++ : null, new MessageId(next.Process, 1))] } : next.Value;
+                OperationValue value = next.Value is SendValue send
+                    ? send with
+                    {
+                        Records = [new HistoryRecord(next.Type == EventType.Ok ? number++ : null, new MessageId(next.Process, 1))],
+                    }
+                    : next.Value;
                 history.Record(next.Process, next.Type, next.Operation, value);
             }
 
-            FinalReadValue read = new() { Topic = "t", Partition = 0, Records = [new HistoryRecord(0, new MessageId(0, 1))], Start = 0, End = 2, IsLast = true };
+            FinalReadValue read = new()
+            {
+                Topic = "t",
+                Partition = 0,
+                Records = [new HistoryRecord(0, new MessageId(0, 1))],
+                Start = 0,
+                End = 2,
+                IsLast = true,
+            };
             history.Record(HistoryProcess.Harness, EventType.Ok, Operation.FinalRead, read, node: "n1");
             history.Record(HistoryProcess.Harness, EventType.Ok, Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
             history.Complete();
         }
 
-        File.WriteAllText(Path.Combine(folder, "n1.log"), "---- process 7\n2026-11-21T18:00:02.150Z INF GoQueue.Broker: the leader of <t-0> is here\n2026-11-21T18:09:00.000Z INF GoQueue.Broker: much later\n");
-        File.WriteAllText(Path.Combine(folder, "n2.log"), "2026-11-21T18:00:02.250Z WRN GoQueue.Broker: following\nnot a line of the log\n");
+        File.WriteAllText(
+            Path.Combine(folder, "n1.log"),
+            "---- process 7\n2026-11-21T18:00:02.150Z INF GoQueue.Broker: the leader of <t-0> is here\n2026-11-21T18:09:00.000Z INF GoQueue.Broker: much later\n"
+        );
+        File.WriteAllText(
+            Path.Combine(folder, "n2.log"),
+            "2026-11-21T18:00:02.250Z WRN GoQueue.Broker: following\nnot a line of the log\n"
+        );
         Verdict verdict = HistoryChecker.CheckFile(file, static options => options with { MinimumOk = 1 });
         return TrialReader.Read("kill-one", file, verdict, folder);
     }

@@ -30,13 +30,19 @@ public sealed class ElectionTests
         cluster.Die(0);
         cluster.Die(1);
         cluster.Die(2);
-        Assert.Equal((null, Nodes(2), Nodes(1)), (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders));
+        Assert.Equal(
+            (null, Nodes(2), Nodes(1)),
+            (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders)
+        );
 
         cluster.ComeBack(0);
         Assert.Null(cluster.Partition().Leader);
         cluster.ComeBack(1);
 
-        Assert.Equal((Node(1), Nodes(1), Nodes(2)), (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders));
+        Assert.Equal(
+            (Node(1), Nodes(1), Nodes(2)),
+            (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders)
+        );
         Assert.Empty(cluster.Image.Events);
     }
 
@@ -68,7 +74,10 @@ public sealed class ElectionTests
             cluster.Apply(new AlterBrokerCommand(Node(1), cluster.Epoch(1), BrokerChange.Fence));
             cluster.Apply(new AlterBrokerCommand(Node(2), cluster.Epoch(2), BrokerChange.Fence));
             cluster.Settle();
-            Assert.Equal((Node(0), null, Nodes(1, 2)), (cluster.Partition().LastKnownLeader, cluster.Partition().Leader, cluster.Partition().InSync));
+            Assert.Equal(
+                (Node(0), null, Nodes(1, 2)),
+                (cluster.Partition().LastKnownLeader, cluster.Partition().Leader, cluster.Partition().InSync)
+            );
 
             cluster.Unfence(cluster.Broker(0));
             cluster.Settle();
@@ -107,7 +116,10 @@ public sealed class ElectionTests
     [InlineData(TopicFlushMode.None, false)]
     [InlineData(TopicFlushMode.Interval, false)]
     [InlineData(TopicFlushMode.Flush, true)]
-    public void L3_an_unclean_stop_costs_the_place_in_the_isr_unless_the_topic_flushes_before_it_acknowledges(TopicFlushMode mode, bool keepsPlace)
+    public void L3_an_unclean_stop_costs_the_place_in_the_isr_unless_the_topic_flushes_before_it_acknowledges(
+        TopicFlushMode mode,
+        bool keepsPlace
+    )
     {
         TestCluster cluster = Of(3);
         cluster.Create(1, Nodes(0, 1, 2), minInSync: 2, mode);
@@ -162,7 +174,9 @@ public sealed class ElectionTests
     {
         TestCluster cluster = Of(2);
         cluster.Create(1, Nodes(0, 1), minInSync: 1, TopicFlushMode.None);
-        cluster.Apply<MetadataOutcome.TopicAltered>(new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { FlushMode = TopicFlushMode.Flush }, cluster.Topic().Version));
+        cluster.Apply<MetadataOutcome.TopicAltered>(
+            new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { FlushMode = TopicFlushMode.Flush }, cluster.Topic().Version)
+        );
 
         cluster.Register(Node(1));
         Assert.Equal(Nodes(0), cluster.Partition().InSync);
@@ -178,13 +192,19 @@ public sealed class ElectionTests
     {
         TestCluster cluster = Of(3);
         cluster.Create(1, Nodes(0, 1, 2), minInSync: 2);
-        cluster.AssertRefused(ErrorCode.PreconditionFailed, new RegisterBrokerCommand(Node(2), new Guid(9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Sample.Endpoints("x", 1), null, BrokerEpoch.None));
+        cluster.AssertRefused(
+            ErrorCode.PreconditionFailed,
+            new RegisterBrokerCommand(Node(2), new Guid(9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Sample.Endpoints("x", 1), null, BrokerEpoch.None)
+        );
         cluster.Die(1);
         cluster.Die(2);
 
         cluster.ComeBack(2, disk: 9);
 
-        Assert.Equal((Node(0), Nodes(0), NodeList.Empty), (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders));
+        Assert.Equal(
+            (Node(0), Nodes(0), NodeList.Empty),
+            (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders)
+        );
     }
 
     [Fact]
@@ -213,7 +233,10 @@ public sealed class ElectionTests
         cluster.ComeBack(0, disk: 2);
         cluster.ComeBack(1);
 
-        Assert.Equal((null, NodeList.Empty, null), (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().LastKnownLeader));
+        Assert.Equal(
+            (null, NodeList.Empty, null),
+            (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().LastKnownLeader)
+        );
         Assert.Equal(ClusterEventKind.LastReplicaLost, Assert.Single(cluster.Image.Events).Kind);
         Assert.Null(cluster.Decide(cluster.Change(Node(1), Nodes(1), ElectionKind.Forced)));
         Assert.Equal(Node(1), cluster.Partition().Leader);
@@ -224,7 +247,15 @@ public sealed class ElectionTests
     [InlineData(TopicFlushMode.None)]
     public void L6_three_brokers_killed_at_once_lead_again_when_they_are_back_in_any_order(TopicFlushMode mode)
     {
-        foreach (int[] order in (int[][])[[0, 1, 2], [2, 1, 0], [1, 2, 0], [2, 0, 1]])
+        foreach (
+            int[] order in (int[][])
+                [
+                    [0, 1, 2],
+                    [2, 1, 0],
+                    [1, 2, 0],
+                    [2, 0, 1],
+                ]
+        )
         {
             TestCluster cluster = Of(3);
             cluster.Create(1, Nodes(0, 1, 2), minInSync: 2, mode);
@@ -255,9 +286,13 @@ public sealed class ElectionTests
         PartitionImage before = cluster.Partition();
         Assert.Equal(Nodes(1), before.EligibleLeaders);
 
-        cluster.Apply<MetadataOutcome.TopicAltered>(new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { RetentionMillis = 5000 }, cluster.Topic().Version));
+        cluster.Apply<MetadataOutcome.TopicAltered>(
+            new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { RetentionMillis = 5000 }, cluster.Topic().Version)
+        );
         Assert.Equal(Nodes(1), cluster.Partition().EligibleLeaders);
-        cluster.Apply<MetadataOutcome.TopicAltered>(new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { MinInSyncReplicas = 3 }, cluster.Topic().Version));
+        cluster.Apply<MetadataOutcome.TopicAltered>(
+            new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { MinInSyncReplicas = 3 }, cluster.Topic().Version)
+        );
 
         Assert.Empty(cluster.Partition().EligibleLeaders);
         Assert.Equal(before.PartitionEpoch.Next, cluster.Partition().PartitionEpoch);
@@ -285,12 +320,28 @@ public sealed class ElectionTests
 
         Assert.Equal(ErrorCode.InvalidConfiguration, cluster.Decide(cluster.Change(Node(1), Nodes(1), ElectionKind.Unclean))?.Code);
         Assert.Empty(cluster.Image.Events);
-        Assert.Null(cluster.Decide(cluster.Change(Node(1), Nodes(1), ElectionKind.Unclean, topic: 2) with { AtRisk = new(new Offset(10), new Offset(12)) }));
+        Assert.Null(
+            cluster.Decide(
+                cluster.Change(Node(1), Nodes(1), ElectionKind.Unclean, topic: 2) with
+                {
+                    AtRisk = new(new Offset(10), new Offset(12)),
+                }
+            )
+        );
 
         ClusterEvent recorded = Assert.Single(cluster.Image.Events);
         Assert.Equal(
-            new ClusterEvent(cluster.Image.Version, ClusterEventKind.UncleanElection, new(Sample.Id(2), new(0)), Node(1), Node(0), new(1), new(new Offset(10), new Offset(12))),
-            recorded);
+            new ClusterEvent(
+                cluster.Image.Version,
+                ClusterEventKind.UncleanElection,
+                new(Sample.Id(2), new(0)),
+                Node(1),
+                Node(0),
+                new(1),
+                new(new Offset(10), new Offset(12))
+            ),
+            recorded
+        );
         Assert.Equal(1, cluster.Image.EventCount);
         Assert.Equal((Nodes(1), NodeList.Empty), (cluster.Partition(2).InSync, cluster.Partition(2).EligibleLeaders));
     }
@@ -343,7 +394,9 @@ public sealed class ElectionTests
         PartitionChange stale = cluster.Change(Node(1), Nodes(0, 1)) with { Expected = new(5) };
         PartitionChange fresh = cluster.Change(Node(1), Nodes(0, 1), index: 1);
 
-        MetadataOutcome.PartitionsAltered altered = cluster.Apply<MetadataOutcome.PartitionsAltered>(new AlterPartitionsCommand([stale, fresh]));
+        MetadataOutcome.PartitionsAltered altered = cluster.Apply<MetadataOutcome.PartitionsAltered>(
+            new AlterPartitionsCommand([stale, fresh])
+        );
 
         Assert.Equal((1, ErrorCode.PreconditionFailed), (altered.Applied, Assert.Single(altered.Rejections).Reason.Code));
         Assert.Equal((Node(0), Node(1)), (cluster.Partition().Leader, cluster.Partition(index: 1).Leader));

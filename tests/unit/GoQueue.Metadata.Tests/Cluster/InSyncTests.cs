@@ -42,7 +42,13 @@ public sealed class InSyncTests
         Assert.Equal(Nodes(0, 1), cluster.Partition().InSync);
 
         AlterInSyncCommand proposal = Proposal(cluster, Nodes(0, 1, 2));
-        cluster.AssertRefused(ErrorCode.StaleBrokerEpoch, proposal with { Members = [proposal.Members[0], proposal.Members[1], new(Node(2), seen)] });
+        cluster.AssertRefused(
+            ErrorCode.StaleBrokerEpoch,
+            proposal with
+            {
+                Members = [proposal.Members[0], proposal.Members[1], new(Node(2), seen)],
+            }
+        );
         Assert.False(cluster.Apply(proposal).IsRefused);
     }
 
@@ -69,7 +75,14 @@ public sealed class InSyncTests
         cluster.Create(1, Nodes(0, 1), minInSync: 1);
         Assert.Null(cluster.Decide(cluster.Change(Node(1), Nodes(0, 1))));
 
-        cluster.AssertRefused(ErrorCode.FencedLeaderEpoch, Proposal(cluster, Nodes(0)) with { Leader = Node(0), LeaderEpoch = LeaderEpoch.Zero });
+        cluster.AssertRefused(
+            ErrorCode.FencedLeaderEpoch,
+            Proposal(cluster, Nodes(0)) with
+            {
+                Leader = Node(0),
+                LeaderEpoch = LeaderEpoch.Zero,
+            }
+        );
         cluster.AssertRefused(ErrorCode.UnknownLeaderEpoch, Proposal(cluster, Nodes(1)) with { LeaderEpoch = new(2) });
         cluster.AssertRefused(ErrorCode.NotLeader, Proposal(cluster, Nodes(0, 1)) with { Leader = Node(0) });
         cluster.AssertRefused(ErrorCode.InvalidArgument, Proposal(cluster, Nodes(1, 2)));
@@ -109,7 +122,11 @@ public sealed class InSyncTests
     {
         PartitionImage partition = cluster.Partition();
         return new AlterInSyncCommand(
-            Id, partition.Leader!.Value, partition.LeaderEpoch, partition.PartitionEpoch,
-            [.. members.Select(node => new InSyncMember(node, cluster.Image.TryGetBroker(node, out var broker) ? broker.Epoch : new(1)))]);
+            Id,
+            partition.Leader!.Value,
+            partition.LeaderEpoch,
+            partition.PartitionEpoch,
+            [.. members.Select(node => new InSyncMember(node, cluster.Image.TryGetBroker(node, out var broker) ? broker.Epoch : new(1)))]
+        );
     }
 }

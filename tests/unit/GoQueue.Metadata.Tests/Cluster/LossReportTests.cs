@@ -31,7 +31,10 @@ public sealed class LossReportTests
 
         static OffsetRange Range(long from, long end) => new(new Offset(from), new Offset(end));
 
-        OffsetRange? Report(long from, long end) => cluster.Apply<MetadataOutcome.LossRecorded>(new ReportLossCommand(first.Partition, first.LeaderEpoch, Range(from, end))).Event.AtRisk;
+        OffsetRange? Report(long from, long end) =>
+            cluster
+                .Apply<MetadataOutcome.LossRecorded>(new ReportLossCommand(first.Partition, first.LeaderEpoch, Range(from, end)))
+                .Event.AtRisk;
     }
 
     [Fact]
@@ -42,10 +45,22 @@ public sealed class LossReportTests
         Assert.Null(cluster.Decide(cluster.Change(Node(1), Nodes(1), ElectionKind.Forced)));
         ClusterEvent happened = Assert.Single(cluster.Image.Events);
         OffsetRange range = new(new Offset(1), new Offset(2));
-        cluster.AssertRefused(ErrorCode.PreconditionFailed, new ReportLossCommand(happened.Partition, new(happened.LeaderEpoch.Value + 1), range));
-        cluster.AssertRefused(ErrorCode.PreconditionFailed, new ReportLossCommand(happened.Partition with { Partition = new(1) }, happened.LeaderEpoch, range));
-        cluster.AssertRefused(ErrorCode.InvalidArgument, new ReportLossCommand(happened.Partition, happened.LeaderEpoch, new(new Offset(2), new Offset(2))));
-        cluster.AssertRefused(ErrorCode.InvalidArgument, new ReportLossCommand(happened.Partition, happened.LeaderEpoch, new(new Offset(-1), new Offset(2))));
+        cluster.AssertRefused(
+            ErrorCode.PreconditionFailed,
+            new ReportLossCommand(happened.Partition, new(happened.LeaderEpoch.Value + 1), range)
+        );
+        cluster.AssertRefused(
+            ErrorCode.PreconditionFailed,
+            new ReportLossCommand(happened.Partition with { Partition = new(1) }, happened.LeaderEpoch, range)
+        );
+        cluster.AssertRefused(
+            ErrorCode.InvalidArgument,
+            new ReportLossCommand(happened.Partition, happened.LeaderEpoch, new(new Offset(2), new Offset(2)))
+        );
+        cluster.AssertRefused(
+            ErrorCode.InvalidArgument,
+            new ReportLossCommand(happened.Partition, happened.LeaderEpoch, new(new Offset(-1), new Offset(2)))
+        );
         Assert.Equal(happened, Assert.Single(cluster.Image.Events));
     }
 }

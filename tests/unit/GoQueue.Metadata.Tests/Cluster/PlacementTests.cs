@@ -13,16 +13,16 @@ namespace GoQueue.Metadata.Tests.Cluster;
 public sealed class PlacementTests
 {
     [Fact]
-    public void Any_placement_is_even_apart_and_deterministic() => Check.One(
-        Config.QuickThrowOnFailure.WithMaxTest(200),
-        Prop.ForAll(
-            ArbMap.Default.ArbFor<int>(),
-            number =>
+    public void Any_placement_is_even_apart_and_deterministic() =>
+        Check.One(Config.QuickThrowOnFailure.WithMaxTest(200), Prop.ForAll(ArbMap.Default.ArbFor<int>(), number =>
             {
                 Random random = new(number);
                 int brokers = random.Next(1, 13);
                 int rackCount = random.Next(0, 5);
-                TestCluster cluster = Of(brokers, [.. Enumerable.Range(0, brokers).Select(_ => rackCount == 0 ? null : $"r{random.Next(rackCount)}")]);
+                TestCluster cluster = Of(
+                    brokers,
+                    [.. Enumerable.Range(0, brokers).Select(_ => rackCount == 0 ? null : $"r{random.Next(rackCount)}")]
+                );
                 int factor = random.Next(1, Math.Min(brokers, TopicSettings.MaxReplicationFactor) + 1);
                 IReadOnlyList<PartitionImage> placed = Place(cluster, random.Next(1, 100), factor, random.Next());
 
@@ -38,7 +38,10 @@ public sealed class PlacementTests
                 Assert.InRange(leaders.Max() - leaders.Min(), 0, 1);
                 if (rackCount == 0)
                 {
-                    int[] replicas = [.. cluster.Image.Brokers.Select(broker => placed.Count(partition => partition.Replicas.Contains(broker.Node)))];
+                    int[] replicas =
+                    [
+                        .. cluster.Image.Brokers.Select(broker => placed.Count(partition => partition.Replicas.Contains(broker.Node))),
+                    ];
                     Assert.InRange(replicas.Max() - replicas.Min(), 0, 2);
                 }
             }));
@@ -54,8 +57,16 @@ public sealed class PlacementTests
             cluster.Apply<MetadataOutcome.TopicCreated>(new CreateTopicCommand(Sample.Id(i), $"t{i}", settings, placed, Sample.Created));
         }
 
-        int[] leaders = [.. cluster.Image.Brokers.Select(broker => cluster.Image.Topics.Count(topic => topic.Partitions[0].Leader == broker.Node))];
-        int[] replicas = [.. cluster.Image.Brokers.Select(broker => cluster.Image.Topics.Count(topic => topic.Partitions[0].Replicas.Contains(broker.Node)))];
+        int[] leaders =
+        [
+            .. cluster.Image.Brokers.Select(broker => cluster.Image.Topics.Count(topic => topic.Partitions[0].Leader == broker.Node)),
+        ];
+        int[] replicas =
+        [
+            .. cluster.Image.Brokers.Select(broker =>
+                cluster.Image.Topics.Count(topic => topic.Partitions[0].Replicas.Contains(broker.Node))
+            ),
+        ];
         Assert.Equal([20, 20, 20, 20, 20], leaders);
         Assert.All(replicas, count => Assert.InRange(count, 58, 62));
     }
@@ -90,11 +101,8 @@ public sealed class PlacementTests
     }
 
     [Fact]
-    public void Z1_adding_partitions_halves_the_widest_ranges_and_every_hash_stays_in_one() => Check.One(
-        Config.QuickThrowOnFailure.WithMaxTest(100),
-        Prop.ForAll(
-            ArbMap.Default.ArbFor<int>(),
-            number =>
+    public void Z1_adding_partitions_halves_the_widest_ranges_and_every_hash_stays_in_one() =>
+        Check.One(Config.QuickThrowOnFailure.WithMaxTest(100), Prop.ForAll(ArbMap.Default.ArbFor<int>(), number =>
             {
                 Random random = new(number);
                 TestCluster cluster = Of(3);
@@ -103,9 +111,20 @@ public sealed class PlacementTests
                 {
                     TopicImage before = cluster.Topic();
                     int added = random.Next(1, 30);
-                    (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(before.Partitions, added);
-                    Result<IReadOnlyList<PartitionImage>> placed = Placement.Place(cluster.Image, before.Partitions.Count, ranges, 3, number);
-                    cluster.Apply<MetadataOutcome.PartitionsAdded>(new AddPartitionsCommand(before.Id, before.Version, narrowed, placed.Value));
+                    (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(
+                        before.Partitions,
+                        added
+                    );
+                    Result<IReadOnlyList<PartitionImage>> placed = Placement.Place(
+                        cluster.Image,
+                        before.Partitions.Count,
+                        ranges,
+                        3,
+                        number
+                    );
+                    cluster.Apply<MetadataOutcome.PartitionsAdded>(
+                        new AddPartitionsCommand(before.Id, before.Version, narrowed, placed.Value)
+                    );
 
                     TopicImage after = cluster.Topic();
                     Assert.Equal(before.Partitions.Count + added, after.Partitions.Count);
@@ -118,7 +137,10 @@ public sealed class PlacementTests
                         byte[] key = BitConverter.GetBytes(random.Next());
                         PartitionIndex owner = after.PartitionOf(key);
                         Assert.True(after.Partitions[owner.Value].Keys.Contains(Murmur3.Hash(key)));
-                        Assert.True(owner == before.PartitionOf(key) || owner.Value >= before.Partitions.Count, "a key moves to a new partition or not at all");
+                        Assert.True(
+                            owner == before.PartitionOf(key) || owner.Value >= before.Partitions.Count,
+                            "a key moves to a new partition or not at all"
+                        );
                     }
                 }
             }));
@@ -143,5 +165,6 @@ public sealed class PlacementTests
     private static IReadOnlyList<PartitionImage> Place(TestCluster cluster, int partitions, int factor, int seed = 0) =>
         Placement.Place(cluster.Image, 0, Placement.EqualRanges(partitions), factor, seed).Value;
 
-    private static string? RackOf(TestCluster cluster, NodeId node) => cluster.Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Rack : null;
+    private static string? RackOf(TestCluster cluster, NodeId node) =>
+        cluster.Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Rack : null;
 }

@@ -16,7 +16,10 @@ public sealed class ReassignmentTests
         cluster.Create(1, Nodes(0, 1, 2), minInSync: 2);
 
         Start(cluster, Nodes(3, 1, 2));
-        Assert.Equal((Nodes(3, 1, 2, 0), Nodes(3), Nodes(0)), (cluster.Partition().Replicas, cluster.Partition().Adding, cluster.Partition().Removing));
+        Assert.Equal(
+            (Nodes(3, 1, 2, 0), Nodes(3), Nodes(0)),
+            (cluster.Partition().Replicas, cluster.Partition().Adding, cluster.Partition().Removing)
+        );
         Assert.Equal((1, 1), (cluster.Image.Reassigning.Count, cluster.Image.ReassignmentTotal));
         Assert.Equal(0, cluster.Settle());
 
@@ -72,10 +75,25 @@ public sealed class ReassignmentTests
         cluster.ProposeInSync(Nodes(0, 1, 2));
         cluster.Settle();
         cluster.Apply<MetadataOutcome.TopicAltered>(
-            new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { ReplicationFactor = 3, MinInSyncReplicas = 2 }, cluster.Topic().Version));
+            new AlterTopicCommand(
+                Sample.Id(1),
+                cluster.Topic().Settings with
+                {
+                    ReplicationFactor = 3,
+                    MinInSyncReplicas = 2,
+                },
+                cluster.Topic().Version
+            )
+        );
 
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(), Nodes(1), cluster.View).Error.Code);
-        Assert.Equal(ErrorCode.UnknownNode, ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(), Nodes(1, 8), cluster.View).Error.Code);
+        Assert.Equal(
+            ErrorCode.InvalidReplicationFactor,
+            ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(), Nodes(1), cluster.View).Error.Code
+        );
+        Assert.Equal(
+            ErrorCode.UnknownNode,
+            ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(), Nodes(1, 8), cluster.View).Error.Code
+        );
         Start(cluster, Nodes(1, 2));
         cluster.Settle();
         Assert.Equal((Nodes(1, 2), Node(1)), (cluster.Partition().Replicas, cluster.Partition().Leader));
@@ -92,8 +110,18 @@ public sealed class ReassignmentTests
         Assert.Equal(30, plan.Sum(move => move.AddedCount));
         Arrive(cluster, plan);
 
-        int[] replicas = [.. Enumerable.Range(0, 4).Select(broker => cluster.Topic().Partitions.Count(partition => partition.Replicas.Contains(Node(broker))))];
-        int[] preferred = [.. Enumerable.Range(0, 4).Select(broker => cluster.Topic().Partitions.Count(partition => partition.PreferredLeader == Node(broker)))];
+        int[] replicas =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(broker => cluster.Topic().Partitions.Count(partition => partition.Replicas.Contains(Node(broker)))),
+        ];
+        int[] preferred =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(broker => cluster.Topic().Partitions.Count(partition => partition.PreferredLeader == Node(broker))),
+        ];
         Assert.Equal([30, 30, 30, 30], replicas);
         Assert.All(preferred, count => Assert.InRange(count, 9, 11));
         Assert.Empty(ReassignmentPlan.Balance(cluster.Image).Value);
@@ -104,7 +132,9 @@ public sealed class ReassignmentTests
     {
         TestCluster cluster = Of(3);
         cluster.Create(1, Nodes(0), minInSync: 1, partitions: 6);
-        cluster.Apply<MetadataOutcome.TopicAltered>(new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { ReplicationFactor = 3 }, cluster.Topic().Version));
+        cluster.Apply<MetadataOutcome.TopicAltered>(
+            new AlterTopicCommand(Sample.Id(1), cluster.Topic().Settings with { ReplicationFactor = 3 }, cluster.Topic().Version)
+        );
 
         Arrive(cluster, ReassignmentPlan.Balance(cluster.Image).Value);
 
@@ -189,7 +219,10 @@ public sealed class ReassignmentTests
 
         Assert.Null(cluster.Decide(PartitionPolicy.WithoutFailed(cluster.Topic(), cluster.Partition(), Node(0), cluster.View)!));
 
-        Assert.Equal((Node(1), Nodes(1), NodeList.Empty), (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders));
+        Assert.Equal(
+            (Node(1), Nodes(1), NodeList.Empty),
+            (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().EligibleLeaders)
+        );
         Assert.Null(PartitionPolicy.WithoutFailed(cluster.Topic(), cluster.Partition(), Node(1), cluster.View));
     }
 
@@ -199,7 +232,8 @@ public sealed class ReassignmentTests
         TestCluster cluster = Of(4);
         cluster.Create(1, Nodes(0, 1, 2), minInSync: 1);
         cluster.ProposeInSync(Nodes(0, 1));
-        Result<PartitionChange> To(int node, bool isForced = false) => PartitionPolicy.Transfer(cluster.Topic(), cluster.Partition(), Node(node), isForced, cluster.View);
+        Result<PartitionChange> To(int node, bool isForced = false) =>
+            PartitionPolicy.Transfer(cluster.Topic(), cluster.Partition(), Node(node), isForced, cluster.View);
 
         Assert.Equal(ErrorCode.InvalidArgument, To(3).Error.Code);
         Assert.Equal(ErrorCode.PreconditionFailed, To(2).Error.Code);
@@ -211,7 +245,9 @@ public sealed class ReassignmentTests
     }
 
     private static void Start(TestCluster cluster, NodeList target, int index = 0) =>
-        Assert.Null(cluster.Decide(ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(index: index), target, cluster.View).Value!));
+        Assert.Null(
+            cluster.Decide(ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(index: index), target, cluster.View).Value!)
+        );
 
     private static void Arrive(TestCluster cluster, IReadOnlyList<ReplicaMove> plan)
     {

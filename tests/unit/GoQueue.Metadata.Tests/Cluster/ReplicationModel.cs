@@ -27,7 +27,17 @@ internal sealed class ReplicationModel
         flushes = mode == TopicFlushMode.Flush;
         int brokers = random.Next(3, 6);
         cluster = Of(brokers);
-        replicas = [.. Enumerable.Range(0, brokers).Select(i => new Replica { Index = i, Node = Node(i), Epoch = cluster.Epoch(i) })];
+        replicas =
+        [
+            .. Enumerable
+                .Range(0, brokers)
+                .Select(i => new Replica
+                {
+                    Index = i,
+                    Node = Node(i),
+                    Epoch = cluster.Epoch(i),
+                }),
+        ];
         int factor = random.Next(3, brokers + 1);
         cluster.Create(1, NodeList.From(Enumerable.Range(0, factor).Select(Node)), minInSync: random.Next(4) == 0 ? factor : 2, mode);
         foreach (Replica replica in replicas)
@@ -183,8 +193,15 @@ internal sealed class ReplicationModel
         }
 
         leader.Proposed = leader.Proposed.With(NodeList.From(members.Select(member => member.Node)));
-        MetadataOutcome outcome = cluster.Apply(new AlterInSyncCommand(
-            new TopicPartition(Sample.Id(1), new PartitionIndex(0)), leader.Node, seen.LeaderEpoch, seen.PartitionEpoch, members));
+        MetadataOutcome outcome = cluster.Apply(
+            new AlterInSyncCommand(
+                new TopicPartition(Sample.Id(1), new PartitionIndex(0)),
+                leader.Node,
+                seen.LeaderEpoch,
+                seen.PartitionEpoch,
+                members
+            )
+        );
         leader.Proposed = outcome.IsRefused ? NodeList.Empty : leader.Proposed;
     }
 
@@ -273,7 +290,9 @@ internal sealed class ReplicationModel
     private int Counted(Replica replica) => flushes ? replica.Durable : replica.Log.Count;
 
     private static PartitionImage Partition(Replica replica) =>
-        replica.View!.TryGetTopic(Sample.Id(1), out TopicImage? topic) ? topic.Partitions[0] : throw new InvalidOperationException("the topic is there from the start");
+        replica.View!.TryGetTopic(Sample.Id(1), out TopicImage? topic)
+            ? topic.Partitions[0]
+            : throw new InvalidOperationException("the topic is there from the start");
 
     private sealed class Replica
     {

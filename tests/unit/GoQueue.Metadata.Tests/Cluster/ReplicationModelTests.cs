@@ -61,7 +61,14 @@ public sealed class ReplicationModelTests
         {
             Random random = new(seed);
             TestCluster cluster = Of(5);
-            cluster.Create(1, Nodes(0, 1, 2), minInSync: 2, partitions: 3, unclean: random.Next(2) == 0, flushMode: (TopicFlushMode)random.Next(3));
+            cluster.Create(
+                1,
+                Nodes(0, 1, 2),
+                minInSync: 2,
+                partitions: 3,
+                unclean: random.Next(2) == 0,
+                flushMode: (TopicFlushMode)random.Next(3)
+            );
             int applied = 0;
             for (int step = 0; step < 200; step++)
             {
@@ -73,7 +80,10 @@ public sealed class ReplicationModelTests
                     Assert.Null(after.CheckConsistency());
                     Assert.True(after.LeaderEpoch >= old.LeaderEpoch && after.PartitionEpoch >= old.PartitionEpoch, "M2");
                     Assert.True(after.Leader == old.Leader || after.LeaderEpoch > old.LeaderEpoch, "M1");
-                    Assert.True(ReferenceEquals(after, old) || after.PartitionEpoch > old.PartitionEpoch, "a change has a new partition epoch");
+                    Assert.True(
+                        ReferenceEquals(after, old) || after.PartitionEpoch > old.PartitionEpoch,
+                        "a change has a new partition epoch"
+                    );
                     Assert.True(after.EligibleLeaders.Count == 0 || after.InSync.Count < cluster.Topic().Settings.MinInSyncReplicas, "L2");
                 }
             }
@@ -96,22 +106,49 @@ public sealed class ReplicationModelTests
         switch (random.Next(8))
         {
             case 0:
-                return new RegisterBrokerCommand(node, new Guid(random.Next(1, 3), 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Sample.Endpoints("x", 1), null, random.Next(2) == 0 ? own : default);
+                return new RegisterBrokerCommand(
+                    node,
+                    new Guid(random.Next(1, 3), 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+                    Sample.Endpoints("x", 1),
+                    null,
+                    random.Next(2) == 0 ? own : default
+                );
             case 1:
-                return new AlterBrokerCommand(node, random.Next(4) == 0 ? epoch : own, (BrokerChange)(random.Next(3) == 0 ? 1 : random.Next(1, 3)));
+                return new AlterBrokerCommand(
+                    node,
+                    random.Next(4) == 0 ? epoch : own,
+                    (BrokerChange)(random.Next(3) == 0 ? 1 : random.Next(1, 3))
+                );
             case 2:
-                TopicSettings settings = cluster.Topic().Settings with { MinInSyncReplicas = random.Next(1, 3), FlushMode = (TopicFlushMode)random.Next(3) };
+                TopicSettings settings = cluster.Topic().Settings with
+                {
+                    MinInSyncReplicas = random.Next(1, 3),
+                    FlushMode = (TopicFlushMode)random.Next(3),
+                };
                 return new AlterTopicCommand(Sample.Id(1), settings, cluster.Topic().Version);
             case 3 or 4:
                 return new AlterInSyncCommand(
-                    id, partition.Leader ?? node, partition.LeaderEpoch, expected,
-                    [.. part.With(partition.Leader ?? node).Select(member => new InSyncMember(member, cluster.Image.TryGetBroker(member, out var known) ? known.Epoch : own))]);
+                    id,
+                    partition.Leader ?? node,
+                    partition.LeaderEpoch,
+                    expected,
+                    [
+                        .. part.With(partition.Leader ?? node)
+                            .Select(member => new InSyncMember(
+                                member,
+                                cluster.Image.TryGetBroker(member, out var known) ? known.Epoch : own
+                            )),
+                    ]
+                );
             default:
-                ReplicaAssignment assignment = new(some.With(partition.Replicas), some.Without(partition.Replicas), partition.Replicas.Without(some));
+                ReplicaAssignment assignment = new(
+                    some.With(partition.Replicas),
+                    some.Without(partition.Replicas),
+                    partition.Replicas.Without(some)
+                );
                 NodeId? leader = part.Count == 0 || random.Next(4) == 0 ? null : part[random.Next(part.Count)];
                 bool isUnclean = leader is not null && random.Next(5) == 0;
-                return new AlterPartitionsCommand(
-                [
+                return new AlterPartitionsCommand([
                     new PartitionChange
                     {
                         Partition = id,

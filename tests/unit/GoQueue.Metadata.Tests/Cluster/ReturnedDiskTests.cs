@@ -43,13 +43,29 @@ public sealed class ReturnedDiskTests
         Assert.Null(Next(liveness, New));
     }
 
-    private static QuorumStep? Next(BrokerLiveness liveness, Guid member) => QuorumPolicy.Next(
-        new QuorumStatus
-        {
-            Sequence = 1, Leader = new NodeId("n2"), IsLeader = true, Term = 1, CommitIndex = 9, AppliedIndex = 9,
-            Members = [new QuorumMemberStatus(new QuorumMember(Node, member, "n0", 7000), QuorumRole.Learner, 5, TimeSpan.FromSeconds(8), false)],
-        },
-        new ClusterView(MetadataImage.Empty),
-        liveness.Incarnations,
-        DeadAfter);
+    private static QuorumStep? Next(BrokerLiveness liveness, Guid member) =>
+        QuorumPolicy.Next(
+            new QuorumStatus
+            {
+                Sequence = 1,
+                Leader = new NodeId("n2"),
+                IsLeader = true,
+                Term = 1,
+                CommitIndex = 9,
+                AppliedIndex = 9,
+                Members =
+                [
+                    new QuorumMemberStatus(
+                        new QuorumMember(Node, member, "n0", 7000),
+                        QuorumRole.Learner,
+                        5,
+                        TimeSpan.FromSeconds(8),
+                        false
+                    ),
+                ],
+            },
+            new ClusterView(MetadataImage.Empty),
+            liveness.Incarnations,
+            DeadAfter
+        );
 }

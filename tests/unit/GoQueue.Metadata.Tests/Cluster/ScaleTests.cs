@@ -39,12 +39,17 @@ public sealed class ScaleTests
     {
         TestCluster cluster = Big(topics);
         cluster.Apply(new AlterBrokerCommand(Node(0), cluster.Epoch(0), BrokerChange.Fence));
-        List<PartitionChange> changes = ControllerPolicy.Partitions(cluster.Image.TopicsOn(Node(0)).Select(topic => topic.Id), cluster.View);
+        List<PartitionChange> changes = ControllerPolicy.Partitions(
+            cluster.Image.TopicsOn(Node(0)).Select(topic => topic.Id),
+            cluster.View
+        );
         Assert.Equal(Partitions, changes.Count);
 
         List<byte[]> commands = [.. ControllerPolicy.Batches(changes).Select(Sample.Encoded)];
         Assert.InRange(commands.Count, 2, 4);
-        Assert.All(commands, bytes => Assert.InRange(bytes.Length, 1, topics == 1 ? ControllerPolicy.MaxCommandBytes : 2 * ControllerPolicy.MaxCommandBytes));
+        Assert.All(commands, bytes =>
+            Assert.InRange(bytes.Length, 1, topics == 1 ? ControllerPolicy.MaxCommandBytes : 2 * ControllerPolicy.MaxCommandBytes)
+        );
         long before = GC.GetAllocatedBytesForCurrentThread();
         foreach (AlterPartitionsCommand command in ControllerPolicy.Batches(changes))
         {
@@ -67,7 +72,9 @@ public sealed class ScaleTests
             int id = 50_000 + i;
             cluster.Create(id, Nodes(0, 1, 2), minInSync: 2, partitions: 3);
             Assert.True(cluster.Image.TryGetTopic($"topic-{id:D5}", out TopicImage? topic));
-            cluster.Apply<MetadataOutcome.TopicAltered>(new AlterTopicCommand(topic.Id, topic.Settings with { RetentionMillis = 5000 }, topic.Version));
+            cluster.Apply<MetadataOutcome.TopicAltered>(
+                new AlterTopicCommand(topic.Id, topic.Settings with { RetentionMillis = 5000 }, topic.Version)
+            );
             cluster.Apply<MetadataOutcome.TopicDeleted>(new DeleteTopicCommand(topic.Id));
         }
 
@@ -96,7 +103,17 @@ public sealed class ScaleTests
     {
         TestCluster cluster = Of(20, [.. Enumerable.Range(0, 20).Select(i => $"r{i % 3}")]);
         IReadOnlyList<PartitionImage> placed = Placement.Place(cluster.Image, 0, Placement.EqualRanges(Partitions), 3, 7).Value;
-        CreateTopicCommand create = new(Sample.Id(1), "wide", TopicSettings.Default with { ReplicationFactor = 3, MinInSyncReplicas = 2 }, placed, Sample.Created);
+        CreateTopicCommand create = new(
+            Sample.Id(1),
+            "wide",
+            TopicSettings.Default with
+            {
+                ReplicationFactor = 3,
+                MinInSyncReplicas = 2,
+            },
+            placed,
+            Sample.Created
+        );
 
         Assert.InRange(Sample.Encoded(create).Length, 1, 400_000);
         cluster.Apply<MetadataOutcome.TopicCreated>(create);

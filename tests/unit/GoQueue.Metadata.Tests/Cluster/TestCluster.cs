@@ -54,15 +54,23 @@ internal sealed class TestCluster
     public BrokerImage Register(NodeId node, BrokerEpoch previous = default, int disk = 1, string? rack = null)
     {
         gone.Remove(node);
-        RegisterBrokerCommand command = new(node, new Guid(disk, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Sample.Endpoints(node.Value, 7000), rack, previous);
+        RegisterBrokerCommand command = new(
+            node,
+            new Guid(disk, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+            Sample.Endpoints(node.Value, 7000),
+            rack,
+            previous
+        );
         return Apply<MetadataOutcome.BrokerRegistered>(command).Broker;
     }
 
     public void Start(NodeId node, string? rack = null) => Unfence(Register(node, rack: rack));
 
-    public void Unfence(BrokerImage broker) => Apply<MetadataOutcome.BrokerAltered>(new AlterBrokerCommand(broker.Node, broker.Epoch, BrokerChange.Unfence));
+    public void Unfence(BrokerImage broker) =>
+        Apply<MetadataOutcome.BrokerAltered>(new AlterBrokerCommand(broker.Node, broker.Epoch, BrokerChange.Unfence));
 
-    public BrokerImage Broker(int index) => Image.TryGetBroker(Node(index), out BrokerImage? broker) ? broker : throw new ArgumentException("no such broker");
+    public BrokerImage Broker(int index) =>
+        Image.TryGetBroker(Node(index), out BrokerImage? broker) ? broker : throw new ArgumentException("no such broker");
 
     public BrokerEpoch Epoch(int index) => Broker(index).Epoch;
 
@@ -105,7 +113,14 @@ internal sealed class TestCluster
     }
 
     /// <summary>A topic of one partition on these brokers, all of them in sync, the first leading.</summary>
-    public void Create(int topic, NodeList replicas, int minInSync, TopicFlushMode flushMode = TopicFlushMode.Flush, bool unclean = false, int partitions = 1)
+    public void Create(
+        int topic,
+        NodeList replicas,
+        int minInSync,
+        TopicFlushMode flushMode = TopicFlushMode.Flush,
+        bool unclean = false,
+        int partitions = 1
+    )
     {
         TopicSettings settings = TopicSettings.Default with
         {
@@ -115,10 +130,13 @@ internal sealed class TestCluster
             UncleanLeaderElection = unclean,
         };
         NodeList[] all = [.. Enumerable.Repeat(replicas, partitions)];
-        Apply<MetadataOutcome.TopicCreated>(new CreateTopicCommand(Sample.Id(topic), $"topic-{topic:D5}", settings, PartitionLayout.Equal(all), Sample.Created));
+        Apply<MetadataOutcome.TopicCreated>(
+            new CreateTopicCommand(Sample.Id(topic), $"topic-{topic:D5}", settings, PartitionLayout.Equal(all), Sample.Created)
+        );
     }
 
-    public TopicImage Topic(int topic = 1) => Image.TryGetTopic(Sample.Id(topic), out TopicImage? found) ? found : throw new ArgumentException("no such topic");
+    public TopicImage Topic(int topic = 1) =>
+        Image.TryGetTopic(Sample.Id(topic), out TopicImage? found) ? found : throw new ArgumentException("no such topic");
 
     public PartitionImage Partition(int topic = 1, int index = 0) => Topic(topic).Partitions[index];
 
@@ -126,22 +144,37 @@ internal sealed class TestCluster
     public MetadataOutcome ProposeInSync(NodeList members, int topic = 1, int index = 0)
     {
         PartitionImage partition = Partition(topic, index);
-        return Apply(new AlterInSyncCommand(
-            new TopicPartition(Sample.Id(topic), new PartitionIndex(index)),
-            partition.Leader ?? members[0],
-            partition.LeaderEpoch,
-            partition.PartitionEpoch,
-            [.. members.Select(node => new InSyncMember(node, Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : new BrokerEpoch(1)))]));
+        return Apply(
+            new AlterInSyncCommand(
+                new TopicPartition(Sample.Id(topic), new PartitionIndex(index)),
+                partition.Leader ?? members[0],
+                partition.LeaderEpoch,
+                partition.PartitionEpoch,
+                [
+                    .. members.Select(node => new InSyncMember(
+                        node,
+                        Image.TryGetBroker(node, out BrokerImage? broker) ? broker.Epoch : new BrokerEpoch(1)
+                    )),
+                ]
+            )
+        );
     }
 
-    public PartitionChange Change(NodeId? leader, NodeList inSync, ElectionKind election = ElectionKind.Clean, int topic = 1, int index = 0) => new()
-    {
-        Partition = new TopicPartition(Sample.Id(topic), new PartitionIndex(index)),
-        Expected = Partition(topic, index).PartitionEpoch,
-        Leader = leader,
-        InSync = inSync,
-        Election = election,
-    };
+    public PartitionChange Change(
+        NodeId? leader,
+        NodeList inSync,
+        ElectionKind election = ElectionKind.Clean,
+        int topic = 1,
+        int index = 0
+    ) =>
+        new()
+        {
+            Partition = new TopicPartition(Sample.Id(topic), new PartitionIndex(index)),
+            Expected = Partition(topic, index).PartitionEpoch,
+            Leader = leader,
+            InSync = inSync,
+            Election = election,
+        };
 
     public Error? Decide(PartitionChange change)
     {

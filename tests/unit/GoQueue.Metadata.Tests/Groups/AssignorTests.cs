@@ -15,7 +15,10 @@ public sealed class AssignorTests
         Random random = new(seed);
         int members = random.Next(1, 12);
         Subscriptions all = Subscribe([.. Enumerable.Repeat("a b c", members)], "a", "b", "c");
-        Holding[][] before = [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, random.Next(1, 20)).Select(_ => Random(random, members)).ToArray())];
+        Holding[][] before =
+        [
+            .. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, random.Next(1, 20)).Select(_ => Random(random, members)).ToArray()),
+        ];
 
         int[][] target = Assignors.Assign(Assignor.Sticky, all, before);
 
@@ -24,7 +27,10 @@ public sealed class AssignorTests
         Assert.InRange(loads.Max() - loads.Min(), 0, 1);
 
         // Whatever the balanced answer is, members above the larger share have to give, and those below the smaller have to get.
-        int[] had = [.. Enumerable.Range(0, members).Select(member => before.Sum(topic => topic.Count(holding => holding.Member == member)))];
+        int[] had =
+        [
+            .. Enumerable.Range(0, members).Select(member => before.Sum(topic => topic.Count(holding => holding.Member == member))),
+        ];
         int free = before.Sum(topic => topic.Count(holding => holding.Member == Subscriptions.Unassigned));
         int mustGive = had.Sum(count => Math.Max(0, count - loads.Max()));
         int mustGet = had.Sum(count => Math.Max(0, loads.Min() - count)) - free;
@@ -36,9 +42,17 @@ public sealed class AssignorTests
     public void Every_assignor_gives_each_partition_to_a_member_that_reads_it_and_stands_by_its_answer(int seed)
     {
         Random random = new(seed);
-        string[] subscriptions = [.. Enumerable.Range(0, random.Next(1, 12)).Select(_ => ((string[])["a", "b", "a b", "b c", "a b c"])[random.Next(5)])];
+        string[] subscriptions =
+        [
+            .. Enumerable.Range(0, random.Next(1, 12)).Select(_ => ((string[])["a", "b", "a b", "b c", "a b c"])[random.Next(5)]),
+        ];
         Subscriptions some = Subscribe(subscriptions, "a", "b", "c");
-        Holding[][] before = [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, random.Next(1, 20)).Select(_ => Random(random, subscriptions.Length)).ToArray())];
+        Holding[][] before =
+        [
+            .. Enumerable
+                .Range(0, 3)
+                .Select(_ => Enumerable.Range(0, random.Next(1, 20)).Select(_ => Random(random, subscriptions.Length)).ToArray()),
+        ];
         foreach (Assignor assignor in Enum.GetValues<Assignor>())
         {
             int[][] target = Assignors.Assign(assignor, some, before);
@@ -85,31 +99,76 @@ public sealed class AssignorTests
     {
         Subscriptions three = Subscribe(["a b", "a b", "b"], "a", "b");
 
-        Assert.Equal([[0, 0], [0, 0, 0]], Assignors.Assign(Assignor.Single, three, [Free(2), Free(3)]));
+        Assert.Equal(
+            [
+                [0, 0],
+                [0, 0, 0],
+            ],
+            Assignors.Assign(Assignor.Single, three, [Free(2), Free(3)])
+        );
         // who has it keeps it
-        Assert.Equal([[1, 1], [1, 1, 1]], Assignors.Assign(Assignor.Single, three, [[new(1, false), new(0, true)], Free(3)]));
-        Assert.Equal([[0, 0], [2, 2, 2]], Assignors.Assign(Assignor.Single, three, [Free(2), [new(2, false), .. Free(2)]]));
-        Assert.Equal([[Subscriptions.Unassigned, Subscriptions.Unassigned]], Assignors.Assign(Assignor.Single, Subscribe(["b"], "a"), [Free(2)]));
+        Assert.Equal(
+            [
+                [1, 1],
+                [1, 1, 1],
+            ],
+            Assignors.Assign(
+                Assignor.Single,
+                three,
+                [
+                    [new(1, false), new(0, true)],
+                    Free(3),
+                ]
+            )
+        );
+        Assert.Equal(
+            [
+                [0, 0],
+                [2, 2, 2],
+            ],
+            Assignors.Assign(Assignor.Single, three, [Free(2), [new(2, false), .. Free(2)]])
+        );
+        Assert.Equal(
+            [
+                [Subscriptions.Unassigned, Subscriptions.Unassigned],
+            ],
+            Assignors.Assign(Assignor.Single, Subscribe(["b"], "a"), [Free(2)])
+        );
     }
 
     [Fact]
     public void A_static_member_that_returns_has_its_old_place()
     {
-        Subscriptions before = new([Member(Group(1), 1, "a") with { InstanceId = "x" }, Member(Group(1), 2, "a") with { InstanceId = "y" }], ["a"]);
-        Subscriptions after = new([Member(Group(1), 2, "a") with { InstanceId = "y" }, Member(Group(1), 3, "a") with { InstanceId = "x" }], ["a"]);
+        Subscriptions before = new(
+            [Member(Group(1), 1, "a") with { InstanceId = "x" }, Member(Group(1), 2, "a") with { InstanceId = "y" }],
+            ["a"]
+        );
+        Subscriptions after = new(
+            [Member(Group(1), 2, "a") with { InstanceId = "y" }, Member(Group(1), 3, "a") with { InstanceId = "x" }],
+            ["a"]
+        );
 
         Assert.Equal(["x", "y"], before.Members.Select(member => member.InstanceId));
         Assert.Equal(["x", "y"], after.Members.Select(member => member.InstanceId));
     }
 
-    private static Subscriptions Subscribe(string[] members, params string[] topics) => new([.. members.Select((names, i) => Member(Group(1), i + 1, names.Split(' ')))], topics);
+    private static Subscriptions Subscribe(string[] members, params string[] topics) =>
+        new([.. members.Select((names, i) => Member(Group(1), i + 1, names.Split(' ')))], topics);
 
-    private static Holding Random(Random random, int members) => random.Next(4) == 0 ? new(Subscriptions.Unassigned, false) : new(random.Next(members), random.Next(3) == 0);
+    private static Holding Random(Random random, int members) =>
+        random.Next(4) == 0 ? new(Subscriptions.Unassigned, false) : new(random.Next(members), random.Next(3) == 0);
 
     private static Holding[] Free(int count) => [.. Enumerable.Repeat(new Holding(Subscriptions.Unassigned, false), count)];
 
-    private static Holding[][] Holdings(int[][] target) => [.. target.Select(topic => topic.Select(owner => new Holding(owner, false)).ToArray())];
+    private static Holding[][] Holdings(int[][] target) =>
+        [.. target.Select(topic => topic.Select(owner => new Holding(owner, false)).ToArray())];
 
     private static int Moved(Holding[][] before, int[][] after) =>
-        before.Zip(after).Sum(topic => topic.First.Zip(topic.Second).Count(each => each.First.Member != Subscriptions.Unassigned && each.First.Member != each.Second));
+        before
+            .Zip(after)
+            .Sum(topic =>
+                topic
+                    .First.Zip(topic.Second)
+                    .Count(each => each.First.Member != Subscriptions.Unassigned && each.First.Member != each.Second)
+            );
 }

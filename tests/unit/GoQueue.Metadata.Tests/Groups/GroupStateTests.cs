@@ -113,9 +113,22 @@ public sealed class GroupStateTests
     [Fact]
     public void Members_of_a_shared_group_have_every_partition_of_their_topics()
     {
-        Assert.Null(Apply(new CreateGroupCommand(Billing, "billing", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created)).Error);
-        Assert.Null(Apply(new RebalanceGroupCommand(
-            Billing, Now.Version, Created, "x", [], [Member(Billing, 1, "a"), Member(Billing, 2, "a", "b")], [new(Id(1), "a", 2, []), new(Id(2), "b", 1, [])])).Error);
+        Assert.Null(
+            Apply(new CreateGroupCommand(Billing, "billing", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created)).Error
+        );
+        Assert.Null(
+            Apply(
+                new RebalanceGroupCommand(
+                    Billing,
+                    Now.Version,
+                    Created,
+                    "x",
+                    [],
+                    [Member(Billing, 1, "a"), Member(Billing, 2, "a", "b")],
+                    [new(Id(1), "a", 2, []), new(Id(2), "b", 1, [])]
+                )
+            ).Error
+        );
 
         Assert.Equal([Part(0), Part(1)], Now.PartitionsOf(1).Assigned);
         Assert.Equal([Part(0), Part(1), new(Id(2), new(0))], Now.PartitionsOf(2).Assigned);
@@ -128,7 +141,9 @@ public sealed class GroupStateTests
     {
         CreateBilling();
 
-        Error refused = Apply(new CreateGroupCommand(Group(2), "Billing", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created)).Error!.Value;
+        Error refused = Apply(
+            new CreateGroupCommand(Group(2), "Billing", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created)
+        ).Error!.Value;
         Error unknown = state.Image.FindGroup("BILLING").Error;
 
         Assert.Contains("group billing exists, and Billing differs from it only in case", refused.Detail, StringComparison.Ordinal);
@@ -185,16 +200,20 @@ public sealed class GroupStateTests
         Assert.Equal(isFine, id == new MemberId(Billing, 3));
     }
 
-    private GroupImage Now => state.Image.TryGetGroup(Billing, out GroupImage? group) ? group : throw new InvalidOperationException("the group is gone");
+    private GroupImage Now =>
+        state.Image.TryGetGroup(Billing, out GroupImage? group) ? group : throw new InvalidOperationException("the group is gone");
 
     private static TopicPartition Part(int index) => new(Id(1), new PartitionIndex(index));
 
     private PartitionOwner Owner(int partition) => Now.OwnerOf(Part(partition));
 
     private void CreateBilling() =>
-        Assert.Null(Apply(new CreateGroupCommand(Billing, "billing", GroupType.Exclusive, Assignor.Sticky, GroupStart.Earliest, Created)).Error);
+        Assert.Null(
+            Apply(new CreateGroupCommand(Billing, "billing", GroupType.Exclusive, Assignor.Sticky, GroupStart.Earliest, Created)).Error
+        );
 
-    private void Rebalance(int[] left, MemberImage[] joined, params OwnerChange[] changes) => Assert.Null(Propose(left, joined, changes).Error);
+    private void Rebalance(int[] left, MemberImage[] joined, params OwnerChange[] changes) =>
+        Assert.Null(Propose(left, joined, changes).Error);
 
     private MetadataOutcome Propose(int[] left, MemberImage[] joined, params OwnerChange[] changes) =>
         Apply(new RebalanceGroupCommand(Billing, Now.Version, Created, "a test", left, joined, [new(Id(1), "a", 2, changes)]));

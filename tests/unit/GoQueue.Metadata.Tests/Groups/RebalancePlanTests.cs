@@ -67,7 +67,17 @@ public sealed class RebalancePlanTests
     {
         Begin(Assignor.Sticky);
         Step(Joined("a", "later"));
-        Apply(new AlterPartitionsCommand([new PartitionChange { Partition = new(Id(1), new(0)), Expected = new(0), Leader = null, InSync = NodeList.Of(Node) }]));
+        Apply(
+            new AlterPartitionsCommand([
+                new PartitionChange
+                {
+                    Partition = new(Id(1), new(0)),
+                    Expected = new(0),
+                    Leader = null,
+                    InSync = NodeList.Of(Node),
+                },
+            ])
+        );
         Assert.Null(Next(MembershipChange.None));
 
         Apply(Create(3, "later", partitions: 1));
@@ -113,7 +123,14 @@ public sealed class RebalancePlanTests
         IReadOnlyList<TopicPartition> other = Now.PartitionsOf(2).Assigned;
         int epoch = Now.OwnerOf(had[0]).Epoch;
 
-        Step(new MembershipChange { Left = new Dictionary<int, string> { [1] = "left" }, Joined = [New(3, "a") with { InstanceId = "x" }], Successors = new Dictionary<int, int> { [1] = 3 } });
+        Step(
+            new MembershipChange
+            {
+                Left = new Dictionary<int, string> { [1] = "left" },
+                Joined = [New(3, "a") with { InstanceId = "x" }],
+                Successors = new Dictionary<int, int> { [1] = 3 },
+            }
+        );
 
         Assert.Equal(had, Now.PartitionsOf(3).Assigned);
         Assert.Equal(other, Now.PartitionsOf(2).Assigned);
@@ -143,14 +160,17 @@ public sealed class RebalancePlanTests
     {
         Apply(Create(3, "big", partitions: 10_000));
         Begin(Assignor.Sticky);
-        RebalanceGroupCommand command = Next(new MembershipChange { Joined = [.. Enumerable.Range(1, 10_000).Select(number => New(number, "big"))] })!;
+        RebalanceGroupCommand command = Next(
+            new MembershipChange { Joined = [.. Enumerable.Range(1, 10_000).Select(number => New(number, "big"))] }
+        )!;
         Apply(command);
 
         Assert.InRange(Encoded(command).Length, 1, 560_000);
         Assert.All(Now.Members, member => Assert.Single(Now.PartitionsOf(member.Id.Number).Assigned));
     }
 
-    private GroupImage Now => state.Image.TryGetGroup(Billing, out GroupImage? group) ? group : throw new InvalidOperationException("the group is gone");
+    private GroupImage Now =>
+        state.Image.TryGetGroup(Billing, out GroupImage? group) ? group : throw new InvalidOperationException("the group is gone");
 
     private void RunHistory(Assignor assignor, Random random)
     {
@@ -160,9 +180,20 @@ public sealed class RebalancePlanTests
         {
             int[] members = [.. Now.Members.Select(member => member.Id.Number)];
             Dictionary<int, string> left = members.Where(_ => random.Next(8) == 0).ToDictionary(number => number, _ => "left");
-            HashSet<TopicPartition> released = [.. members.SelectMany(number => Now.PartitionsOf(number).Revoked).Where(_ => random.Next(2) == 0)];
-            MemberImage[] joined = [.. Enumerable.Range(Now.NextMember, random.Next(3)).Select(number => New(number, random.Next(3) == 0 ? ["a"] : ["a", "b"]))];
-            foreach (TopicPartition gone in readers.Where(each => left.ContainsKey(each.Value) || released.Contains(each.Key)).Select(each => each.Key).ToList())
+            HashSet<TopicPartition> released =
+            [
+                .. members.SelectMany(number => Now.PartitionsOf(number).Revoked).Where(_ => random.Next(2) == 0),
+            ];
+            MemberImage[] joined =
+            [
+                .. Enumerable.Range(Now.NextMember, random.Next(3)).Select(number => New(number, random.Next(3) == 0 ? ["a"] : ["a", "b"])),
+            ];
+            foreach (
+                TopicPartition gone in readers
+                    .Where(each => left.ContainsKey(each.Value) || released.Contains(each.Key))
+                    .Select(each => each.Key)
+                    .ToList()
+            )
             {
                 readers.Remove(gone);
             }
@@ -172,13 +203,27 @@ public sealed class RebalancePlanTests
                 Grow(Id(1), 1);
             }
 
-            Take(new MembershipChange { Left = left, Joined = joined, Released = released }, readers);
+            Take(
+                new MembershipChange
+                {
+                    Left = left,
+                    Joined = joined,
+                    Released = released,
+                },
+                readers
+            );
         }
 
         Step(Joined("a", "b"));
         for (int round = 0; Now.IsRebalancing && round < 3; round++)
         {
-            Take(new MembershipChange { Released = Now.Members.SelectMany(member => Now.PartitionsOf(member.Id.Number).Revoked).ToHashSet() }, null);
+            Take(
+                new MembershipChange
+                {
+                    Released = Now.Members.SelectMany(member => Now.PartitionsOf(member.Id.Number).Revoked).ToHashSet(),
+                },
+                null
+            );
         }
 
         Assert.False(Now.IsRebalancing);
@@ -203,7 +248,8 @@ public sealed class RebalancePlanTests
         }
     }
 
-    private void Begin(Assignor assignor) => Apply(new CreateGroupCommand(Billing, "billing", GroupType.Exclusive, assignor, GroupStart.Earliest, Created));
+    private void Begin(Assignor assignor) =>
+        Apply(new CreateGroupCommand(Billing, "billing", GroupType.Exclusive, assignor, GroupStart.Earliest, Created));
 
     private MembershipChange Joined(params string[] topics) => new() { Joined = [New(Now.NextMember, topics)] };
 
@@ -219,7 +265,14 @@ public sealed class RebalancePlanTests
     {
         Assert.True(state.Image.TryGetTopic(topic, out TopicImage? image));
         (IReadOnlyList<HashRange> added, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(image.Partitions, count);
-        Apply(new AddPartitionsCommand(topic, image.Version, narrowed, [.. added.Select((keys, i) => PartitionImage.New(new PartitionIndex(image.Partitions.Count + i), keys, NodeList.Of(Node)))]));
+        Apply(
+            new AddPartitionsCommand(
+                topic,
+                image.Version,
+                narrowed,
+                [.. added.Select((keys, i) => PartitionImage.New(new PartitionIndex(image.Partitions.Count + i), keys, NodeList.Of(Node)))]
+            )
+        );
     }
 
     private void Apply(MetadataCommand command) => Assert.Null(state.Apply(command, position++).Error);

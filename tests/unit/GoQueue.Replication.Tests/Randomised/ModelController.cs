@@ -37,12 +37,21 @@ internal sealed class ModelController
 
     public int UncleanElections { get; private set; }
 
-    public PartitionView View => new(
-        new LeaderEpoch(leaderEpoch),
-        new PartitionEpoch(partitionEpoch),
-        leader,
-        [.. replicas.Select(node => new ReplicaView(node, new BrokerEpoch(brokers[node.Value].Epoch), InSync.Contains(node), !brokers[node.Value].Fenced))],
-        minInSync);
+    public PartitionView View =>
+        new(
+            new LeaderEpoch(leaderEpoch),
+            new PartitionEpoch(partitionEpoch),
+            leader,
+            [
+                .. replicas.Select(node => new ReplicaView(
+                    node,
+                    new BrokerEpoch(brokers[node.Value].Epoch),
+                    InSync.Contains(node),
+                    !brokers[node.Value].Fenced
+                )),
+            ],
+            minInSync
+        );
 
     public BrokerEpoch EpochOf(NodeId node) => new(brokers[node.Value].Epoch);
 
@@ -106,7 +115,9 @@ internal sealed class ModelController
     public ProposalOutcome Alter(InSyncProposal proposal)
     {
         bool isBased = proposal.LeaderEpoch.Value == leaderEpoch && proposal.PartitionEpoch.Value == partitionEpoch && leader is not null;
-        bool isCurrent = proposal.InSync.All(member => brokers[member.Node.Value] is var known && known.Epoch == member.BrokerEpoch.Value && !known.Fenced);
+        bool isCurrent = proposal.InSync.All(member =>
+            brokers[member.Node.Value] is var known && known.Epoch == member.BrokerEpoch.Value && !known.Fenced
+        );
         if (!isBased || !isCurrent)
         {
             return ProposalOutcome.Refused;
@@ -121,14 +132,18 @@ internal sealed class ModelController
     {
         List<NodeId> left = [.. InSync.Where(member => !next.Contains(member))];
         InSync = next;
-        Eligible = next.Count >= Math.Min(minInSync, replicas.Length) ? [] : [.. Eligible.Concat(left).Distinct().Where(member => !next.Contains(member))];
+        Eligible =
+            next.Count >= Math.Min(minInSync, replicas.Length)
+                ? []
+                : [.. Eligible.Concat(left).Distinct().Where(member => !next.Contains(member))];
         partitionEpoch++;
     }
 
     /// <summary>L1: in sync, else eligible, else (if allowed) whoever led last, else nobody.</summary>
     private void Elect()
     {
-        NodeId? Live(IEnumerable<NodeId> among) => replicas.Where(node => among.Contains(node) && !brokers[node.Value].Fenced).Select(node => (NodeId?)node).FirstOrDefault();
+        NodeId? Live(IEnumerable<NodeId> among) =>
+            replicas.Where(node => among.Contains(node) && !brokers[node.Value].Fenced).Select(node => (NodeId?)node).FirstOrDefault();
 
         if (Live(InSync) is { } inSync)
         {

@@ -74,7 +74,8 @@ internal sealed class ModelLog : IEpochHistory
             : new EpochEnd(new LeaderEpoch(epochs[index].Epoch), new Offset(index == epochs.Count - 1 ? End : epochs[index + 1].Start));
     }
 
-    public LeaderEpoch EpochAt(Offset offset) => epochs.FindLastIndex(entry => entry.Start <= offset.Value) is >= 0 and int index
-        ? new LeaderEpoch(epochs[index].Epoch)
-        : LeaderEpoch.None;
+    public LeaderEpoch EpochAt(Offset offset) =>
+        epochs.FindLastIndex(entry => entry.Start <= offset.Value) is >= 0 and int index
+            ? new LeaderEpoch(epochs[index].Epoch)
+            : LeaderEpoch.None;
 }

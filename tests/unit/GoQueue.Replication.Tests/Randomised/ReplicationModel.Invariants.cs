@@ -44,7 +44,8 @@ internal sealed partial class ReplicationModel
         }
     }
 
-    private void Answer(ModelNode node) => Answer(node, (offset, value) => Remember(acknowledged, offset, value, "a: two records acknowledged at one offset"));
+    private void Answer(ModelNode node) =>
+        Answer(node, (offset, value) => Remember(acknowledged, offset, value, "a: two records acknowledged at one offset"));
 
     private void Remember(Dictionary<int, int> known, int offset, int value, string rule)
     {
@@ -57,7 +58,8 @@ internal sealed partial class ReplicationModel
     {
         foreach (ModelNode node in nodes)
         {
-            bool mayLead = (controller.InSync.Contains(node.Id) || controller.Eligible.Contains(node.Id)) && !wipedUnseen.Contains(node.Id.Value);
+            bool mayLead =
+                (controller.InSync.Contains(node.Id) || controller.Eligible.Contains(node.Id)) && !wipedUnseen.Contains(node.Id.Value);
             if (!mayLead)
             {
                 continue;
@@ -79,14 +81,21 @@ internal sealed partial class ReplicationModel
         foreach (ModelNode node in nodes.Where(node => node.IsUp && node.Replica.KnowsStart))
         {
             bool isNewest = node.Replica.Epoch == controller.View.LeaderEpoch;
-            Assert.True(!isNewest || node.Replica.LogStart >= start, $"the start went back from {start} to {node.Replica.LogStart} on {node.Id}");
+            Assert.True(
+                !isNewest || node.Replica.LogStart >= start,
+                $"the start went back from {start} to {node.Replica.LogStart} on {node.Id}"
+            );
             start = Offset.Max(start, node.Replica.LogStart);
         }
 
         foreach (ModelNode node in nodes)
         {
-            bool mayLead = (controller.InSync.Contains(node.Id) || controller.Eligible.Contains(node.Id)) && !wipedUnseen.Contains(node.Id.Value);
-            Assert.True(!mayLead || node.Start.Promised >= start, $"{node.Id} may be elected and has promised {node.Start.Promised} only, a leader told {start}");
+            bool mayLead =
+                (controller.InSync.Contains(node.Id) || controller.Eligible.Contains(node.Id)) && !wipedUnseen.Contains(node.Id.Value);
+            Assert.True(
+                !mayLead || node.Start.Promised >= start,
+                $"{node.Id} may be elected and has promised {node.Start.Promised} only, a leader told {start}"
+            );
         }
     }
 
@@ -104,7 +113,10 @@ internal sealed partial class ReplicationModel
                 long common = Math.Min(nodes[left].Replica.HighWatermark.Value, nodes[right].Replica.HighWatermark.Value);
                 for (int offset = 0; offset < common; offset++)
                 {
-                    Assert.True(nodes[left].Log[offset].Value == nodes[right].Log[offset].Value, $"b: {nodes[left].Id} and {nodes[right].Id} differ at {offset} below both watermarks");
+                    Assert.True(
+                        nodes[left].Log[offset].Value == nodes[right].Log[offset].Value,
+                        $"b: {nodes[left].Id} and {nodes[right].Id} differ at {offset} below both watermarks"
+                    );
                 }
             }
         }

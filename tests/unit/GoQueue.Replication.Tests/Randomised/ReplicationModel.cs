@@ -28,7 +28,12 @@ internal sealed partial class ReplicationModel
     {
         random = new Random(seed);
         this.isUnclean = isUnclean;
-        options = new ReplicaOptions { Bugs = bugs, MaxLag = TimeSpan.FromSeconds(2), MaxLagRecords = random.Next(3) == 0 ? 20 : null };
+        options = new ReplicaOptions
+        {
+            Bugs = bugs,
+            MaxLag = TimeSpan.FromSeconds(2),
+            MaxLagRecords = random.Next(3) == 0 ? 20 : null,
+        };
         int count = random.Next(4) == 0 ? 5 : 3;
         NodeId[] ids = [.. Enumerable.Range(1, count).Select(index => new NodeId($"n{index}"))];
         controller = new ModelController(ids, minInSync: 2, isUnclean);
@@ -115,7 +120,13 @@ internal sealed partial class ReplicationModel
         Assert.Equal(lead.Replica.PromisedStart, lead.Replica.LogStart);
     }
 
-    private ModelNode? Leader() => nodes.FirstOrDefault(node => node.IsUp && node.Replica.Role == ReplicaRole.Leader && controller.View.Leader == node.Id && node.Replica.Epoch == controller.View.LeaderEpoch);
+    private ModelNode? Leader() =>
+        nodes.FirstOrDefault(node =>
+            node.IsUp
+            && node.Replica.Role == ReplicaRole.Leader
+            && controller.View.Leader == node.Id
+            && node.Replica.Epoch == controller.View.LeaderEpoch
+        );
 
     private void Step()
     {
@@ -267,7 +278,14 @@ internal sealed partial class ReplicationModel
         FetchVerdict verdict = leader.Replica.Fetched(follower.Id, brokerEpoch, position, Offset.Zero, leader.Log, now);
         int from = (int)position.FetchOffset.Value;
         List<(int Epoch, int Value)> data = verdict.IsServed ? leader.Log.Slice(from, BatchLimit) : [];
-        PartitionFetchResponse answer = new(position.LeaderEpoch, position.Round, verdict.Error, verdict.Diverging, leader.Replica.HighWatermark, Offset.Zero)
+        PartitionFetchResponse answer = new(
+            position.LeaderEpoch,
+            position.Round,
+            verdict.Error,
+            verdict.Diverging,
+            leader.Replica.HighWatermark,
+            Offset.Zero
+        )
         {
             PromisedStart = leader.Replica.PromisedStart,
             LogStart = leader.Replica.LogStart,
@@ -287,7 +305,10 @@ internal sealed partial class ReplicationModel
         {
             Truncations++;
             Alarms += step.IsBelowHighWatermark ? 1 : 0;
-            Assert.True(isUnclean || !step.IsBelowHighWatermark || options.Bugs != DeliberateBugs.None, $"{follower.Id} cuts below its high watermark without an unclean election");
+            Assert.True(
+                isUnclean || !step.IsBelowHighWatermark || options.Bugs != DeliberateBugs.None,
+                $"{follower.Id} cuts below its high watermark without an unclean election"
+            );
             follower.Log.TruncateTo((int)step.TruncateTo.Value);
             follower.WasCut();
         }
@@ -356,7 +377,10 @@ internal sealed partial class ReplicationModel
         }
 
         node.IsUp = false;
-        bool mayWipe = random.Next(4) == 0 && wipedUnseen.Count == 0 && nodes.Count(other => other != node && controller.InSync.Contains(other.Id)) >= 2;
+        bool mayWipe =
+            random.Next(4) == 0
+            && wipedUnseen.Count == 0
+            && nodes.Count(other => other != node && controller.InSync.Contains(other.Id)) >= 2;
         if (mayWipe)
         {
             node.Wipe();

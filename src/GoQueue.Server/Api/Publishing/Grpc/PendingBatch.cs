@@ -45,7 +45,9 @@ internal sealed class PendingBatch
 
     /// <summary>The producer ID of a transactional batch; otherwise none.</summary>
     public ProducerId Transaction =>
-        batch is { Length: >= RecordBatchLayout.HeaderSize } bytes && new RecordBatchHeader(bytes.Span) is { IsTransactional: true } header ? header.ProducerId : ProducerId.None;
+        batch is { Length: >= RecordBatchLayout.HeaderSize } bytes && new RecordBatchHeader(bytes.Span) is { IsTransactional: true } header
+            ? header.ProducerId
+            : ProducerId.None;
 
     /// <summary>The size counted against the stream's in-flight limit.</summary>
     public int Bytes { get; private set; }

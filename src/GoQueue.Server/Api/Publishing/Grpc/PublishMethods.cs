@@ -18,23 +18,46 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// Implements <c>Publish</c> and <c>PublishStream</c>. One pooled object is both request and response, and returns to its pool after the
 /// response is written.
 /// </summary>
-internal sealed class PublishMethods(ITopicRequests topics, Authorizer authorizer, IPartitionRoutes partitions, IMetadataView metadata, GrpcLimits limits, CallWatchdog watchdog, QuotaGate quotas, CountRejectedPublish count, TimeProvider time)
+internal sealed class PublishMethods(
+    ITopicRequests topics,
+    Authorizer authorizer,
+    IPartitionRoutes partitions,
+    IMetadataView metadata,
+    GrpcLimits limits,
+    CallWatchdog watchdog,
+    QuotaGate quotas,
+    CountRejectedPublish count,
+    TimeProvider time
+)
 {
     private const int PooledPublishes = 64;
     private const int PooledBatches = 1024;
 
-    private readonly ObjectPool<UnaryPublish> publishes = new DefaultObjectPool<UnaryPublish>(new DefaultPooledObjectPolicy<UnaryPublish>(), PooledPublishes);
-    private readonly ObjectPool<PendingBatch> batches = new DefaultObjectPool<PendingBatch>(new DefaultPooledObjectPolicy<PendingBatch>(), PooledBatches);
+    private readonly ObjectPool<UnaryPublish> publishes = new DefaultObjectPool<UnaryPublish>(
+        new DefaultPooledObjectPolicy<UnaryPublish>(),
+        PooledPublishes
+    );
+    private readonly ObjectPool<PendingBatch> batches = new DefaultObjectPool<PendingBatch>(
+        new DefaultPooledObjectPolicy<PendingBatch>(),
+        PooledBatches
+    );
     private readonly MessageRerouter moved = new(partitions, metadata, time);
     private uint spread;
 
-    public ServerServiceDefinition Publish => ServerServiceDefinition.CreateBuilder()
-        .AddMethod(HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.Unary, "Publish", Read, Write), PublishAsync)
-        .Build();
+    public ServerServiceDefinition Publish =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.Unary, "Publish", Read, Write), PublishAsync)
+            .Build();
 
-    public ServerServiceDefinition PublishStream => ServerServiceDefinition.CreateBuilder()
-        .AddMethod(HotMethod.Of<PendingBatch, PendingBatch>(MethodType.DuplexStreaming, "PublishStream", ReadBatch, WriteBatch), PublishStreamAsync)
-        .Build();
+    public ServerServiceDefinition PublishStream =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(
+                HotMethod.Of<PendingBatch, PendingBatch>(MethodType.DuplexStreaming, "PublishStream", ReadBatch, WriteBatch),
+                PublishStreamAsync
+            )
+            .Build();
 
     private UnaryPublish Read(DeserializationContext message)
     {
@@ -53,7 +76,16 @@ internal sealed class PublishMethods(ITopicRequests topics, Authorizer authorize
     {
         try
         {
-            if (publish.Prepare(topics, authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } rejection)
+            if (
+                publish.Prepare(
+                    topics,
+                    authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null,
+                    limits,
+                    Interlocked.Increment(ref spread),
+                    UnixMillis.From(time)
+                ) is
+                { } rejection
+            )
             {
                 throw GrpcErrors.Of(rejection);
             }
@@ -63,7 +95,10 @@ internal sealed class PublishMethods(ITopicRequests topics, Authorizer authorize
                 count(ErrorCode.MessageTooLarge);
             }
 
-            if (quotas.IsOn && await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.PublishRate, publish.RequestBytes) is { } exceeded)
+            if (
+                quotas.IsOn
+                && await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.PublishRate, publish.RequestBytes) is { } exceeded
+            )
             {
                 throw GrpcErrors.Of(exceeded);
             }
@@ -101,7 +136,18 @@ internal sealed class PublishMethods(ITopicRequests topics, Authorizer authorize
         batches.Return(batch);
     }
 
-    private Task PublishStreamAsync(IAsyncStreamReader<PendingBatch> requests, IServerStreamWriter<PendingBatch> responses, ServerCallContext call) =>
-        new PublishStreamCall(new GrpcResponseStream<PendingBatch>(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)), topics, new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish), partitions, quotas, call.GetHttpContext(), limits)
-            .RunAsync(requests, call.CancellationToken);
+    private Task PublishStreamAsync(
+        IAsyncStreamReader<PendingBatch> requests,
+        IServerStreamWriter<PendingBatch> responses,
+        ServerCallContext call
+    ) =>
+        new PublishStreamCall(
+            new GrpcResponseStream<PendingBatch>(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)),
+            topics,
+            new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish),
+            partitions,
+            quotas,
+            call.GetHttpContext(),
+            limits
+        ).RunAsync(requests, call.CancellationToken);
 }

@@ -96,12 +96,14 @@ internal sealed class PublishRequestParser
         WireReader reader = new(bytes);
         while (!reader.IsAtEnd)
         {
-            bool read = reader.TryReadTag(out int field, out WireType type) && (field, type) switch
-            {
-                (2, WireType.Varint) => reader.TryReadInt64(out producer),
-                (3, WireType.Varint) => reader.TryReadInt32(out epoch),
-                _ => reader.TrySkip(field, type),
-            };
+            bool read =
+                reader.TryReadTag(out int field, out WireType type)
+                && (field, type) switch
+                {
+                    (2, WireType.Varint) => reader.TryReadInt64(out producer),
+                    (3, WireType.Varint) => reader.TryReadInt32(out epoch),
+                    _ => reader.TrySkip(field, type),
+                };
             if (!read)
             {
                 return false;

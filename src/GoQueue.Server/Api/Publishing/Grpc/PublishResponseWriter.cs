@@ -67,16 +67,23 @@ internal static class PublishResponseWriter
         return new Result(
             stored.MovedTo?.Value ?? message.Partition,
             receipt.IsOk ? stored.Offset.Value : Offset.None.Value,
-            !receipt.IsOk ? 0 : isDatedByOthers && !stored.Timestamp.IsNone ? stored.Timestamp.Value : message.TimestampMillis,
+            !receipt.IsOk ? 0
+                : isDatedByOthers && !stored.Timestamp.IsNone ? stored.Timestamp.Value
+                : message.TimestampMillis,
             receipt.Error,
-            stored.IsDuplicate);
+            stored.IsDuplicate
+        );
     }
 
     private static int SizeOf(in Result result)
     {
         int detail = Encoding.UTF8.GetByteCount(result.Error.Detail ?? string.Empty);
-        return WireSize.Int64(result.Partition) + WireSize.Int64(result.Offset) + WireSize.Int64(result.TimestampMillis)
-            + WireSize.Int64((int)result.Error.Code) + (detail == 0 ? 0 : WireSize.Bytes(detail)) + WireSize.Int64(result.IsRepeat ? 1 : 0);
+        return WireSize.Int64(result.Partition)
+            + WireSize.Int64(result.Offset)
+            + WireSize.Int64(result.TimestampMillis)
+            + WireSize.Int64((int)result.Error.Code)
+            + (detail == 0 ? 0 : WireSize.Bytes(detail))
+            + WireSize.Int64(result.IsRepeat ? 1 : 0);
     }
 
     private static void Write(ref WireWriter writer, in Result result)

@@ -22,7 +22,15 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// is aborted, its response is dropped and the broker may still store it. If reading ends for any other reason, all accepted batches get
 /// responses first.
 /// </remarks>
-internal sealed class PublishStreamCall(GrpcResponseStream<PendingBatch> responses, ITopicRequests topics, StreamAccess access, IPartitionRoutes partitions, QuotaGate quotas, HttpContext http, GrpcLimits limits)
+internal sealed class PublishStreamCall(
+    GrpcResponseStream<PendingBatch> responses,
+    ITopicRequests topics,
+    StreamAccess access,
+    IPartitionRoutes partitions,
+    QuotaGate quotas,
+    HttpContext http,
+    GrpcLimits limits
+)
 {
     private readonly Lock gate = new();
     private readonly StreamTopics streamTopics = new(topics, access);
@@ -131,7 +139,9 @@ internal sealed class PublishStreamCall(GrpcResponseStream<PendingBatch> respons
     private async ValueTask ThrottleAsync(PendingBatch request, CancellationToken cancellationToken)
     {
         Result<int> requests = await quotas.WaitAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
-        Result<int> bytes = requests.IsOk ? await quotas.WaitAsync(http, QuotaResource.PublishRate, request.Bytes, cancellationToken) : requests;
+        Result<int> bytes = requests.IsOk
+            ? await quotas.WaitAsync(http, QuotaResource.PublishRate, request.Bytes, cancellationToken)
+            : requests;
         request.ThrottledMillis = bytes.IsOk ? requests.Value + bytes.Value : 0;
         request.Exceeded = bytes.IsOk ? null : bytes.Error;
     }
@@ -139,7 +149,9 @@ internal sealed class PublishStreamCall(GrpcResponseStream<PendingBatch> respons
     /// <summary>Validates and submits a request. An invalid request gets its own error response.</summary>
     private void Take(PendingBatch request)
     {
-        Error? rejection = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target) ?? access.AuthorizeTransaction(request.Transaction) ?? request.Exceeded;
+        Error? rejection = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target)
+            ?? access.AuthorizeTransaction(request.Transaction)
+            ?? request.Exceeded;
         if (!WireAcks.TryParse(request.RequestedAcks, out Acks acks))
         {
             rejection ??= new Error(ErrorCode.InvalidArgument, $"acks {request.RequestedAcks}: use NONE (1), LEADER (2) or ALL (3)");

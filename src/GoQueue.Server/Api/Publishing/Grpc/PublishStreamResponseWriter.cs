@@ -20,9 +20,15 @@ internal static class PublishStreamResponseWriter
         string detail = receipt.Error.Detail ?? string.Empty;
         int detailSize = detail.Length == 0 ? 0 : Encoding.UTF8.GetByteCount(detail);
         long timestamp = receipt.Timestamp.IsNone ? 0 : receipt.Timestamp.Value;
-        int size = WireSize.UInt64(batch.CorrelationId) + WireSize.Int64(receipt.BaseOffset.Value) + WireSize.Int64((int)receipt.Error.Code)
-            + (detailSize == 0 ? 0 : WireSize.Bytes(detailSize)) + WireSize.Int64(timestamp)
-            + (receipt.IsOk ? WireDurability.FieldSize(batch.Acks, receipt.Replicas, receipt.Flushed) : 0) + (hint.IsEmpty ? 0 : WireSize.Bytes(hint.Length)) + WireSize.Int64(batch.ThrottledMillis);
+        int size =
+            WireSize.UInt64(batch.CorrelationId)
+            + WireSize.Int64(receipt.BaseOffset.Value)
+            + WireSize.Int64((int)receipt.Error.Code)
+            + (detailSize == 0 ? 0 : WireSize.Bytes(detailSize))
+            + WireSize.Int64(timestamp)
+            + (receipt.IsOk ? WireDurability.FieldSize(batch.Acks, receipt.Replicas, receipt.Flushed) : 0)
+            + (hint.IsEmpty ? 0 : WireSize.Bytes(hint.Length))
+            + WireSize.Int64(batch.ThrottledMillis);
         foreach (DeduplicatedMessage repeat in receipt.Duplicates ?? [])
         {
             size += WireSize.Bytes(SizeOf(repeat));
@@ -60,8 +66,14 @@ internal static class PublishStreamResponseWriter
         message.Complete();
     }
 
-    private static int SizeOf(in DeduplicatedMessage repeat) => WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
+    private static int SizeOf(in DeduplicatedMessage repeat) =>
+        WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
 
     private static byte[] Encode(in LeaderHint leader) =>
-        new V1.PartitionLeader { Node = leader.Node.Value, Endpoint = leader.Grpc?.ToString() ?? string.Empty, LeaderEpoch = leader.Epoch.Value }.ToByteArray();
+        new V1.PartitionLeader
+        {
+            Node = leader.Node.Value,
+            Endpoint = leader.Grpc?.ToString() ?? string.Empty,
+            LeaderEpoch = leader.Epoch.Value,
+        }.ToByteArray();
 }

@@ -75,14 +75,18 @@ internal sealed class UnaryPublish : IDisposable
 
         if (request.Transaction is not null && acks != Acks.All)
         {
-            return new Error(ErrorCode.InvalidArgument,
-                "transactional messages must be stored on every in-sync replica: omit acks, or use ALL (3)");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                "transactional messages must be stored on every in-sync replica: omit acks, or use ALL (3)"
+            );
         }
 
         Acks = acks;
         string name = access?.ToInternal(request.Topic) ?? request.Topic;
         AccessPolicy? decided = null;
-        if ((access?.Authorize(name, ref decided) ?? access?.AuthorizeTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied)
+        if (
+            (access?.Authorize(name, ref decided) ?? access?.AuthorizeTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied
+        )
         {
             return denied;
         }
@@ -121,7 +125,9 @@ internal sealed class UnaryPublish : IDisposable
             bool isLast = i + 1 == all.Length || all[i + 1].Partition != batch.Partition; // batches are sorted by partition
             bool isOnly = isLast && (i == 0 || all[i - 1].Partition != batch.Partition);
             PublishRequest request = new(batch.Partition, bytes, Acks) { KnownPartitions = batch.KnownPartitions };
-            ValueTask<PublishReceipt> response = isOnly ? partitions.PublishAsync(request) : new((publisher ??= new OrderedPublisher(partitions)).PublishAsync(request, isLast));
+            ValueTask<PublishReceipt> response = isOnly
+                ? partitions.PublishAsync(request)
+                : new((publisher ??= new OrderedPublisher(partitions)).PublishAsync(request, isLast));
             batch.Completion = mayBeLeft && !response.IsCompleted ? new ValueTask<PublishReceipt>(response.AsTask()) : response;
         }
     }
@@ -132,7 +138,10 @@ internal sealed class UnaryPublish : IDisposable
         for (int i = 0; i < batches.Count; i++)
         {
             ValueTask<PublishReceipt> response = batches[i].Completion;
-            PublishReceipt receipt = response.IsCompletedSuccessfully || !cancellationToken.CanBeCanceled ? await response : await response.AsTask().WaitAsync(cancellationToken);
+            PublishReceipt receipt =
+                response.IsCompletedSuccessfully || !cancellationToken.CanBeCanceled
+                    ? await response
+                    : await response.AsTask().WaitAsync(cancellationToken);
             PublishRequest request = new(batches[i].Partition, batches[i].Bytes!, Acks) { KnownPartitions = batches[i].KnownPartitions };
             receipt = MessageRerouter.NeedsRerouting(request, receipt) ? await moved.PublishAsync(request, receipt.Duplicates) : receipt;
             CollectionsMarshal.AsSpan(batches)[i].Receipt = receipt;
@@ -171,16 +180,27 @@ internal sealed class UnaryPublish : IDisposable
         }
 
         TimeSpan window = TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis);
-        bool mayRepeat = request.Partition is null && request.Transaction is null && request.Messages.Exists(static message => !message.Id.IsEmpty);
+        bool mayRepeat =
+            request.Partition is null && request.Transaction is null && request.Messages.Exists(static message => !message.Id.IsEmpty);
         bool isSorted = true;
         for (int i = 0; i < messages.Length; i++)
         {
             ref PublishedMessage message = ref messages[i];
-            message.Partition = request.Partition ?? (message.HasKey ? topic.PartitionOf(message.Key.Span).Value : message.Id.IsEmpty ? keyless : topic.PartitionOf(message.Id.Span).Value);
+            message.Partition = request.Partition
+                ?? (
+                    message.HasKey ? topic.PartitionOf(message.Key.Span).Value
+                    : message.Id.IsEmpty ? keyless
+                    : topic.PartitionOf(message.Id.Span).Value
+                );
             message.KnownPartitions = request.Partition is null ? topic.Partitions.Count : 0;
             if (mayRepeat) // includes messages without an ID, to preserve order
             {
-                (PartitionIndex first, message.KnownPartitions) = PreSplitPartitions.FirstOf(topic, new PartitionIndex(message.Partition), window, now);
+                (PartitionIndex first, message.KnownPartitions) = PreSplitPartitions.FirstOf(
+                    topic,
+                    new PartitionIndex(message.Partition),
+                    window,
+                    now
+                );
                 message.Partition = first.Value;
             }
 
@@ -240,8 +260,10 @@ internal sealed class UnaryPublish : IDisposable
                 if (!TryAppend(ref message, maxBytes))
                 {
                     TooLarge++;
-                    message.Rejection = new Error(ErrorCode.MessageTooLarge,
-                        $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}");
+                    message.Rejection = new Error(
+                        ErrorCode.MessageTooLarge,
+                        $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}"
+                    );
                 }
             }
         }
@@ -261,7 +283,8 @@ internal sealed class UnaryPublish : IDisposable
             !message.HasValue,
             request.HeadersOf(message),
             maxBytes,
-            message.Id.Span);
+            message.Id.Span
+        );
     }
 
     private void Seal(TopicImage topic, int partition, int known)
@@ -269,7 +292,14 @@ internal sealed class UnaryPublish : IDisposable
         if (builder.Count > 0)
         {
             TopicPartition target = new(topic.Id, new PartitionIndex(partition));
-            batches.Add(new PublishedBatch { Partition = target, KnownPartitions = known, Bytes = request.Transaction is { } transaction ? builder.Build(transaction.Id, transaction.Epoch, -1) : builder.Build() });
+            batches.Add(
+                new PublishedBatch
+                {
+                    Partition = target,
+                    KnownPartitions = known,
+                    Bytes = request.Transaction is { } transaction ? builder.Build(transaction.Id, transaction.Epoch, -1) : builder.Build(),
+                }
+            );
         }
     }
 
@@ -277,7 +307,10 @@ internal sealed class UnaryPublish : IDisposable
     {
         if (message.TimestampMillis < 0)
         {
-            return new Error(ErrorCode.InvalidArgument, $"a timestamp of {message.TimestampMillis} ms: use 0 for the server's clock, or a time after 1970");
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"a timestamp of {message.TimestampMillis} ms: use 0 for the server's clock, or a time after 1970"
+            );
         }
 
         if (!message.Id.IsEmpty && RecordId.Check(message.Id.Span) is { } badId)

@@ -13,7 +13,14 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 /// Packs the messages of one batch request into record batches. A partition gets a new batch when the priority changes or the batch is
 /// full, so the partition stores its messages in request order. If any message is invalid, nothing is published.
 /// </summary>
-internal sealed class BatchAssembly(TopicImage topic, PartitionChooser chooser, int maxMessages, int? keyless = null, string? idempotencyKey = null, ProducerIdentity? producer = null) : IDisposable
+internal sealed class BatchAssembly(
+    TopicImage topic,
+    PartitionChooser chooser,
+    int maxMessages,
+    int? keyless = null,
+    string? idempotencyKey = null,
+    ProducerIdentity? producer = null
+) : IDisposable
 {
     /// <summary>The size limit for the delayed messages in one log record. The last message may exceed it.</summary>
     private const long MaxDelayedBytes = 256 << 10;
@@ -80,7 +87,12 @@ internal sealed class BatchAssembly(TopicImage topic, PartitionChooser chooser, 
         }
         catch (RequestRejectedException refused)
         {
-            return positions.Count == 0 ? refused.Error : refused.Error with { Detail = $"message {positions.Count} of the request: {refused.Error.Detail}" };
+            return positions.Count == 0
+                ? refused.Error
+                : refused.Error with
+                {
+                    Detail = $"message {positions.Count} of the request: {refused.Error.Detail}",
+                };
         }
         catch (JsonException malformed)
         {
@@ -143,8 +155,18 @@ internal sealed class BatchAssembly(TopicImage topic, PartitionChooser chooser, 
             return;
         }
 
-        if (message.Partition is null && producer is null
-            && PreSplitPartitions.FirstOf(topic, new PartitionIndex(target.Partition), TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis), now) is var (first, known) && first.Value != target.Partition)
+        if (
+            message.Partition is null
+            && producer is null
+            && PreSplitPartitions.FirstOf(
+                topic,
+                new PartitionIndex(target.Partition),
+                TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis),
+                now
+            )
+                is var (first, known)
+            && first.Value != target.Partition
+        )
         {
             target = (first.Value, known); // includes messages without an ID, to preserve order
         }
@@ -179,12 +201,23 @@ internal sealed class BatchAssembly(TopicImage topic, PartitionChooser chooser, 
     }
 
     /// <summary>Adds a delayed message as a single-record batch. The delayed messages of a partition are submitted together.</summary>
-    private void PlaceDelayed(int partition, UnixMillis deliverAt, in ParsedMessage message, ReadOnlySpan<byte> body, MessageParser parser, UnixMillis now)
+    private void PlaceDelayed(
+        int partition,
+        UnixMillis deliverAt,
+        in ParsedMessage message,
+        ReadOnlySpan<byte> body,
+        MessageParser parser,
+        UnixMillis now
+    )
     {
         IdHash id = DelayedIds.Of(message, body, parser.Arena, topic, producer, positions.Count);
         (int Partition, int Known) target = (partition, message.Partition is null ? topic.Partitions.Count : 0);
         bool isAlone = message.ScheduleKey is not null && !id.IsNone; // a duplicate must not replace a message
-        if (isAlone || !openDelays.TryGetValue(target, out OpenDelays delays) || delays.Messages.Sum(static one => (long)one.Batch.Length) > MaxDelayedBytes)
+        if (
+            isAlone
+            || !openDelays.TryGetValue(target, out OpenDelays delays)
+            || delays.Messages.Sum(static one => (long)one.Batch.Length) > MaxDelayedBytes
+        )
         {
             delays = new OpenDelays([], batches.Count);
             batches.Add(new SealedBatch(partition, null) { Delayed = delays.Messages, KnownPartitions = target.Known });

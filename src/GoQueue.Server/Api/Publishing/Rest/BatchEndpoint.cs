@@ -22,13 +22,23 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
 {
     public async Task HandleAsync(HttpContext context)
     {
-        if (!PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error) || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error))
+        if (
+            !PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error)
+            || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
-        using BatchAssembly assembly = new(topic, chooser, rest.Limits.MaxBatchMessages, publish.KeylessOf(topic), publish.IdempotencyKey, publish.Producer);
+        using BatchAssembly assembly = new(
+            topic,
+            chooser,
+            rest.Limits.MaxBatchMessages,
+            publish.KeylessOf(topic),
+            publish.IdempotencyKey,
+            publish.Producer
+        );
         using (RequestBody? body = await rest.ReadJsonAsync(context))
         {
             if (body is null)
@@ -54,7 +64,8 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             context,
             Array.TrueForAll(receipts, receipt => receipt.IsOk) ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,
             (Topic: context.ToExternal(topic.Name), Assembly: assembly, Receipts: receipts, Publish: publish),
-            static (json, in response) => Write(json, response.Topic, response.Assembly, response.Receipts, response.Publish));
+            static (json, in response) => Write(json, response.Topic, response.Assembly, response.Receipts, response.Publish)
+        );
     }
 
     private Error? Assemble(BatchAssembly assembly, ReadOnlySpan<byte> body)
@@ -82,7 +93,13 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             TopicPartition partition = new(topic.Id, new PartitionIndex(assembly.Batches[i].Partition));
             if (assembly.Batches[i].Delayed is { } delayed)
             {
-                publishing[i] = ScheduleAsync(broker.Api.Delayed.By(context.Caller()), topic, partition, delayed, isByKey: assembly.Batches[i].KnownPartitions > 0);
+                publishing[i] = ScheduleAsync(
+                    broker.Api.Delayed.By(context.Caller()),
+                    topic,
+                    partition,
+                    delayed,
+                    isByKey: assembly.Batches[i].KnownPartitions > 0
+                );
                 continue;
             }
 
@@ -95,7 +112,10 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
                 sequences[partition.Partition.Value] = sequence + new RecordBatchHeader(batch.Span).RecordCount;
             }
 
-            requests[i] = new PublishRequest(partition, batch, publish.Acks) { KnownPartitions = assembly.Batches[i].KnownPartitions ?? assembly.KnownPartitions };
+            requests[i] = new PublishRequest(partition, batch, publish.Acks)
+            {
+                KnownPartitions = assembly.Batches[i].KnownPartitions ?? assembly.KnownPartitions,
+            };
             publishing[i] = publisher.PublishAsync(requests[i] with { Batch = batch.Retain() }, isOnly);
         }
 
@@ -103,7 +123,9 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
         for (int i = 0; i < receipts.Length; i++)
         {
             using SharedBuffer? kept = requests[i].Batch;
-            receipts[i] = MessageRerouter.NeedsRerouting(requests[i], receipts[i]) ? await rest.Moved().PublishAsync(requests[i], receipts[i].Duplicates) : receipts[i];
+            receipts[i] = MessageRerouter.NeedsRerouting(requests[i], receipts[i])
+                ? await rest.Moved().PublishAsync(requests[i], receipts[i].Duplicates)
+                : receipts[i];
         }
 
         if (publish.Producer is not null)
@@ -127,16 +149,26 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             {
                 later[batches[i].Partition] = receipts[i];
             }
-            else if (receipts[i].Error.Code == ErrorCode.DuplicateSequence
-                && later.TryGetValue(batches[i].Partition, out PublishReceipt next))
+            else if (
+                receipts[i].Error.Code == ErrorCode.DuplicateSequence
+                && later.TryGetValue(batches[i].Partition, out PublishReceipt next)
+            )
             {
                 receipts[i] = new PublishReceipt(default, Offset.None, UnixMillis.None, next.Replicas, next.Flushed);
             }
         }
     }
 
-    private async Task<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, TopicPartition partition, IReadOnlyList<DelayedMessage> messages, bool isByKey) =>
-        isByKey ? await DelayedPartitioner.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now) : await requests.ScheduleAsync(partition, messages);
+    private async Task<PublishReceipt> ScheduleAsync(
+        IDelayedRequests requests,
+        TopicImage topic,
+        TopicPartition partition,
+        IReadOnlyList<DelayedMessage> messages,
+        bool isByKey
+    ) =>
+        isByKey
+            ? await DelayedPartitioner.ScheduleAsync(requests, topic, partition.Partition, messages, rest.Now)
+            : await requests.ScheduleAsync(partition, messages);
 
     private static void Write(Utf8JsonWriter json, string topic, BatchAssembly assembly, PublishReceipt[] receipts, PublishQuery publish)
     {
@@ -169,7 +201,12 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
 
         // Report the lowest durability among the stored batches.
         PublishReceipt[] stored = Array.FindAll(receipts, receipt => receipt.IsOk);
-        DurabilityJson.Write(json, publish.Acks, stored.Min(receipt => receipt.Replicas), Array.TrueForAll(stored, receipt => receipt.Flushed));
+        DurabilityJson.Write(
+            json,
+            publish.Acks,
+            stored.Min(receipt => receipt.Replicas),
+            Array.TrueForAll(stored, receipt => receipt.Flushed)
+        );
         json.WriteEndObject();
     }
 }

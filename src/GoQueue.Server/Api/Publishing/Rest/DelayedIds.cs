@@ -18,7 +18,14 @@ internal static class DelayedIds
 
     /// <param name="index">The index of the message in its request.</param>
     /// <exception cref="RequestRejectedException">The request has a producer, but the topic has no deduplication window.</exception>
-    public static IdHash Of(in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, TopicImage topic, ProducerIdentity? producer, int index)
+    public static IdHash Of(
+        in ParsedMessage message,
+        ReadOnlySpan<byte> body,
+        ByteArena arena,
+        TopicImage topic,
+        ProducerIdentity? producer,
+        int index
+    )
     {
         if (message.Id is { } own)
         {
@@ -34,8 +41,9 @@ internal static class DelayedIds
         {
             throw new RequestRejectedException(
                 ErrorCode.InvalidArgument,
-                    $"topic {topic.Name} has no deduplication window, so a retried delayed message cannot be deduplicated: set its "
-                    + "deduplicationWindow, or omit producer and number");
+                $"topic {topic.Name} has no deduplication window, so a retried delayed message cannot be deduplicated: set its "
+                    + "deduplicationWindow, or omit producer and number"
+            );
         }
 
         Span<byte> id = stackalloc byte[1 + sizeof(long) + sizeof(short) + sizeof(int)];

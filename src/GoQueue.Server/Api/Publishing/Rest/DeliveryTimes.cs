@@ -33,7 +33,8 @@ internal static class DeliveryTimes
             return;
         }
 
-        message.Delivery = message.IsDeliveryTime ? Instant(ref reader).Value
+        message.Delivery =
+            message.IsDeliveryTime ? Instant(ref reader).Value
             : isText ? Delay(ref reader)
             : reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long millis) && IsDelay(millis) ? millis
             : throw RequestRejectedException.Malformed("delayMs is not a number of milliseconds of 0 or more");
@@ -51,7 +52,10 @@ internal static class DeliveryTimes
     private static long Delay(ref Utf8JsonReader reader)
     {
         StrictJson.CheckEscapes(ref reader);
-        return reader.TokenType == JsonTokenType.String && OptionKinds.TryDuration(reader.GetString()!, out TimeSpan delay) && IsDelay((long)delay.TotalMilliseconds)
+        return
+            reader.TokenType == JsonTokenType.String
+            && OptionKinds.TryDuration(reader.GetString()!, out TimeSpan delay)
+            && IsDelay((long)delay.TotalMilliseconds)
             ? (long)delay.TotalMilliseconds
             : throw RequestRejectedException.Malformed($"delay is not {DurationParser.Expected}");
     }
@@ -65,7 +69,9 @@ internal static class DeliveryTimes
             JsonTokenType.Number when reader.TryGetInt64(out long millis) => millis.ToString(CultureInfo.InvariantCulture),
             _ => string.Empty,
         };
-        return CheckInstant(text!, out UnixMillis time) is { } wrong ? throw RequestRejectedException.Malformed($"deliverAt {wrong}") : time;
+        return CheckInstant(text!, out UnixMillis time) is { } wrong
+            ? throw RequestRejectedException.Malformed($"deliverAt {wrong}")
+            : time;
     }
 
     private static bool IsDelay(long millis) => millis >= 0 && millis <= Latest.Value / 2;

@@ -41,9 +41,11 @@ internal static class IdempotencyKey
 
         if (message.Id is { } own && !own.Of(body, arena).SequenceEqual(bytes))
         {
-            throw new RequestRejectedException(ErrorCode.InvalidArgument,
+            throw new RequestRejectedException(
+                ErrorCode.InvalidArgument,
                 $"{Name} gives the message the id '{id}', but its messageId is '{Encoding.UTF8.GetString(own.Of(body, arena))}': omit "
-                + "one of them");
+                    + "one of them"
+            );
         }
 
         bytes.CopyTo(arena.Reserve(bytes.Length));

@@ -7,7 +7,14 @@ namespace GoQueue.Server.Api.Publishing.Rest;
 internal static class MessageAppender
 {
     /// <summary>Returns false if the message does not fit into the batch.</summary>
-    public static bool TryAppend(RecordBatchBuilder builder, in ParsedMessage message, MessageParser parser, ReadOnlySpan<byte> body, UnixMillis now, int maxBatchBytes) =>
+    public static bool TryAppend(
+        RecordBatchBuilder builder,
+        in ParsedMessage message,
+        MessageParser parser,
+        ReadOnlySpan<byte> body,
+        UnixMillis now,
+        int maxBatchBytes
+    ) =>
         builder.TryAppend(
             now,
             message.Key is { } key ? key.Of(body, parser.Arena) : default,
@@ -16,5 +23,6 @@ internal static class MessageAppender
             message.Value is null,
             parser.Headers,
             maxBatchBytes,
-            message.Id is { } id ? id.Of(body, parser.Arena) : default);
+            message.Id is { } id ? id.Of(body, parser.Arena) : default
+        );
 }

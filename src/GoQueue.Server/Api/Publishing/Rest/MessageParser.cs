@@ -149,7 +149,8 @@ internal sealed class MessageParser : IDisposable
         {
             throw RequestRejectedException.Malformed(
                 $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
-                    + "valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey");
+                    + "valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey"
+            );
         }
     }
 
@@ -168,7 +169,8 @@ internal sealed class MessageParser : IDisposable
             if (!headerNames.Add(name))
             {
                 throw RequestRejectedException.Malformed(
-                    $"header '{StrictJson.Shorten(name)}' appears twice; specify its values as an array");
+                    $"header '{StrictJson.Shorten(name)}' appears twice; specify its values as an array"
+                );
             }
 
             if (headerNames.Count > MaxHeaders)
@@ -210,7 +212,8 @@ internal sealed class MessageParser : IDisposable
                 break;
             default:
                 throw RequestRejectedException.Malformed(
-                    $"header '{StrictJson.Shorten(name)}' is {StrictJson.Describe(reader.TokenType)}, expected a string, null, {{\"$base64\": \"...\"}}, or an array of those");
+                    $"header '{StrictJson.Shorten(name)}' is {StrictJson.Describe(reader.TokenType)}, expected a string, null, {{\"$base64\": \"...\"}}, or an array of those"
+                );
         }
     }
 
@@ -277,8 +280,11 @@ internal sealed class MessageParser : IDisposable
         }
 
         ReadOnlySpan<byte> text = key.Of(body, Arena);
-        headers.Add(!text.IsEmpty ? new RecordHeader(FairnessKey.HeaderName, text.ToArray()) : throw RequestRejectedException.Malformed(
-            "fairnessKey is empty: specify a value or omit the field"));
+        headers.Add(
+            !text.IsEmpty
+                ? new RecordHeader(FairnessKey.HeaderName, text.ToArray())
+                : throw RequestRejectedException.Malformed("fairnessKey is empty: specify a value or omit the field")
+        );
     }
 
     private static PriorityLane Priority(ref Utf8JsonReader reader)

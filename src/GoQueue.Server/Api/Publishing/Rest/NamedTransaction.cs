@@ -15,10 +15,15 @@ internal sealed class NamedTransaction
     private string? topic;
 
     /// <exception cref="RequestRejectedException">A required field is missing.</exception>
-    public (TransactionReference Transaction, string Topic) Named => transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
-        ? (new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))), name)
-        : throw RequestRejectedException.Malformed(
-            "the body requires topic, and the transactionalId, producerId and epoch that begin returned");
+    public (TransactionReference Transaction, string Topic) Named =>
+        transactionalId is { } id && producerId is { } producer && epoch is { } known && topic is { } name
+            ? (
+                new TransactionReference(id, new ProducerIdentity(new ProducerId(producer), (short)Math.Clamp(known, -1, short.MaxValue))),
+                name
+            )
+            : throw RequestRejectedException.Malformed(
+                "the body requires topic, and the transactionalId, producerId and epoch that begin returned"
+            );
 
     /// <summary>Reads the current property if it is one of these fields, and leaves the reader on its value.</summary>
     public bool TryRead(ref Utf8JsonReader reader)

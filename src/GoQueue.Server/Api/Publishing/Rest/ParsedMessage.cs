@@ -39,7 +39,8 @@ internal struct ParsedMessage
     /// </summary>
     /// <param name="now">The time from which delays count.</param>
     public readonly UnixMillis? DeliverAt(UnixMillis now) =>
-        Delivery is { } delivery && (IsDeliveryTime ? delivery > now.Value : delivery > 0) ? new UnixMillis(IsDeliveryTime ? delivery : now.Value + delivery)
+        Delivery is { } delivery && (IsDeliveryTime ? delivery > now.Value : delivery > 0)
+            ? new UnixMillis(IsDeliveryTime ? delivery : now.Value + delivery)
         : ScheduleKey is null ? null
         : now;
 }

@@ -23,7 +23,10 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
 {
     public async Task HandleAsync(HttpContext context)
     {
-        if (!PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error) || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error))
+        if (
+            !PublishQuery.TryRead(context.Request, out PublishQuery publish, out Error error)
+            || !rest.TopicOf(context).TryGet(out TopicImage? topic, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -47,7 +50,9 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         TopicPartition partition = new(topic.Id, new PartitionIndex(message.Partition));
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
             ? await ScheduleAsync(broker.Api.Delayed.By(context.Caller()), topic, message, deliverAt)
-            : await rest.PublishAsync(new PublishRequest(partition, message.Batch, publish.Acks) { KnownPartitions = message.KnownPartitions });
+            : await rest.PublishAsync(
+                new PublishRequest(partition, message.Batch, publish.Acks) { KnownPartitions = message.KnownPartitions }
+            );
         if (!receipt.IsOk)
         {
             await Problem.WritePublishAsync(context, receipt.Error, publish.Producer is not null);
@@ -57,25 +62,44 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         await RespondAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt);
     }
 
-    public static Task RespondAsync(HttpContext context, string topic, int partition, in PublishReceipt receipt, Acks acks, UnixMillis? deliverAt) =>
-        JsonReply.SendAsync(context, StatusCodes.Status200OK, (Topic: context.ToExternal(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt), static (json, in response) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("topic"u8, response.Topic);
-            json.WriteNumber("partition"u8, response.Receipt.Find(0).MovedTo?.Value ?? response.Partition);
-            StoredMessageJson.Write(json, response.Receipt.Find(0));
-            // A duplicate keeps the original's delivery time.
-            DeliveryTimes.Write(json, response.Receipt.Find(0).IsDuplicate ? null : response.DeliverAt);
-            DurabilityJson.Write(json, response.Acks, response.Receipt.Replicas, response.Receipt.Flushed);
-            json.WriteEndObject();
-        });
+    public static Task RespondAsync(
+        HttpContext context,
+        string topic,
+        int partition,
+        in PublishReceipt receipt,
+        Acks acks,
+        UnixMillis? deliverAt
+    ) =>
+        JsonReply.SendAsync(
+            context,
+            StatusCodes.Status200OK,
+            (Topic: context.ToExternal(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt),
+            static (json, in response) =>
+            {
+                json.WriteStartObject();
+                json.WriteString("topic"u8, response.Topic);
+                json.WriteNumber("partition"u8, response.Receipt.Find(0).MovedTo?.Value ?? response.Partition);
+                StoredMessageJson.Write(json, response.Receipt.Find(0));
+                // A duplicate keeps the original's delivery time.
+                DeliveryTimes.Write(json, response.Receipt.Find(0).IsDuplicate ? null : response.DeliverAt);
+                DurabilityJson.Write(json, response.Acks, response.Receipt.Replicas, response.Receipt.Flushed);
+                json.WriteEndObject();
+            }
+        );
 
-    private async ValueTask<PublishReceipt> ScheduleAsync(IDelayedRequests requests, TopicImage topic, PreparedMessage message, UnixMillis deliverAt)
+    private async ValueTask<PublishReceipt> ScheduleAsync(
+        IDelayedRequests requests,
+        TopicImage topic,
+        PreparedMessage message,
+        UnixMillis deliverAt
+    )
     {
         using SharedBuffer batch = message.Batch;
         DelayedMessage[] delayed = [new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId }];
         PartitionIndex partition = new(message.Partition);
-        return message.KnownPartitions == 0 ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed) : await DelayedPartitioner.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
+        return message.KnownPartitions == 0
+            ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed)
+            : await DelayedPartitioner.ScheduleAsync(requests, topic, partition, delayed, rest.Now);
     }
 
     private Result<PreparedMessage> Prepare(ReadOnlySpan<byte> body, TopicImage topic, in PublishQuery publish)
@@ -96,19 +120,38 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
             int knownPartitions = message.Partition is null ? topic.Partitions.Count : 0;
             if (message is { Partition: null, IsDelayed: false } && (message.Id is not null || publish.Producer is not null))
             {
-                TimeSpan window = publish.Producer is null ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis) : PreSplitPartitions.ProducerWindow;
-                (PartitionIndex first, knownPartitions) = PreSplitPartitions.FirstOf(topic, new PartitionIndex(partition), window, rest.Now);
+                TimeSpan window = publish.Producer is null
+                    ? TimeSpan.FromMilliseconds(topic.Settings.DeduplicationWindowMillis)
+                    : PreSplitPartitions.ProducerWindow;
+                (PartitionIndex first, knownPartitions) = PreSplitPartitions.FirstOf(
+                    topic,
+                    new PartitionIndex(partition),
+                    window,
+                    rest.Now
+                );
                 partition = first.Value;
             }
 
             scratch.Builder.Reset(lane: message.Lane);
             UnixMillis now = rest.Now;
             UnixMillis? deliverAt = message.IsDelayed ? message.DeliverAt(broker.Api.Delayed.Now) : null;
-            IdHash delayedId = deliverAt is null ? IdHash.None : DelayedIds.Of(message, body, scratch.Parser.Arena, topic, publish.Producer, 0);
+            IdHash delayedId = deliverAt is null
+                ? IdHash.None
+                : DelayedIds.Of(message, body, scratch.Parser.Arena, topic, publish.Producer, 0);
             return MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, now, topic.Settings.MaxMessageBytes)
-                ? new PreparedMessage(partition, publish.Producer is { } producer && deliverAt is null ? scratch.Builder.Build(producer.Id, producer.Epoch, 0) : scratch.Builder.Build(), deliverAt, delayedId, knownPartitions)
-                : new Error(ErrorCode.MessageTooLarge,
-                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}");
+                ? new PreparedMessage(
+                    partition,
+                    publish.Producer is { } producer && deliverAt is null
+                        ? scratch.Builder.Build(producer.Id, producer.Epoch, 0)
+                        : scratch.Builder.Build(),
+                    deliverAt,
+                    delayedId,
+                    knownPartitions
+                )
+                : new Error(
+                    ErrorCode.MessageTooLarge,
+                    $"the message exceeds the limit of {topic.Settings.MaxMessageBytes} bytes of topic {topic.Name}"
+                );
         }
         catch (RequestRejectedException refused)
         {
@@ -124,5 +167,11 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         }
     }
 
-    private readonly record struct PreparedMessage(int Partition, SharedBuffer Batch, UnixMillis? DeliverAt, IdHash DelayedId, int KnownPartitions);
+    private readonly record struct PreparedMessage(
+        int Partition,
+        SharedBuffer Batch,
+        UnixMillis? DeliverAt,
+        IdHash DelayedId,
+        int KnownPartitions
+    );
 }

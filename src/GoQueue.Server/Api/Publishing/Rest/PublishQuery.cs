@@ -44,7 +44,10 @@ internal readonly record struct PublishQuery(Acks Acks, ProducerIdentity? Produc
         }
 
         long id = -1;
-        if (query.Text("producer") is { } text && (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) || !query.Has("number")))
+        if (
+            query.Text("producer") is { } text
+            && (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out id) || !query.Has("number"))
+        )
         {
             query.Refuse("producer", "the value from POST /v1/producers, together with number");
         }

@@ -17,7 +17,8 @@ internal sealed class PublishScratch : IDisposable
     }
 
     /// <summary>Creates a pool of two instances per CPU. Requests hold one only while parsing.</summary>
-    public static ObjectPool<PublishScratch> CreatePool() => new DefaultObjectPool<PublishScratch>(new Policy(), Environment.ProcessorCount * 2);
+    public static ObjectPool<PublishScratch> CreatePool() =>
+        new DefaultObjectPool<PublishScratch>(new Policy(), Environment.ProcessorCount * 2);
 
     private sealed class Policy : PooledObjectPolicy<PublishScratch>
     {

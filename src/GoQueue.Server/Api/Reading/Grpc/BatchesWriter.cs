@@ -29,7 +29,10 @@ internal sealed class BatchesWriter(GrpcResponseStream<ISubscriptionWriter> resp
         (result, next, last, length) = (fetched, fetched.NextOffset, fetched.LastEpoch, 0);
         foreach (BufferSlice slice in fetched.Slices)
         {
-            length += maxMessages == 0 ? slice.Length : IsDone ? 0 : Count(slice.Span);
+            length +=
+                maxMessages == 0 ? slice.Length
+                : IsDone ? 0
+                : Count(slice.Span);
         }
 
         if (length > 0) // otherwise the fetch timed out without data
@@ -44,8 +47,13 @@ internal sealed class BatchesWriter(GrpcResponseStream<ISubscriptionWriter> resp
     public void WriteTo(SerializationContext message)
     {
         FetchResult fetched = result!;
-        int head = WireSize.Int64(next.Value) + WireSize.Int64(fetched.HighWatermark.Value) + WireSize.Int64(fetched.LogStartOffset.Value)
-            + WireSize.OptionalInt32(last.Value) + WireSize.Bytes(length) - length;
+        int head =
+            WireSize.Int64(next.Value)
+            + WireSize.Int64(fetched.HighWatermark.Value)
+            + WireSize.Int64(fetched.LogStartOffset.Value)
+            + WireSize.OptionalInt32(last.Value)
+            + WireSize.Bytes(length)
+            - length;
         message.SetPayloadLength(head + length);
         IBufferWriter<byte> output = message.GetBufferWriter();
         WireWriter writer = new(output.GetSpan(head));

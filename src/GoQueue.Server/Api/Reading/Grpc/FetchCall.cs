@@ -15,7 +15,13 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>Executes one unary <c>Fetch</c> and holds its response: the decoded messages of an offset range.</summary>
-internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time) : IDisposable
+internal sealed class FetchCall(
+    V1.FetchRequest request,
+    PartitionTarget target,
+    IPartitionRoutes partitions,
+    GrpcLimits limits,
+    TimeProvider time
+) : IDisposable
 {
     private const int DefaultMessages = 500;
     private const int DefaultBytes = 1 << 20;
@@ -44,7 +50,11 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
             throw GrpcErrors.Of(ErrorCode.InvalidArgument, "max_messages, max_bytes and wait_ms must not be negative");
         }
 
-        StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);
+        StartPosition start = new(
+            request.HasOffset ? request.Offset : null,
+            request.HasFromTimeMs ? request.FromTimeMs : null,
+            request.Isolation
+        );
         if (start.Validate(asked) is { } error)
         {
             throw GrpcErrors.Of(error);
@@ -59,7 +69,10 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
             TimeSpan left = wait - time.GetElapsedTime(began);
             FetchRequest fetch = new(partition, next, maxBytes, left > TimeSpan.Zero ? left : TimeSpan.Zero)
             {
-                LastEpoch = round == 1 ? asked : last == LeaderEpoch.None ? null : last,
+                LastEpoch =
+                    round == 1 ? asked
+                    : last == LeaderEpoch.None ? null
+                    : last,
                 MayReadUncommitted = start.MayReadUncommitted,
             };
             using FetchResult result = await partitions.FetchAsync(fetch, cancellationToken);
@@ -170,8 +183,12 @@ internal sealed class FetchCall(V1.FetchRequest request, PartitionTarget target,
 
     private void End(FetchResult result)
     {
-        int size = WireSize.Int64(next.Value) + WireSize.Int64(result.HighWatermark.Value) + WireSize.Int64(result.LogStartOffset.Value)
-            + WireSize.OptionalInt32(last.Value) + WireSize.Bytes(TopicIdLength);
+        int size =
+            WireSize.Int64(next.Value)
+            + WireSize.Int64(result.HighWatermark.Value)
+            + WireSize.Int64(result.LogStartOffset.Value)
+            + WireSize.OptionalInt32(last.Value)
+            + WireSize.Bytes(TopicIdLength);
         WireWriter writer = new(response.Extend(size));
         writer.Int64(2, next.Value);
         writer.Int64(3, result.HighWatermark.Value);

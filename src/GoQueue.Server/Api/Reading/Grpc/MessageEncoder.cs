@@ -12,7 +12,8 @@ internal static class MessageEncoder
 {
     /// <summary>Bytes that the message adds to a response, tag and length included, when it is a field with a number below 16.</summary>
     /// <param name="valueLimit">Truncates the value to this many bytes and adds its full length; null for no limit.</param>
-    public static int FieldSize(in Record record, PriorityLane lane, int partition, int? valueLimit = null) => WireSize.Bytes(Size(record, lane, partition, valueLimit));
+    public static int FieldSize(in Record record, PriorityLane lane, int partition, int? valueLimit = null) =>
+        WireSize.Bytes(Size(record, lane, partition, valueLimit));
 
     /// <inheritdoc cref="FieldSize"/>
     public static void Append(MessageBuffer buffer, int field, in Record record, PriorityLane lane, int partition, int? valueLimit = null)
@@ -48,11 +49,16 @@ internal static class MessageEncoder
         Invariant.Check(writer.Written == room.Length, "a message has the size computed for it", room.Length, writer.Written);
     }
 
-    private static ReadOnlySpan<byte> Shown(ReadOnlySpan<byte> value, int? valueLimit) => valueLimit is { } limit ? MessageFields.Cut(value, limit) : value;
+    private static ReadOnlySpan<byte> Shown(ReadOnlySpan<byte> value, int? valueLimit) =>
+        valueLimit is { } limit ? MessageFields.Cut(value, limit) : value;
 
     private static int Size(in Record record, PriorityLane lane, int partition, int? valueLimit)
     {
-        int size = WireSize.Int64(partition) + WireSize.Int64(record.Offset.Value) + WireSize.Int64(record.Timestamp.Value) + WireSize.UInt64((ulong)lane);
+        int size =
+            WireSize.Int64(partition)
+            + WireSize.Int64(record.Offset.Value)
+            + WireSize.Int64(record.Timestamp.Value)
+            + WireSize.UInt64((ulong)lane);
         size += record.KeyIsNull ? 0 : WireSize.Bytes(record.Key.Length);
         size += record.ValueIsNull ? 0 : WireSize.Bytes(Shown(record.Value, valueLimit).Length);
         size += valueLimit is null ? 0 : WireSize.OptionalInt32(record.Value.Length);

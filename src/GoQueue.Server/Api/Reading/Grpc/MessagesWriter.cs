@@ -13,7 +13,14 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// the size limit. Writes at most one decompressed batch without waiting for the client.
 /// </summary>
 internal sealed class MessagesWriter(
-    GrpcResponseStream<ISubscriptionWriter> responses, PartitionIndex partition, Offset from, long maxMessages, int maxBytes, TimeProvider time, bool isCompacted) : ISubscriptionWriter
+    GrpcResponseStream<ISubscriptionWriter> responses,
+    PartitionIndex partition,
+    Offset from,
+    long maxMessages,
+    int maxBytes,
+    TimeProvider time,
+    bool isCompacted
+) : ISubscriptionWriter
 {
     private const int KeepAtMost = 4 << 20; // buffer capacity that an idle subscription may retain
 
@@ -30,7 +37,7 @@ internal sealed class MessagesWriter(
         UnixMillis now = UnixMillis.From(time);
         foreach (BufferSlice slice in result.Slices)
         {
-            for (int at = 0; at < slice.Length && !IsDone;)
+            for (int at = 0; at < slice.Length && !IsDone; )
             {
                 at += Encode(result, slice.Span[at..], now, out Error? damage);
                 if (damage is { } error)
@@ -134,7 +141,10 @@ internal sealed class MessagesWriter(
             return;
         }
 
-        int size = WireSize.Int64(next.Value) + WireSize.Int64(result.HighWatermark.Value) + WireSize.Int64(result.LogStartOffset.Value)
+        int size =
+            WireSize.Int64(next.Value)
+            + WireSize.Int64(result.HighWatermark.Value)
+            + WireSize.Int64(result.LogStartOffset.Value)
             + WireSize.OptionalInt32(last.Value);
         WireWriter writer = new(buffer.Extend(size));
         writer.Int64(3, next.Value);

@@ -16,27 +16,44 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Reading.Grpc;
 
 /// <summary>Implements <c>Fetch</c> and <c>Subscribe</c>, with generated request types and hand-written response serialization.</summary>
-internal sealed class ReadMethods(ITopicRequests topics, Authorizer authorizer, IPartitionRoutes partitions, GrpcLimits limits, SubscriptionLimiter limiter, QuotaGate quotas, CallWatchdog watchdog, TimeProvider time)
+internal sealed class ReadMethods(
+    ITopicRequests topics,
+    Authorizer authorizer,
+    IPartitionRoutes partitions,
+    GrpcLimits limits,
+    SubscriptionLimiter limiter,
+    QuotaGate quotas,
+    CallWatchdog watchdog,
+    TimeProvider time
+)
 {
-    public ServerServiceDefinition Fetch => ServerServiceDefinition.CreateBuilder()
-        .AddMethod(
-            HotMethod.Of<V1.FetchRequest, FetchCall>(
-                MethodType.Unary,
-                "Fetch",
-                static message => V1.FetchRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
-                static (response, message) => response.WriteTo(message)),
-            FetchAsync)
-        .Build();
+    public ServerServiceDefinition Fetch =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(
+                HotMethod.Of<V1.FetchRequest, FetchCall>(
+                    MethodType.Unary,
+                    "Fetch",
+                    static message => V1.FetchRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
+                    static (response, message) => response.WriteTo(message)
+                ),
+                FetchAsync
+            )
+            .Build();
 
-    public ServerServiceDefinition Subscribe => ServerServiceDefinition.CreateBuilder()
-        .AddMethod(
-            HotMethod.Of<V1.SubscribeRequest, ISubscriptionWriter>(
-                MethodType.ServerStreaming,
-                "Subscribe",
-                static message => V1.SubscribeRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
-                static (writer, message) => writer.WriteTo(message)),
-            SubscribeAsync)
-        .Build();
+    public ServerServiceDefinition Subscribe =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(
+                HotMethod.Of<V1.SubscribeRequest, ISubscriptionWriter>(
+                    MethodType.ServerStreaming,
+                    "Subscribe",
+                    static message => V1.SubscribeRequest.Parser.ParseFrom(message.PayloadAsReadOnlySequence()),
+                    static (writer, message) => writer.WriteTo(message)
+                ),
+                SubscribeAsync
+            )
+            .Build();
 
     private async Task<FetchCall> FetchAsync(V1.FetchRequest request, ServerCallContext call)
     {
@@ -58,7 +75,11 @@ internal sealed class ReadMethods(ITopicRequests topics, Authorizer authorizer, 
         }
     }
 
-    private async Task SubscribeAsync(V1.SubscribeRequest request, IServerStreamWriter<ISubscriptionWriter> responses, ServerCallContext call)
+    private async Task SubscribeAsync(
+        V1.SubscribeRequest request,
+        IServerStreamWriter<ISubscriptionWriter> responses,
+        ServerCallContext call
+    )
     {
         using IDisposable place = limiter.Enter(call.GetHttpContext());
         StreamAccess access = new(authorizer, call.GetHttpContext(), AccessActions.Consume);
@@ -86,6 +107,14 @@ internal sealed class ReadMethods(ITopicRequests topics, Authorizer authorizer, 
     }
 
     private async ValueTask<PartitionTarget> FindAsync(string topic, string topicId, int partition, CancellationToken cancellationToken) =>
-        (await PartitionLookup.FindAsync(topics, topic, topicId, partition, cancellationToken)).TryGet(out PartitionTarget target, out Error error) ? target
-            : throw (error.Code == ErrorCode.LogTruncated ? GrpcErrors.Of(error, diverging: (LeaderEpoch.None, Offset.Zero)) : GrpcErrors.Of(error));
+        (await PartitionLookup.FindAsync(topics, topic, topicId, partition, cancellationToken)).TryGet(
+            out PartitionTarget target,
+            out Error error
+        )
+            ? target
+            : throw (
+                error.Code == ErrorCode.LogTruncated
+                    ? GrpcErrors.Of(error, diverging: (LeaderEpoch.None, Offset.Zero))
+                    : GrpcErrors.Of(error)
+            );
 }

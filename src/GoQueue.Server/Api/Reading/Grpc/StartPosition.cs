@@ -14,15 +14,19 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
     /// <summary>Validates the position. Returns null if it is valid.</summary>
     /// <param name="lastEpoch">Epoch of the record before the offset, if the reader named one.</param>
     public Error? Validate(LeaderEpoch? lastEpoch) =>
-        lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End) ? new Error(ErrorCode.InvalidArgument,
-            "last_epoch must be 0 or more and requires an offset of 0 or more")
-            : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation must be COMMITTED (1) or UNCOMMITTED (2)")
-            : null;
+        lastEpoch is { } epoch && (epoch.Value < 0 || Offset is null or End)
+            ? new Error(ErrorCode.InvalidArgument, "last_epoch must be 0 or more and requires an offset of 0 or more")
+        : !Enum.IsDefined(Isolation) ? new Error(ErrorCode.InvalidArgument, "isolation must be COMMITTED (1) or UNCOMMITTED (2)")
+        : null;
 
     /// <summary>
     /// Returns an explicit offset without a range check, or asks the leader to resolve any other position. Codes: those of the broker.
     /// </summary>
-    public async ValueTask<Result<Offset>> ResolveAsync(IPartitionRequests partitions, TopicPartition partition, CancellationToken cancellationToken)
+    public async ValueTask<Result<Offset>> ResolveAsync(
+        IPartitionRequests partitions,
+        TopicPartition partition,
+        CancellationToken cancellationToken
+    )
     {
         if (Offset is { } offset && offset > End)
         {
@@ -47,7 +51,8 @@ internal readonly record struct StartPosition(long? Offset, long? TimeMillis, V1
                 : new Error(
                     ErrorCode.OffsetOutOfRange,
                     $"offset {special} is outside [{range.LogStart}, {range.HighWatermark}], the current range of partition "
-                        + $"{partition.Partition}; use -1 for the end");
+                        + $"{partition.Partition}; use -1 for the end"
+                );
         }
 
         Result<Offset> found = await partitions.OffsetForTimeAsync(partition, new UnixMillis(TimeMillis ?? 0), cancellationToken);

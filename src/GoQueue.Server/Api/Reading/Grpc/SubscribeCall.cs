@@ -18,7 +18,14 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// Called with the byte count before each send. Throws if the client has lost access, and applies quota delays.
 /// </param>
 internal sealed class SubscribeCall(
-    V1.SubscribeRequest request, PartitionTarget target, GrpcResponseStream<ISubscriptionWriter> responses, Func<long, ValueTask<TimeSpan>> maySend, IPartitionRoutes partitions, GrpcLimits limits, TimeProvider time)
+    V1.SubscribeRequest request,
+    PartitionTarget target,
+    GrpcResponseStream<ISubscriptionWriter> responses,
+    Func<long, ValueTask<TimeSpan>> maySend,
+    IPartitionRoutes partitions,
+    GrpcLimits limits,
+    TimeProvider time
+)
 {
     /// <summary>Response header: the epoch of the record before the offset asked for, when there is nothing to read there yet.</summary>
     public const string LastEpochHeader = "goqueue-last-epoch";
@@ -43,18 +50,26 @@ internal sealed class SubscribeCall(
         TopicPartition partition = target.Partition;
         if (request.MaxMessages < 0 || request.MaxBytes < 0 || !Enum.IsDefined(request.Format))
         {
-            throw GrpcErrors.Of(ErrorCode.InvalidArgument,
-                "max_messages and max_bytes must not be negative, and format must be MESSAGES (1) or BATCHES (2)");
+            throw GrpcErrors.Of(
+                ErrorCode.InvalidArgument,
+                "max_messages and max_bytes must not be negative, and format must be MESSAGES (1) or BATCHES (2)"
+            );
         }
 
-        StartPosition start = new(request.HasOffset ? request.Offset : null, request.HasFromTimeMs ? request.FromTimeMs : null, request.Isolation);
+        StartPosition start = new(
+            request.HasOffset ? request.Offset : null,
+            request.HasFromTimeMs ? request.FromTimeMs : null,
+            request.Isolation
+        );
         if (start.Validate(request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null) is { } error)
         {
             throw GrpcErrors.Of(error);
         }
 
         // Only the leader can resolve a timestamp or the log end.
-        Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : partitions.Local, partition, cancellationToken)).OrThrowRpc(partitions, partition);
+        Offset from = (
+            await start.ResolveAsync(request.FromFollower ? partitions : partitions.Local, partition, cancellationToken)
+        ).OrThrowRpc(partitions, partition);
         FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
         if (!first.IsOk)
         {
@@ -78,9 +93,18 @@ internal sealed class SubscribeCall(
             throw;
         }
 
-        using ISubscriptionWriter writer = request.Format == V1.SubscribeFormat.Batches
-            ? new BatchesWriter(responses, from, request.MaxMessages)
-            : new MessagesWriter(responses, partition.Partition, from, request.MaxMessages, maxBytes, time, target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
+        using ISubscriptionWriter writer =
+            request.Format == V1.SubscribeFormat.Batches
+                ? new BatchesWriter(responses, from, request.MaxMessages)
+                : new MessagesWriter(
+                    responses,
+                    partition.Partition,
+                    from,
+                    request.MaxMessages,
+                    maxBytes,
+                    time,
+                    target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact
+                );
         await PumpAsync(partition, first, writer, cancellationToken);
     }
 
@@ -106,7 +130,12 @@ internal sealed class SubscribeCall(
         return await partitions.Local.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
     }
 
-    private async Task PumpAsync(TopicPartition partition, FetchResult first, ISubscriptionWriter writer, CancellationToken cancellationToken)
+    private async Task PumpAsync(
+        TopicPartition partition,
+        FetchResult first,
+        ISubscriptionWriter writer,
+        CancellationToken cancellationToken
+    )
     {
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<FetchResult>? ahead = Task.FromResult(first);
@@ -146,15 +175,23 @@ internal sealed class SubscribeCall(
     /// Fetches the next range. Validates the last epoch read instead of the initial leader epoch (E7), because this node may lose
     /// leadership, truncate its log and regain leadership between two fetches.
     /// </summary>
-    private Task<FetchResult> FetchNextAsync(TopicPartition partition, Offset from, LeaderEpoch last, CancellationToken cancellationToken) =>
-        partitions.Local.FetchAsync(
-            new FetchRequest(partition, from, maxBytes, IdleWait)
-            {
-                MayReadFromFollower = request.FromFollower,
-                LastEpoch = last.Value >= 0 ? last : null,
-                MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
-            },
-            cancellationToken).AsTask();
+    private Task<FetchResult> FetchNextAsync(
+        TopicPartition partition,
+        Offset from,
+        LeaderEpoch last,
+        CancellationToken cancellationToken
+    ) =>
+        partitions
+            .Local.FetchAsync(
+                new FetchRequest(partition, from, maxBytes, IdleWait)
+                {
+                    MayReadFromFollower = request.FromFollower,
+                    LastEpoch = last.Value >= 0 ? last : null,
+                    MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
+                },
+                cancellationToken
+            )
+            .AsTask();
 
     private static async Task ForgetAsync(Task<FetchResult> ahead)
     {

@@ -8,7 +8,16 @@ namespace GoQueue.Server.Api.Reading.Rest;
 /// Writes the messages of fetched batches as JSON, up to the limits. Skips state records, offsets before the start, and expired messages
 /// (<see cref="RecordTtl.TryShow"/>).
 /// </summary>
-internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset from, UnixMillis now, int limit, int maxBytes, bool isCompacted = false, int? valueLimit = null)
+internal sealed class MessageWriter(
+    Utf8JsonWriter json,
+    int partition,
+    Offset from,
+    UnixMillis now,
+    int limit,
+    int maxBytes,
+    bool isCompacted = false,
+    int? valueLimit = null
+)
 {
     private readonly MessageFields fields = new(json) { ValueLimit = valueLimit };
     private long bytes;
@@ -74,9 +83,11 @@ internal sealed class MessageWriter(Utf8JsonWriter json, int partition, Offset f
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
             if (error is { } damage)
             {
-                return new Error(ErrorCode.CorruptLog,
+                return new Error(
+                    ErrorCode.CorruptLog,
                     $"the batch at offsets {header.BaseOffset} to {header.LastOffset} cannot be decoded ({damage.Detail}); resume "
-                    + $"reading at {header.NextOffset}");
+                        + $"reading at {header.NextOffset}"
+                );
             }
 
             foreach (Record record in reader)

@@ -22,8 +22,10 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
 
     public async Task HandleAsync(HttpContext context)
     {
-        if (!rest.PartitionOf(context).TryGet(out (TopicImage Topic, TopicPartition Partition) target, out Error error)
-            || !MessagesQuery.Read(context.Request.Query).TryGet(out MessagesQuery? query, out error))
+        if (
+            !rest.PartitionOf(context).TryGet(out (TopicImage Topic, TopicPartition Partition) target, out Error error)
+            || !MessagesQuery.Read(context.Request.Query).TryGet(out MessagesQuery? query, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -31,9 +33,18 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
 
         if (query.Topic is { } known && known != target.Topic.Id)
         {
-            if (!(await rest.Topics.DescribeAsync(target.Topic.Name, known, context.RequestAborted)).TryGet(out TopicImage? topic, out error))
+            if (
+                !(await rest.Topics.DescribeAsync(target.Topic.Name, known, context.RequestAborted)).TryGet(
+                    out TopicImage? topic,
+                    out error
+                )
+            )
             {
-                await Problem.WriteAsync(context, error, extra: error.Code == ErrorCode.LogTruncated ? json => WriteDivergence(json, Offset.Zero, LeaderEpoch.None) : null);
+                await Problem.WriteAsync(
+                    context,
+                    error,
+                    extra: error.Code == ErrorCode.LogTruncated ? json => WriteDivergence(json, Offset.Zero, LeaderEpoch.None) : null
+                );
                 return;
             }
 
@@ -83,23 +94,47 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         }
 
         Result<PartitionOffsets> offsets = await rest.Partitions.OffsetsAsync(partition, cancellationToken);
-        return !offsets.IsOk ? offsets.Error : query.MayReadUncommitted ? offsets.Value.HighWatermark : offsets.Value.LastStable;
+        return !offsets.IsOk ? offsets.Error
+            : query.MayReadUncommitted ? offsets.Value.HighWatermark
+            : offsets.Value.LastStable;
     }
 
-    private async Task ReadAsync(HttpContext context, (TopicImage Topic, TopicPartition Partition) target, MessagesQuery query, Offset from, TimeSpan timeout)
+    private async Task ReadAsync(
+        HttpContext context,
+        (TopicImage Topic, TopicPartition Partition) target,
+        MessagesQuery query,
+        Offset from,
+        TimeSpan timeout
+    )
     {
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         using Utf8JsonWriter json = new(context.Response.BodyWriter, JsonReply.WriterOptions);
         TopicPartition partition = target.Partition;
         bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
-        MessageWriter messages = new(json, partition.Partition.Value, from, rest.Now, query.Limit, query.MaxBytes, isCompacted, query.ValueLimit);
+        MessageWriter messages = new(
+            json,
+            partition.Partition.Value,
+            from,
+            rest.Now,
+            query.Limit,
+            query.MaxBytes,
+            isCompacted,
+            query.ValueLimit
+        );
         long started = rest.Time.GetTimestamp();
         LeaderEpoch? last = query.LastEpoch;
         for (int reads = 1; ; reads++)
         {
             Offset at = messages.Next;
             TimeSpan left = timeout - rest.Time.GetElapsedTime(started);
-            using FetchResult read = await FetchAsync(new FetchRequest(partition, at, query.MaxBytes, left > TimeSpan.Zero ? left : TimeSpan.Zero) { LastEpoch = last, MayReadUncommitted = query.MayReadUncommitted }, gone.Token);
+            using FetchResult read = await FetchAsync(
+                new FetchRequest(partition, at, query.MaxBytes, left > TimeSpan.Zero ? left : TimeSpan.Zero)
+                {
+                    LastEpoch = last,
+                    MayReadUncommitted = query.MayReadUncommitted,
+                },
+                gone.Token
+            );
             if (rest.Access.Reauthorize(context) is { } denied)
             {
                 await Problem.WriteAsync(context, denied);
@@ -120,7 +155,10 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
                 return;
             }
 
-            last = messages.Next > at ? messages.LastEpoch : read.LastEpoch.Value >= 0 ? read.LastEpoch : last;
+            last =
+                messages.Next > at ? messages.LastEpoch
+                : read.LastEpoch.Value >= 0 ? read.LastEpoch
+                : last;
 
             // If a corrupt batch follows valid ones, return those; the next read reports the error.
             bool isDone = messages.Count > 0 || damage is not null || gone.IsCancellationRequested || reads == MaxEmptyReads;
@@ -135,12 +173,17 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         }
     }
 
-    private async ValueTask<Error?> WriteAsync(HttpContext context, Utf8JsonWriter json, MessageWriter messages, IReadOnlyList<BufferSlice> slices)
+    private async ValueTask<Error?> WriteAsync(
+        HttpContext context,
+        Utf8JsonWriter json,
+        MessageWriter messages,
+        IReadOnlyList<BufferSlice> slices
+    )
     {
         long flushed = json.BytesCommitted;
         foreach (BufferSlice slice in slices)
         {
-            for (int at = 0; at < slice.Length && !messages.IsFull;)
+            for (int at = 0; at < slice.Length && !messages.IsFull; )
             {
                 if (messages.WriteFirst(slice.Span[at..], out int length) is { } damage)
                 {
@@ -173,12 +216,17 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         }
     }
 
-    private static Task RefuseAsync(HttpContext context, FetchResult read) => Problem.WriteAsync(context, read.Error, extra: read.Error.Code switch
-    {
-        ErrorCode.OffsetOutOfRange => json => WriteRange(json, read),
-        ErrorCode.LogTruncated => json => WriteDivergence(json, read.NextOffset, read.LastEpoch),
-        _ => null,
-    });
+    private static Task RefuseAsync(HttpContext context, FetchResult read) =>
+        Problem.WriteAsync(
+            context,
+            read.Error,
+            extra: read.Error.Code switch
+            {
+                ErrorCode.OffsetOutOfRange => json => WriteRange(json, read),
+                ErrorCode.LogTruncated => json => WriteDivergence(json, read.NextOffset, read.LastEpoch),
+                _ => null,
+            }
+        );
 
     private static void WriteRange(Utf8JsonWriter json, FetchResult read)
     {
@@ -199,6 +247,11 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
             context.Response.ContentType = "application/json";
         }
 
-        await SlowCaller.WaitForWriteAsync(context, context.Response.BodyWriter.FlushAsync(context.RequestAborted), rest.Limits.WriteTimeout, rest.Time);
+        await SlowCaller.WaitForWriteAsync(
+            context,
+            context.Response.BodyWriter.FlushAsync(context.RequestAborted),
+            rest.Limits.WriteTimeout,
+            rest.Time
+        );
     }
 }

@@ -13,7 +13,18 @@ internal sealed record MessagesQuery
     public const int MostBytes = 16 << 20;
     public const int MaxWaitMillis = 30_000;
 
-    private static readonly string[] Known = ["offset", "fromTime", "limit", "maxBytes", "waitMs", "lastEpoch", "topicId", "isolation", "valueLimit"];
+    private static readonly string[] Known =
+    [
+        "offset",
+        "fromTime",
+        "limit",
+        "maxBytes",
+        "waitMs",
+        "lastEpoch",
+        "topicId",
+        "isolation",
+        "valueLimit",
+    ];
 
     /// <summary>The start offset. If <see cref="FromTime"/> is also null, reading starts at the log start.</summary>
     public Offset? From { get; private init; }

@@ -33,7 +33,10 @@ internal sealed class OffsetsEndpoint(RestContext rest)
         }
 
         Offset found = Offset.None;
-        if (time is { } asked && !(await rest.Partitions.OffsetForTimeAsync(target.Partition, asked, context.RequestAborted)).TryGet(out found, out error))
+        if (
+            time is { } asked
+            && !(await rest.Partitions.OffsetForTimeAsync(target.Partition, asked, context.RequestAborted)).TryGet(out found, out error)
+        )
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -48,7 +51,13 @@ internal sealed class OffsetsEndpoint(RestContext rest)
         await JsonReply.SendAsync(
             context,
             StatusCodes.Status200OK,
-            (Topic: context.ToExternal(target.Topic.Name), Partition: target.Partition.Partition.Value, Range: range, Time: time, Found: found),
+            (
+                Topic: context.ToExternal(target.Topic.Name),
+                Partition: target.Partition.Partition.Value,
+                Range: range,
+                Time: time,
+                Found: found
+            ),
             static (json, in response) =>
             {
                 json.WriteStartObject();
@@ -64,7 +73,8 @@ internal sealed class OffsetsEndpoint(RestContext rest)
                 }
 
                 json.WriteEndObject();
-            });
+            }
+        );
     }
 
     /// <summary>Reads <c>?before</c>. The parameter is required, so that omitting it cannot delete every message.</summary>

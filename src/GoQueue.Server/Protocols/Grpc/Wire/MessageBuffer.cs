@@ -21,7 +21,9 @@ internal sealed class MessageBuffer : IDisposable
         int needed = checked(start + count);
         if (needed > array.Length)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(2L * array.Length, Array.MaxLength)));
+            byte[] larger = ArrayPool<byte>.Shared.Rent(
+                Math.Max(Math.Max(needed, InitialCapacity), (int)Math.Min(2L * array.Length, Array.MaxLength))
+            );
             Written.CopyTo(larger);
             ArrayPool<byte>.Shared.Return(array);
             array = larger;

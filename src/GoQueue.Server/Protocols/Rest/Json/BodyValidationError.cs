@@ -23,12 +23,13 @@ internal static class BodyValidationError
     }
 
     /// <summary>Returns the first error in a value. If there is none, returns null with the reader at the end of the value.</summary>
-    private static string? Find(ref Utf8JsonReader reader, JsonTypeInfo type, string place) => type.Kind switch
-    {
-        JsonTypeInfoKind.Object => FindInObject(ref reader, type, place),
-        JsonTypeInfoKind.Enumerable => FindInList(ref reader, type, place),
-        _ => FindInValue(ref reader, Nullable.GetUnderlyingType(type.Type) ?? type.Type, place),
-    };
+    private static string? Find(ref Utf8JsonReader reader, JsonTypeInfo type, string place) =>
+        type.Kind switch
+        {
+            JsonTypeInfoKind.Object => FindInObject(ref reader, type, place),
+            JsonTypeInfoKind.Enumerable => FindInList(ref reader, type, place),
+            _ => FindInValue(ref reader, Nullable.GetUnderlyingType(type.Type) ?? type.Type, place),
+        };
 
     private static string? FindInObject(ref Utf8JsonReader reader, JsonTypeInfo type, string place)
     {
@@ -45,7 +46,9 @@ internal static class BodyValidationError
             string inside = place.Length == 0 ? name : $"{place}.{name}";
             if (type.Properties.FirstOrDefault(field => field.Name == name) is not { } field)
             {
-                string hint = NearestName.Of(name, known) is { } nearest ? $"did you mean {nearest}?" : $"the valid fields are {string.Join(", ", known)}";
+                string hint = NearestName.Of(name, known) is { } nearest
+                    ? $"did you mean {nearest}?"
+                    : $"the valid fields are {string.Join(", ", known)}";
                 return $"unknown field '{StrictJson.Shorten(inside)}'; {hint}";
             }
 
@@ -55,11 +58,18 @@ internal static class BodyValidationError
             }
 
             reader.Read();
-            bool takesNull = field.PropertyType.IsValueType ? Nullable.GetUnderlyingType(field.PropertyType) is not null : field.IsSetNullable;
+            bool takesNull = field.PropertyType.IsValueType
+                ? Nullable.GetUnderlyingType(field.PropertyType) is not null
+                : field.IsSetNullable;
             bool takesNumber = field.CustomConverter is TextOrNumber && reader.TokenType == JsonTokenType.Number;
-            string? error = reader.TokenType == JsonTokenType.Null ? takesNull ? null : $"{inside} is null"
-                : takesNumber ? null
-                : Find(ref reader, type.Options.GetTypeInfo(field.PropertyType), inside);
+            string? error =
+                reader.TokenType == JsonTokenType.Null
+                    ? takesNull
+                        ? null
+                        : $"{inside} is null"
+                    : takesNumber
+                        ? null
+                        : Find(ref reader, type.Options.GetTypeInfo(field.PropertyType), inside);
             if (error is not null)
             {
                 return error;
@@ -110,7 +120,9 @@ internal static class BodyValidationError
 
         if (type == typeof(int) || type == typeof(long))
         {
-            return isNumber && (type == typeof(int) ? reader.TryGetInt32(out _) : reader.TryGetInt64(out _)) ? null : Wrong(place, "an integer in the allowed range");
+            return isNumber && (type == typeof(int) ? reader.TryGetInt32(out _) : reader.TryGetInt64(out _))
+                ? null
+                : Wrong(place, "an integer in the allowed range");
         }
 
         reader.Skip();

@@ -67,7 +67,8 @@ internal sealed class ObjectNames
         if (++hashedNames > ListLimits.MaxTotalEntries)
         {
             throw RequestRejectedException.Malformed(
-                $"a JSON object in a message exceeds the limit of {ListLimits.MaxTotalEntries} keys; send the value as a string");
+                $"a JSON object in a message exceeds the limit of {ListLimits.MaxTotalEntries} keys; send the value as a string"
+            );
         }
 
         if (!frame.Many.Add(reader.GetString()!))
@@ -78,7 +79,8 @@ internal sealed class ObjectNames
 
     private static RequestRejectedException Repeated(ref Utf8JsonReader reader) =>
         RequestRejectedException.Malformed(
-            $"the key '{StrictJson.Shorten(reader.GetString()!)}' appears twice in one object (byte {reader.TokenStartIndex})");
+            $"the key '{StrictJson.Shorten(reader.GetString()!)}' appears twice in one object (byte {reader.TokenStartIndex})"
+        );
 
     private struct Frame
     {

@@ -61,10 +61,17 @@ internal static class StrictJson
         }
         else
         {
-            status = Base64.DecodeFromUtf8(reader.ValueSpan, arena.Reserve(Base64.GetMaxDecodedFromUtf8Length(reader.ValueSpan.Length)), out _, out written);
+            status = Base64.DecodeFromUtf8(
+                reader.ValueSpan,
+                arena.Reserve(Base64.GetMaxDecodedFromUtf8Length(reader.ValueSpan.Length)),
+                out _,
+                out written
+            );
         }
 
-        return status == OperationStatus.Done ? arena.Commit(written) : throw RequestRejectedException.Malformed($"{what} is not base64 (RFC 4648 with padding)");
+        return status == OperationStatus.Done
+            ? arena.Commit(written)
+            : throw RequestRejectedException.Malformed($"{what} is not base64 (RFC 4648 with padding)");
     }
 
     /// <summary>Returns the current value without whitespace between tokens. Leaves the reader on its last token.</summary>
@@ -73,21 +80,24 @@ internal static class StrictJson
         int start = (int)reader.TokenStartIndex;
         Walk(ref reader, body, names);
         ReadOnlySpan<byte> raw = body[start..(int)reader.BytesConsumed];
-        return raw.ContainsAny(Whitespace) ? arena.Commit(Compact(raw, arena.Reserve(raw.Length))) : new JsonBytes(InArena: false, start, raw.Length);
+        return raw.ContainsAny(Whitespace)
+            ? arena.Commit(Compact(raw, arena.Reserve(raw.Length)))
+            : new JsonBytes(InArena: false, start, raw.Length);
     }
 
     public static string Shorten(string text) => text.Length <= 64 ? text : $"{text[..64]}...";
 
-    public static string Describe(JsonTokenType type) => type switch
-    {
-        JsonTokenType.StartObject => "an object",
-        JsonTokenType.StartArray => "an array",
-        JsonTokenType.String => "a string",
-        JsonTokenType.Number => "a number",
-        JsonTokenType.True or JsonTokenType.False => "a boolean",
-        JsonTokenType.Null => "null",
-        _ => "nothing",
-    };
+    public static string Describe(JsonTokenType type) =>
+        type switch
+        {
+            JsonTokenType.StartObject => "an object",
+            JsonTokenType.StartArray => "an array",
+            JsonTokenType.String => "a string",
+            JsonTokenType.Number => "a number",
+            JsonTokenType.True or JsonTokenType.False => "a boolean",
+            JsonTokenType.Null => "null",
+            _ => "nothing",
+        };
 
     private static void Walk(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, ObjectNames names)
     {
@@ -119,8 +129,7 @@ internal static class StrictJson
                     CheckEscapes(ref reader);
                     break;
             }
-        }
-        while (depth > 0 && reader.Read());
+        } while (depth > 0 && reader.Read());
     }
 
     private static int Compact(ReadOnlySpan<byte> raw, Span<byte> compact)

@@ -31,7 +31,9 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
             select $"{method} {endpoint.RoutePattern.RawText}";
         string[] served =
         [
-            .. routes, .. GrpcRequest.Methods(Node).Select(static method => method.FullName), .. KafkaApi.All.Select(static api => api.Name),
+            .. routes,
+            .. GrpcRequest.Methods(Node).Select(static method => method.FullName),
+            .. KafkaApi.All.Select(static api => api.Name),
         ];
         string[] listed = [.. All.Select(static call => call.Name)];
 
@@ -54,16 +56,19 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
 
         await cluster.AsAdminAsync("DELETE", $"/v1/admin/keys/{revoked[4..16]}");
         string before = scene.State();
-        await Task.WhenAll(All.Select(async call =>
-        {
-            Request request = call.Build(name => scene[name]);
-            string? expected = call.Allowed == Roles.Public ? null : Reply.Unauthenticated;
-            using KafkaWire? wire = open.GetValueOrDefault(call);
-            Task<Reply> withRevoked = wire is not null ? ((KafkaCall)request).SendAsync(wire)
-                : request.SendAsync(Node, request is KafkaCall && expected is null ? null : revoked);
-            Expect(call, "no credential", await request.SendAsync(Node, null), expected);
-            Expect(call, "a revoked key", await withRevoked, expected);
-        }));
+        await Task.WhenAll(
+            All.Select(async call =>
+            {
+                Request request = call.Build(name => scene[name]);
+                string? expected = call.Allowed == Roles.Public ? null : Reply.Unauthenticated;
+                using KafkaWire? wire = open.GetValueOrDefault(call);
+                Task<Reply> withRevoked = wire is not null
+                    ? ((KafkaCall)request).SendAsync(wire)
+                    : request.SendAsync(Node, request is KafkaCall && expected is null ? null : revoked);
+                Expect(call, "no credential", await request.SendAsync(Node, null), expected);
+                Expect(call, "a revoked key", await withRevoked, expected);
+            })
+        );
 
         AssertNoFaults();
         Assert.Equal(before, scene.State());
@@ -86,9 +91,8 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
             await SendAsStrangerAsync(call, scene, "an admin of beta", cluster.BetaAdmin, name => scene[name]);
 
             // The combined role adds nothing where one of its two roles is allowed.
-            Roles allowed = (call.Allowed & (Roles.Producer | Roles.Consumer)) == 0
-                ? call.Allowed
-                : call.Allowed & ~Roles.ProducerAndConsumer;
+            Roles allowed =
+                (call.Allowed & (Roles.Producer | Roles.Consumer)) == 0 ? call.Allowed : call.Allowed & ~Roles.ProducerAndConsumer;
             bool isFresh = true;
             foreach ((Roles role, string key) in cluster.Keys.Where(caller => allowed.HasFlag(caller.Key)))
             {

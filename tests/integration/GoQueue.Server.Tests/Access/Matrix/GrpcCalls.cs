@@ -14,7 +14,6 @@ internal static class GrpcCalls
         Method("/grpc.health.v1.Health/Watch", Public).Read(),
         Method("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Public, """{"listServices":""}""").Read(),
         Method("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Public, """{"listServices":""}""").Read(),
-
         Method("GoQueue/CreateTopic", Operators, """{"name":"$newTopic","partitions":1}""").Scoped(),
         Method("GoQueue/GetTopic", AnyRole, """{"name":"$topic"}""").Read(),
         Method("GoQueue/ListTopics", Authenticated).Read().With("topic"),
@@ -34,7 +33,6 @@ internal static class GrpcCalls
         Method("GoQueue/GetOffsets", AnyRole, """{"topic":"$topic"}""").Read(),
         Method("GoQueue/DeleteMessages", Operators, """{"topic":"$topic"}"""),
         Method("GoQueue/GetMetadata", AnyRole, """{"topics":["$topic"]}""").Read().Scoped(),
-
         Method("Delayed/Publish", Producers, """{"topic":"$topic","messages":[{"message":{"value":"YQ=="},"deliverAtMs":$later}]}"""),
         Method("Delayed/List", Consumers, """{"topic":"$topic","maxMessages":10}""").Read().With("delayed"),
         Method("Delayed/Get", Consumers, """{"topic":"$topic","offset":$delayed}""").Read(),
@@ -46,7 +44,6 @@ internal static class GrpcCalls
         Method("Schedules/Get", Producers, """{"topic":"$topic","name":"$schedule"}""").Read(),
         Method("Schedules/Delete", Producers, """{"topic":"$topic","name":"$schedule"}"""),
         Method("Schedules/Preview", Authenticated, """{"rule":{"everyMs":86400000},"maxRuns":1}""").Read(),
-
         Method("Groups/Poll", Consumers, """{"group":"$group","topics":["$topic"]}"""),
         Method("Groups/Ack", Consumers, Receipt),
         Method("Groups/Ack", Processors, In(Receipt)),
@@ -65,7 +62,6 @@ internal static class GrpcCalls
         Method("Groups/Delete", Operators, """{"group":"$idleGroup"}"""),
         Method("Groups/ResetOffsets", Operators, """{"group":"$idleGroup","topic":"$topic","start":"GROUP_START_LATEST"}"""),
         Method("Groups/Pause", Operators, """{"group":"$group"}"""),
-
         Method("Redrives/Plan", Processors, """{"topic":"$deadLetters","targetTopic":"$topic"}"""),
         Method("Redrives/Start", Processors, """{"id":$redrive}""").Hides("UNKNOWN_JOB"),
         Method("Redrives/Pause", Processors, """{"id":$runningRedrive}""").Hides("UNKNOWN_JOB"),
@@ -74,7 +70,6 @@ internal static class GrpcCalls
         Method("Redrives/List", Authenticated).Read().With("redrive"),
         Method("Traces/Get", Authenticated, """{"traceId":"$traceId"}""").Read().Scoped(),
         Method("Traces/Search", Consumers, """{"topic":"$topic"}""").Read(),
-
         Method("Transactions/Begin", Producers, """{"transactionalId":"$transactionalId"}""").Scoped(),
         Method("Transactions/Commit", Producers, Transaction),
         Method("Transactions/Abort", Producers, Transaction),
@@ -83,7 +78,6 @@ internal static class GrpcCalls
         Method("Transactions/List", Authenticated).Read().With("transactionalId"),
         Method("Transactions/Describe", TransactionReaders, """{"transactionalId":"$transactionalId"}""").Read(),
         Method("Transactions/Cancel", Operators, """{"transactionalId":"$transactionalId"}"""),
-
         Method("Schemas/Register", SchemaWriters, """{"subject":"$newSubject","text":"\"int\""}""").Scoped(),
         Method("Schemas/Check", AnyRole, """{"subject":"$subject","text":"\"int\""}""").Read().Scoped(),
         Method("Schemas/Get", AnyRole, """{"id":$schemaId}""").Read().Hides("UNKNOWN_SCHEMA"),
@@ -92,7 +86,6 @@ internal static class GrpcCalls
         Method("Schemas/Delete", Operators, """{"subject":"$subject"}"""),
         Method("Schemas/SetCompatibility", Operators, """{"subject":"$subject","compatibility":"SCHEMA_COMPATIBILITY_NONE"}""").Scoped(),
         Method("Schemas/SetMode", Operators, """{"subject":"$subject","mode":"SCHEMA_MODE_READ_ONLY"}""").Scoped(),
-
         .. Call.OnCluster(
             Method("Schemas/SetCompatibility", Operators, """{"compatibility":"SCHEMA_COMPATIBILITY_BACKWARD"}"""),
             Method("Transactions/GetStats", ClusterReaders).Read().With("transactionalId"),
@@ -132,7 +125,8 @@ internal static class GrpcCalls
             Method("Tenants/List", Admin),
             Method("Tenants/Delete", Admin, """{"name":"$tenant"}"""),
             Method("Tenants/SetQuota", Admin, """{"quota":{"tenant":"$tenant","maxTopics":1}}"""),
-            Method("Tenants/ListQuotas", Admin)),
+            Method("Tenants/ListQuotas", Admin)
+        ),
     ];
 
     /// <summary>Adds the scene's transaction to a request.</summary>

@@ -16,14 +16,17 @@ namespace GoQueue.Server.Tests.Access.Matrix;
 internal sealed record GrpcRequest(string Method, string Json) : Request
 {
     public static IEnumerable<IMethod> Methods(SecureNode node) =>
-        node.Node.Host.Services.GetRequiredService<EndpointDataSource>().Endpoints
-            .Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method).OfType<IMethod>();
+        node
+            .Node.Host.Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.Select(static endpoint => endpoint.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method)
+            .OfType<IMethod>();
 
     /// <summary>The request type and the response type.</summary>
     public MessageDescriptor[] MessageTypes(SecureNode node)
     {
-        MethodDescriptor found = node.Node.Host.Services.GetRequiredService<ServedServices>().All
-            .SelectMany(static service => service.Methods)
+        MethodDescriptor found = node
+            .Node.Host.Services.GetRequiredService<ServedServices>()
+            .All.SelectMany(static service => service.Methods)
             .Single(method => $"/{method.Service.FullName}/{method.Name}" == Method);
         return [found.InputType, found.OutputType];
     }

@@ -35,9 +35,10 @@ internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWri
     public static KafkaCall Handshake() => Of<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" });
 
     public static KafkaCall Authenticate(string? key) =>
-        Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { Token = Encoding.UTF8.GetBytes($"\0user\0{key}") })
-            with
-        { After = Handshake() };
+        Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { Token = Encoding.UTF8.GetBytes($"\0user\0{key}") }) with
+        {
+            After = Handshake(),
+        };
 
     public static async Task<KafkaWire> ConnectAsync(SecureNode node, string? key)
     {
@@ -80,27 +81,36 @@ internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWri
         using ResponseWriter body = new(0, Version, Api.IsFlexible(Version));
         Write(body);
         await using ITimer unused = TimeProvider.System.CreateTimer(
-            static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static _ => { },
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         await body.SendAsync(pipe.Writer, unused, Timeout.InfiniteTimeSpan, CancellationToken.None);
         return (await pipe.Reader.ReadAsync()).Buffer.Slice(8).ToArray(); // without the length and the correlation id
     }
 
-    private static string? NameOf(KafkaError error) => error switch
-    {
-        KafkaError.None => null,
-        KafkaError.SaslAuthenticationFailed => Reply.Unauthenticated,
-        KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed or KafkaError.ClusterAuthorizationFailed
+    private static string? NameOf(KafkaError error) =>
+        error switch
+        {
+            KafkaError.None => null,
+            KafkaError.SaslAuthenticationFailed => Reply.Unauthenticated,
+            KafkaError.TopicAuthorizationFailed
+            or KafkaError.GroupAuthorizationFailed
+            or KafkaError.ClusterAuthorizationFailed
             or KafkaError.TransactionalIdAuthorizationFailed => Reply.Denied,
-        _ => error.ToString(),
-    };
+            _ => error.ToString(),
+        };
 
     /// <summary>The first error at any depth of a response.</summary>
-    private static KafkaError ErrorIn(object? value) => value switch
-    {
-        KafkaError error => error,
-        Array items => items.Cast<object>().Select(ErrorIn).FirstOrDefault(static error => error != KafkaError.None),
-        not null when value.GetType().Assembly == typeof(KafkaError).Assembly =>
-            ErrorIn(Array.ConvertAll(value.GetType().GetProperties(), property => property.GetValue(value))),
-        _ => KafkaError.None,
-    };
+    private static KafkaError ErrorIn(object? value) =>
+        value switch
+        {
+            KafkaError error => error,
+            Array items => items.Cast<object>().Select(ErrorIn).FirstOrDefault(static error => error != KafkaError.None),
+            not null when value.GetType().Assembly == typeof(KafkaError).Assembly => ErrorIn(
+                Array.ConvertAll(value.GetType().GetProperties(), property => property.GetValue(value))
+            ),
+            _ => KafkaError.None,
+        };
 }

@@ -18,148 +18,179 @@ internal static class KafkaCalls
     public static readonly Call[] All =
     [
         Api<JoinGroupRequest, JoinGroupResponse>(Consumers, s => new()
-        {
-            Group = s("newGroup"), MemberId = "", InstanceId = "one", SessionMillis = 600_000, ProtocolType = "consumer",
-            Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [s("topic")] }) }],
-        }),
+            {
+                Group = s("newGroup"),
+                MemberId = "",
+                InstanceId = "one",
+                SessionMillis = 600_000,
+                ProtocolType = "consumer",
+                Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [s("topic")] }) }],
+            }),
         Api<ApiVersionsRequest, ApiVersionsResponse>(Public, _ => new() { Software = "test", SoftwareVersion = "1" }),
         Api<SaslHandshakeRequest, SaslHandshakeResponse>(Public, _ => new() { Mechanism = "PLAIN" }),
         Api<SaslAuthenticateRequest, SaslAuthenticateResponse>(Authenticated, _ => new()),
         Api<DescribeClusterRequest, DescribeClusterResponse>(Authenticated, _ => new()),
         Api<DescribeAclsRequest, DescribeAclsResponse>(Authenticated, _ => new()).Fails("SecurityDisabled"),
         Api<FindCoordinatorRequest, FindCoordinatorResponse>(Authenticated, _ => new() { Keys = ["any"] }),
-
         Api<MetadataRequest, MetadataResponse>(Authenticated, _ => new() { Topics = null }).Read().With("topic"),
         Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Name = s("topic") }] }).Read(),
-        Api<MetadataRequest, MetadataResponse>(AnyRole, s => new()
-        {
-            Topics = [new() { Id = Guid.Parse(s("topicId")) }],
-        }).Read().Hides("UnknownTopicId"),
+        Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Id = Guid.Parse(s("topicId")) }] })
+            .Read()
+            .Hides("UnknownTopicId"),
         Api<CreateTopicsRequest, CreateTopicsResponse>(Operators, s => new()
-        {
-            Topics = [new() { Name = s("newTopic"), Partitions = 1, Replicas = 1 }],
-        }).Scoped(),
+                {
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = s("newTopic"),
+                            Partitions = 1,
+                            Replicas = 1,
+                        },
+                    ],
+                })
+            .Scoped(),
         Api<DeleteTopicsRequest, DeleteTopicsResponse>(Operators, s => new() { Topics = [new() { Name = s("topic") }] }),
-        Api<DeleteTopicsRequest, DeleteTopicsResponse>(Operators, s => new()
-        {
-            Topics = [new() { Id = Guid.Parse(s("topicId")) }],
-        }).Hides("UnknownTopicId"),
+        Api<DeleteTopicsRequest, DeleteTopicsResponse>(Operators, s => new() { Topics = [new() { Id = Guid.Parse(s("topicId")) }] })
+            .Hides("UnknownTopicId"),
         Api<CreatePartitionsRequest, CreatePartitionsResponse>(Operators, s => new() { Topics = [new() { Name = s("topic"), Total = 2 }] }),
-        Api<DescribeConfigsRequest, DescribeConfigsResponse>(AnyRole, s => new()
-        {
-            Resources = [new() { Kind = 2, Name = s("topic") }],
-        }).Read(),
+        Api<DescribeConfigsRequest, DescribeConfigsResponse>(AnyRole, s => new() { Resources = [new() { Kind = 2, Name = s("topic") }] })
+            .Read(),
         Api<AlterConfigsRequest, AlterConfigsResponse>(Operators, s => new()
-        {
-            Resources = [new() { Kind = 2, Name = s("topic"), Configs = [new() { Name = "retention.ms", Value = "7200000" }] }],
-        }),
+            {
+                Resources =
+                [
+                    new()
+                    {
+                        Kind = 2,
+                        Name = s("topic"),
+                        Configs = [new() { Name = "retention.ms", Value = "7200000" }],
+                    },
+                ],
+            }),
         Api<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(Operators, s => new()
-        {
-            Resources = [new() { Kind = 2, Name = s("topic"), Configs = [new() { Name = "retention.ms", Value = "7200000" }] }],
-        }),
-
-        Api<ProduceRequest, ProduceResponse>(Producers, s => new()
-        {
-            Acks = -1,
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Records = new(Batch()) }] }],
-        }),
-        Api<FetchRequest, FetchResponse>(Consumers, s => new()
-        {
-            MaxBytes = 1000,
-            Topics = [new() { Name = s("topic"), Partitions = [new() { MaxBytes = 1000 }] }],
-        }, version: 12).Read(),
-        Api<FetchRequest, FetchResponse>(Consumers, s => new()
-        {
-            MaxBytes = 1000,
-            Topics = [new() { Id = Guid.Parse(s("topicId")), Partitions = [new() { MaxBytes = 1000 }] }],
-        }).Read().Hides("UnknownTopicId"),
-        Api<ListOffsetsRequest, ListOffsetsResponse>(AnyRole, s => new()
-        {
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Time = -1 }] }],
-        }).Read(),
-        Api<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(AnyRole, s => new()
-        {
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Epoch = 0 }] }],
-        }).Read(),
-        Api<DeleteRecordsRequest, DeleteRecordsResponse>(Operators, s => new()
-        {
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Before = 1 }] }],
-        }),
-
+            {
+                Resources =
+                [
+                    new()
+                    {
+                        Kind = 2,
+                        Name = s("topic"),
+                        Configs = [new() { Name = "retention.ms", Value = "7200000" }],
+                    },
+                ],
+            }),
+        Api<ProduceRequest, ProduceResponse>(Producers, s =>
+            new() { Acks = -1, Topics = [new() { Name = s("topic"), Partitions = [new() { Records = new(Batch()) }] }] }
+        ),
+        Api<FetchRequest, FetchResponse>(
+                Consumers,
+                s => new() { MaxBytes = 1000, Topics = [new() { Name = s("topic"), Partitions = [new() { MaxBytes = 1000 }] }] },
+                version: 12
+            )
+            .Read(),
+        Api<FetchRequest, FetchResponse>(Consumers, s =>
+                new() { MaxBytes = 1000, Topics = [new() { Id = Guid.Parse(s("topicId")), Partitions = [new() { MaxBytes = 1000 }] }] }
+            )
+            .Read()
+            .Hides("UnknownTopicId"),
+        Api<ListOffsetsRequest, ListOffsetsResponse>(AnyRole, s =>
+                new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Time = -1 }] }] }
+            )
+            .Read(),
+        Api<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(AnyRole, s =>
+                new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Epoch = 0 }] }] }
+            )
+            .Read(),
+        Api<DeleteRecordsRequest, DeleteRecordsResponse>(Operators, s =>
+            new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Before = 1 }] }] }
+        ),
         Api<SyncGroupRequest, SyncGroupResponse>(Consumers, s => new()
-        {
-            Group = s("memberGroup"), MemberId = s("member"), Generation = (int)Number(s("memberEpoch")),
-        }),
+            {
+                Group = s("memberGroup"),
+                MemberId = s("member"),
+                Generation = (int)Number(s("memberEpoch")),
+            }),
         Api<HeartbeatRequest, HeartbeatResponse>(Consumers, s => new()
-        {
-            Group = s("memberGroup"), MemberId = s("member"), Generation = (int)Number(s("memberEpoch")),
-        }),
-        Api<LeaveGroupRequest, LeaveGroupResponse>(Consumers, s => new()
-        {
-            Group = s("memberGroup"),
-            Members = [new() { Id = s("member") }],
-        }),
+            {
+                Group = s("memberGroup"),
+                MemberId = s("member"),
+                Generation = (int)Number(s("memberEpoch")),
+            }),
+        Api<LeaveGroupRequest, LeaveGroupResponse>(Consumers, s =>
+            new() { Group = s("memberGroup"), Members = [new() { Id = s("member") }] }
+        ),
         Api<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(Consumers, s => new()
-        {
-            Group = s("newGroup"), MemberId = "kafka-member", Topics = [s("topic")],
-        }),
+            {
+                Group = s("newGroup"),
+                MemberId = "kafka-member",
+                Topics = [s("topic")],
+            }),
         Api<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(GroupReaders, s => new() { Groups = [s("memberGroup")] }).Read(),
         Api<DescribeGroupsRequest, DescribeGroupsResponse>(GroupReaders, s => new() { Groups = [s("memberGroup")] }).Read(),
         Api<ListGroupsRequest, ListGroupsResponse>(Authenticated, _ => new()).Read().With("group"),
         Api<DeleteGroupsRequest, DeleteGroupsResponse>(Operators, s => new() { Groups = [s("idleGroup")] }),
-        Api<OffsetCommitRequest, OffsetCommitResponse>(Consumers, s => new()
-        {
-            Group = s("idleGroup"),
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Offset = 1 }] }],
-        }),
-        Api<OffsetFetchRequest, OffsetFetchResponse>(GroupReaders, s => new()
-        {
-            Groups = [new() { Name = s("idleGroup") }],
-        }).Read().Scoped(),
-        Api<OffsetDeleteRequest, OffsetDeleteResponse>(Admin, s => new()
-        {
-            Group = s("idleGroup"),
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Index = 0 }] }],
-        }),
+        Api<OffsetCommitRequest, OffsetCommitResponse>(Consumers, s =>
+            new() { Group = s("idleGroup"), Topics = [new() { Name = s("topic"), Partitions = [new() { Offset = 1 }] }] }
+        ),
+        Api<OffsetFetchRequest, OffsetFetchResponse>(GroupReaders, s => new() { Groups = [new() { Name = s("idleGroup") }] })
+            .Read()
+            .Scoped(),
+        Api<OffsetDeleteRequest, OffsetDeleteResponse>(Admin, s =>
+            new() { Group = s("idleGroup"), Topics = [new() { Name = s("topic"), Partitions = [new() { Index = 0 }] }] }
+        ),
         Api<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(Consumers, s => new()
-        {
-            Group = s("group"), MemberId = "kafka-member", Topics = [s("topic")],
-        }),
+            {
+                Group = s("group"),
+                MemberId = "kafka-member",
+                Topics = [s("topic")],
+            }),
         Api<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(GroupReaders, s => new() { Groups = [s("group")] }).Read(),
         new("ShareFetch", Consumers, s => ShareFetch(s("newGroup"), s("topicId"))),
         new("ShareAcknowledge", Consumers, s =>
-            ShareAcknowledge(s("newGroup"), s("topicId")) with { After = ShareFetch(s("newGroup"), s("topicId")) }),
-
+            ShareAcknowledge(s("newGroup"), s("topicId")) with
+            {
+                After = ShareFetch(s("newGroup"), s("topicId")),
+            }
+        ),
         Api<InitProducerIdRequest, InitProducerIdResponse>(Authenticated, _ => new()),
-        Api<InitProducerIdRequest, InitProducerIdResponse>(Producers, s => new()
-        {
-            TransactionalId = s("transactionalId"), TimeoutMillis = 60_000,
-        }).Scoped(),
+        Api<InitProducerIdRequest, InitProducerIdResponse>(Producers, s =>
+                new() { TransactionalId = s("transactionalId"), TimeoutMillis = 60_000 }
+            )
+            .Scoped(),
         Api<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(Producers, s => new()
-        {
-            TransactionalId = s("idleTransaction"), Producer = Number(s("idleProducer")), Epoch = (short)Number(s("idleEpoch")),
-            Topics = [new() { Name = s("topic"), Partitions = [0] }],
-        }),
+            {
+                TransactionalId = s("idleTransaction"),
+                Producer = Number(s("idleProducer")),
+                Epoch = (short)Number(s("idleEpoch")),
+                Topics = [new() { Name = s("topic"), Partitions = [0] }],
+            }),
         Api<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(Processors, s => new()
-        {
-            TransactionalId = s("idleTransaction"), Producer = Number(s("idleProducer")), Epoch = (short)Number(s("idleEpoch")),
-            Group = s("idleGroup"),
-        }),
+            {
+                TransactionalId = s("idleTransaction"),
+                Producer = Number(s("idleProducer")),
+                Epoch = (short)Number(s("idleEpoch")),
+                Group = s("idleGroup"),
+            }),
         Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(Processors, s => new()
-        {
-            TransactionalId = s("transactionalId"), Producer = Number(s("producer")), Epoch = (short)Number(s("epoch")),
-            Group = s("idleGroup"),
-            Topics = [new() { Name = s("topic"), Partitions = [new() { Offset = 1 }] }],
-        }),
+            {
+                TransactionalId = s("transactionalId"),
+                Producer = Number(s("producer")),
+                Epoch = (short)Number(s("epoch")),
+                Group = s("idleGroup"),
+                Topics = [new() { Name = s("topic"), Partitions = [new() { Offset = 1 }] }],
+            }),
         Api<EndTxnRequest, EndTxnResponse>(Producers, s => new()
-        {
-            TransactionalId = s("transactionalId"), Producer = Number(s("producer")), Epoch = (short)Number(s("epoch")),
-            IsCommit = true,
-        }),
-
+            {
+                TransactionalId = s("transactionalId"),
+                Producer = Number(s("producer")),
+                Epoch = (short)Number(s("epoch")),
+                IsCommit = true,
+            }),
         .. Call.OnCluster(
             Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
-            Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })),
+            Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })
+        ),
     ];
 
     /// <summary>A record batch with one message; with a producer id, it is transactional.</summary>
@@ -173,18 +204,29 @@ internal static class KafkaCalls
     }
 
     /// <summary>Opens a share session and leases the first message of the topic.</summary>
-    public static KafkaCall ShareFetch(string group, string topicId) => KafkaCall.Of<ShareFetchRequest, ShareFetchResponse>(new()
-    {
-        Group = group, MemberId = "kafka-member", WaitMillis = 20_000, MaxBytes = 1000, MaxMessages = 1,
-        Topics = [new() { Id = Guid.Parse(topicId), Partitions = [new() { Index = 0 }] }],
-    });
+    public static KafkaCall ShareFetch(string group, string topicId) =>
+        KafkaCall.Of<ShareFetchRequest, ShareFetchResponse>(
+            new()
+            {
+                Group = group,
+                MemberId = "kafka-member",
+                WaitMillis = 20_000,
+                MaxBytes = 1000,
+                MaxMessages = 1,
+                Topics = [new() { Id = Guid.Parse(topicId), Partitions = [new() { Index = 0 }] }],
+            }
+        );
 
     public static KafkaCall ShareAcknowledge(string group, string topicId) =>
-        KafkaCall.Of<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(new()
-        {
-            Group = group, MemberId = "kafka-member", Epoch = 1,
-            Topics = [new() { Id = Guid.Parse(topicId), Partitions = [new() { Settled = [new() { Kinds = [1] }] }] }],
-        });
+        KafkaCall.Of<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
+            new()
+            {
+                Group = group,
+                MemberId = "kafka-member",
+                Epoch = 1,
+                Topics = [new() { Id = Guid.Parse(topicId), Partitions = [new() { Settled = [new() { Kinds = [1] }] }] }],
+            }
+        );
 
     public static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 

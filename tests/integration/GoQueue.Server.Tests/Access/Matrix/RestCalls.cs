@@ -21,7 +21,6 @@ internal static partial class RestCalls
         Route("GET /openapi/{documentName=v1}.json", Public),
         Route("GET /console/{**file=}", Public),
         Route("GET /v1/session", Authenticated),
-
         Route("POST /v1/topics", Operators, """{"name":"$newTopic","partitions":1}""").Scoped(),
         Route("GET /v1/topics", Authenticated).With("topic"),
         Route("GET /v1/topic/stats", Authenticated).With("topic"),
@@ -41,7 +40,6 @@ internal static partial class RestCalls
         Route("GET /v1/topics/{topic}/partitions/{partition=0}/messages/{offset=0}/raw", Consumers),
         Route("GET /v1/topics/{topic}/partitions/{partition=0}/messages/{offset=0}/state", Consumers),
         Route("GET /v1/topics/{topic}/partitions/{partition=0}/messages/{offset=$encoded}/decoded", Consumers),
-
         Route("GET /v1/delay/stats", Authenticated).With("delayed"),
         Route("GET /v1/delay/stats?topic=$topic", AnyRole),
         Route("GET /v1/topics/{topic}/delayed", Consumers).With("delayed"),
@@ -58,7 +56,6 @@ internal static partial class RestCalls
         Route("GET /v1/schedules/{topic}/{schedule}", Producers),
         Route("GET /v1/schedules/{topic}/{schedule}/next", AnyRole),
         Route("DELETE /v1/schedules/{topic}/{schedule}", Producers),
-
         Route("POST /v1/groups/{group}/poll", Consumers, """{"topic":"$topic"}"""),
         Route("POST /v1/groups/{group}/ack", Consumers, """{"receipts":["$receipt"]}"""),
         Route("POST /v1/groups/{group}/nack", Consumers, """{"receipts":["$receipt"]}"""),
@@ -77,7 +74,6 @@ internal static partial class RestCalls
         Route("GET /v1/reliability/stats", Authenticated).With("group"),
         Route("GET /v1/priority/stats", Authenticated).With("group"),
         Route("GET /v1/priority/stats?topic=$topic&group=$group", GroupReaders),
-
         Route("GET /v1/dead-letters", Authenticated).With("deadLetters"),
         Route("GET /v1/dead-letters/{topic=$deadLetters}", Consumers),
         Route("POST /v1/redrives", Processors, """{"topic":"$deadLetters","targetTopic":"$topic"}"""),
@@ -89,7 +85,6 @@ internal static partial class RestCalls
         Route("GET /v1/traces", Authenticated).With("topic"),
         Route("GET /v1/traces/search?topic=$topic", Consumers),
         Route("GET /v1/traces/{traceId}", Authenticated).Scoped(),
-
         Route("POST /v1/producers/init", Producers, """{"transactionalId":"$newTransaction"}""").Scoped(),
         Route("POST /v1/producers/{producer}/heartbeat", Producers, """{"epoch":$epoch}"""),
         Route("POST /v1/transactions/begin", Producers, """{"transactionalId":"$transactionalId"}""").Scoped(),
@@ -98,14 +93,16 @@ internal static partial class RestCalls
         Route("POST /v1/transactions/ack", Processors, In("""{"group":"$group","receipts":["$receipt"]}""")),
         Route("POST /v1/transactions/nack", Processors, In("""{"group":"$group","receipts":["$receipt"]}""")),
         Route("POST /v1/transactions/reject", Processors, In("""{"group":"$group","receipts":["$receipt"]}""")),
-        Route("POST /v1/transactions/offsets", Processors,
-            In("""{"group":"$idleGroup","offsets":[{"topic":"$topic","partition":0,"offset":1}]}""")),
+        Route(
+            "POST /v1/transactions/offsets",
+            Processors,
+            In("""{"group":"$idleGroup","offsets":[{"topic":"$topic","partition":0,"offset":1}]}""")
+        ),
         Route("POST /v1/transactions/commit", Producers, Transaction),
         Route("POST /v1/transactions/abort", Producers, Transaction),
         Route("GET /v1/transactions", Authenticated).With("transactionalId"),
         Route("GET /v1/transactions/{transactionalId}", TransactionReaders),
         Route("POST /v1/transactions/{transactionalId}/abort", Operators, "{}"),
-
         Route("GET /schemas/", Authenticated),
         Route("GET /schemas/{*rest=unknown}", Authenticated).Fails("404"),
         Route("GET /schemas/contexts", Authenticated),
@@ -136,7 +133,6 @@ internal static partial class RestCalls
         Route("GET /schemas/mode/{subject=$configuredSubject}", AnyRole),
         Route("PUT /schemas/mode/{subject}", Operators, """{"mode":"READONLY"}""").Scoped(),
         Route("DELETE /schemas/mode/{subject=$configuredSubject}", Operators),
-
         .. Call.OnCluster(
             Route("PUT /schemas/config", Operators, """{"compatibility":"BACKWARD"}"""),
             Route("DELETE /schemas/config", Operators),
@@ -181,7 +177,8 @@ internal static partial class RestCalls
             Route("GET /v1/tenants", Admin),
             Route("DELETE /v1/tenants/{tenant}", Admin),
             Route("PATCH /v1/quotas", Admin, """{"tenant":"$tenant","maxTopics":1}"""),
-            Route("GET /v1/quotas", Admin)),
+            Route("GET /v1/quotas", Admin)
+        ),
     ];
 
     /// <summary>Adds the fields of the scene's transaction to a body.</summary>
@@ -190,12 +187,15 @@ internal static partial class RestCalls
     private static Call Route(string route, Roles allowed, string? body = null)
     {
         string[] parts = route.Split(' ');
-        string path = Parameter().Replace(parts[1], static match =>
-            match.Groups["value"].Success ? match.Groups["value"].Value : $"${match.Groups["name"].Value}");
+        string path = Parameter()
+            .Replace(parts[1], static match =>
+                match.Groups["value"].Success ? match.Groups["value"].Value : $"${match.Groups["name"].Value}"
+            );
         return new Call(Parameter().Replace(route.Split('?')[0], "{${name}}"), allowed, valueOf => new RestRequest(
             parts[0],
             Request.Expand(path, name => Uri.EscapeDataString(valueOf(name))),
-            body is null ? null : Request.Expand(body, valueOf)))
+            body is null ? null : Request.Expand(body, valueOf)
+        ))
         {
             IsRead = parts[0] == "GET",
         };

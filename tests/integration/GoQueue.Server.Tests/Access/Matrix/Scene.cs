@@ -56,12 +56,17 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     public string State()
     {
         MetadataImage image = Image;
-        IEnumerable<string> resources = names.Select(name => prefix + name).Select(name =>
-            $"{name} {(image.TryGetTopic(name, out TopicImage? topic) ? topic.Version : 0)} {image.DeletedTopics.Named(name).Count()}"
-            + $" {(image.TryGetGroup(name, out GroupImage? group) ? group.Version : 0)}"
-            + $" {(image.Transactions.TryGet(name, out TransactionImage? transaction) ? transaction.Version : 0)}"
-            + $" {(image.Schemas.TryGetSubject(name, out SubjectImage? subject) ? subject.Revision : 0)}");
-        IEnumerable<string> redrives = image.Jobs.Values.Select(Redrive.Of).Where(job => names.Exists(name => job!.Topic == prefix + name))
+        IEnumerable<string> resources = names
+            .Select(name => prefix + name)
+            .Select(name =>
+                $"{name} {(image.TryGetTopic(name, out TopicImage? topic) ? topic.Version : 0)} {image.DeletedTopics.Named(name).Count()}"
+                + $" {(image.TryGetGroup(name, out GroupImage? group) ? group.Version : 0)}"
+                + $" {(image.Transactions.TryGet(name, out TransactionImage? transaction) ? transaction.Version : 0)}"
+                + $" {(image.Schemas.TryGetSubject(name, out SubjectImage? subject) ? subject.Revision : 0)}"
+            );
+        IEnumerable<string> redrives = image
+            .Jobs.Values.Select(Redrive.Of)
+            .Where(job => names.Exists(name => job!.Topic == prefix + name))
             .Select(static job => $"{job!.Id} {job.State}");
         return string.Join("; ", resources.Concat(redrives));
     }
@@ -75,37 +80,58 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
         }
     }
 
-    private Task CreateAsync(string name) => name switch
-    {
-        "newTopic" or "newGroup" or "newTransaction" or "newSubject" => Task.FromResult(Name(name)),
-        "newTenant" or "schemaTitle" => Task.FromResult(values[name] = $"team{Number}"),
-        "node" => Task.FromResult(values[name] = node.Node.Host.Services.GetRequiredService<BrokerPorts>().Self.Value),
-        "topic" or "topicId" or "traceId" => CreateTopicAsync(),
-        "deletedTopic" => CreateDeletedTopicAsync(),
-        "group" or "receipt" => LeaseAsync(),
-        "idleGroup" => PostAsync($"/v1/groups/{Name(name)}/commit", """{"offsets":[{"topic":"$topic","partition":0,"offset":0}]}"""),
-        "memberGroup" or "member" or "memberEpoch" => JoinAsync(),
-        "transactionalId" or "producer" or "epoch" => BeginAsync("/v1/transactions/begin", "transactionalId", "producer", "epoch"),
-        "idleTransaction" or "idleProducer" or "idleEpoch" =>
-            BeginAsync("/v1/producers/init", "idleTransaction", "idleProducer", "idleEpoch"),
-        "subject" or "schema" or "schemaId" or "guid" => RegisterAsync(),
-        "configuredSubject" => ConfigureAsync(),
-        "encoded" => KeepAsync(
-            name, "offset", "/v1/topics/$topic/publish", $$$"""{"value":{"{{{Secret}}}":1},"headers":{"schema-id":"$schemaId"}}"""),
-        "delayed" => KeepAsync(
-            name, "offset", "/v1/topics/$topic/publish", $$"""{"value":"{{Secret}}","deliverAt":"$later","scheduleKey":"reminder"}"""),
-        "later" => Task.FromResult(values[name] = $"{DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds()}"),
-        "schedule" => KeepAsync(
-            name, "name", "/v1/schedules", $$$"""{"topic":"$topic","name":"daily","every":"1d","message":{"value":"{{{Secret}}}"}}"""),
-        "deadLetters" => DeadLetterAsync(),
-        "redrive" => KeepAsync(name, "id", "/v1/redrives", """{"topic":"$deadLetters","rate":0.001}"""),
-        "runningRedrive" => StartRedriveAsync(),
-        "key" => KeepAsync(name, "key.id", "/v1/admin/keys", """{"user":"spare"}"""),
-        "rule" => KeepAsync(
-            name, "rules.id", "/v1/admin/acls", """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""),
-        "tenant" => KeepAsync(name, "name", "/v1/tenants", $$"""{"name":"empty{{Number}}"}"""),
-        _ => throw new ArgumentException($"a scene has no {name}", nameof(name)),
-    };
+    private Task CreateAsync(string name) =>
+        name switch
+        {
+            "newTopic" or "newGroup" or "newTransaction" or "newSubject" => Task.FromResult(Name(name)),
+            "newTenant" or "schemaTitle" => Task.FromResult(values[name] = $"team{Number}"),
+            "node" => Task.FromResult(values[name] = node.Node.Host.Services.GetRequiredService<BrokerPorts>().Self.Value),
+            "topic" or "topicId" or "traceId" => CreateTopicAsync(),
+            "deletedTopic" => CreateDeletedTopicAsync(),
+            "group" or "receipt" => LeaseAsync(),
+            "idleGroup" => PostAsync($"/v1/groups/{Name(name)}/commit", """{"offsets":[{"topic":"$topic","partition":0,"offset":0}]}"""),
+            "memberGroup" or "member" or "memberEpoch" => JoinAsync(),
+            "transactionalId" or "producer" or "epoch" => BeginAsync("/v1/transactions/begin", "transactionalId", "producer", "epoch"),
+            "idleTransaction" or "idleProducer" or "idleEpoch" => BeginAsync(
+                "/v1/producers/init",
+                "idleTransaction",
+                "idleProducer",
+                "idleEpoch"
+            ),
+            "subject" or "schema" or "schemaId" or "guid" => RegisterAsync(),
+            "configuredSubject" => ConfigureAsync(),
+            "encoded" => KeepAsync(
+                name,
+                "offset",
+                "/v1/topics/$topic/publish",
+                $$$"""{"value":{"{{{Secret}}}":1},"headers":{"schema-id":"$schemaId"}}"""
+            ),
+            "delayed" => KeepAsync(
+                name,
+                "offset",
+                "/v1/topics/$topic/publish",
+                $$"""{"value":"{{Secret}}","deliverAt":"$later","scheduleKey":"reminder"}"""
+            ),
+            "later" => Task.FromResult(values[name] = $"{DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds()}"),
+            "schedule" => KeepAsync(
+                name,
+                "name",
+                "/v1/schedules",
+                $$$"""{"topic":"$topic","name":"daily","every":"1d","message":{"value":"{{{Secret}}}"}}"""
+            ),
+            "deadLetters" => DeadLetterAsync(),
+            "redrive" => KeepAsync(name, "id", "/v1/redrives", """{"topic":"$deadLetters","rate":0.001}"""),
+            "runningRedrive" => StartRedriveAsync(),
+            "key" => KeepAsync(name, "key.id", "/v1/admin/keys", """{"user":"spare"}"""),
+            "rule" => KeepAsync(
+                name,
+                "rules.id",
+                "/v1/admin/acls",
+                """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""
+            ),
+            "tenant" => KeepAsync(name, "name", "/v1/tenants", $$"""{"name":"empty{{Number}}"}"""),
+            _ => throw new ArgumentException($"a scene has no {name}", nameof(name)),
+        };
 
     private async Task CreateTopicAsync()
     {
@@ -122,14 +148,20 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
         await SendAsync("DELETE", "/v1/topics/$deletedTopic", null);
     }
 
-    private Task LeaseAsync() => KeepAsync(
-        "receipt", "messages.receipt", $"/v1/groups/{Name("group")}/poll",
-        """{"topic":"$topic","max":1,"waitMs":30000,"visibilityMs":600000}""");
+    private Task LeaseAsync() =>
+        KeepAsync(
+            "receipt",
+            "messages.receipt",
+            $"/v1/groups/{Name("group")}/poll",
+            """{"topic":"$topic","max":1,"waitMs":30000,"visibilityMs":600000}"""
+        );
 
     private async Task JoinAsync()
     {
         JsonElement joined = await PostAsync(
-            $"/v1/groups/{Name("memberGroup")}/join", """{"topics":["$topic"],"sessionTimeoutMs":600000}""");
+            $"/v1/groups/{Name("memberGroup")}/join",
+            """{"topics":["$topic"],"sessionTimeoutMs":600000}"""
+        );
         (values["member"], values["memberEpoch"]) = (Find(joined, "member"), Find(joined, "epoch"));
     }
 
@@ -143,7 +175,9 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     {
         values["schema"] = await ExpandAsync(Schema);
         JsonElement schema = await PostAsync(
-            $"/schemas/subjects/{Name("subject")}/versions", """{"schemaType":"JSON","schema":"$schema"}""");
+            $"/schemas/subjects/{Name("subject")}/versions",
+            """{"schemaType":"JSON","schema":"$schema"}"""
+        );
         (values["schemaId"], values["guid"]) = (Find(schema, "id"), Find(schema, "guid"));
     }
 
@@ -160,7 +194,9 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
         names.Add(values["deadLetters"] = values["topic"] + ".dlq");
         RestRequest count = new("GET", $"/v1/dead-letters/{values["deadLetters"]}");
         await Eventually.TrueAsync(
-            async () => (await count.SendAsync(node, owner)).Text.Contains("\"letters\":4", StringComparison.Ordinal), "four dead letters");
+            async () => (await count.SendAsync(node, owner)).Text.Contains("\"letters\":4", StringComparison.Ordinal),
+            "four dead letters"
+        );
     }
 
     private async Task StartRedriveAsync()
@@ -181,7 +217,8 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     /// <summary>Follows a dotted path, and takes the first item of an array.</summary>
     private static string Find(JsonElement json, string path) =>
         path.Split('.')
-            .Aggregate(json, static (at, step) => (at.ValueKind == JsonValueKind.Array ? at[0] : at).GetProperty(step)).ToString();
+            .Aggregate(json, static (at, step) => (at.ValueKind == JsonValueKind.Array ? at[0] : at).GetProperty(step))
+            .ToString();
 
     private Task<JsonElement> PostAsync(string path, string body) => SendAsync("POST", path, body);
 

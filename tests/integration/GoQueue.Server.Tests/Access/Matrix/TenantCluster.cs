@@ -45,7 +45,14 @@ public sealed class TenantCluster : IAsyncLifetime
     /// <summary>The user is named after the tenant and the roles.</summary>
     internal async Task<string> CreateKeyAsync(string tenant, params string[] roles)
     {
-        string body = JsonSerializer.Serialize(new { user = string.Join('-', [tenant, .. roles]), roles, tenant });
+        string body = JsonSerializer.Serialize(
+            new
+            {
+                user = string.Join('-', [tenant, .. roles]),
+                roles,
+                tenant,
+            }
+        );
         return (await AsAdminAsync("POST", "/v1/admin/keys", body)).GetProperty("secret").GetString()!;
     }
 }

@@ -34,7 +34,11 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
         foreach ((TopicPartition partition, long value, Offset by) in replaced)
         {
             long? offset = World.HistoryOf(partition).OffsetOf(value);
-            SimulationFailure.Unless(offset is null || offset < by.Value, "D4", $"a message of {partition} was replaced at {by}, and delivered at {offset}");
+            SimulationFailure.Unless(
+                offset is null || offset < by.Value,
+                "D4",
+                $"a message of {partition} was replaced at {by}, and delivered at {offset}"
+            );
         }
     }
 
@@ -75,7 +79,10 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
         using SharedBuffer batch = MessageValue.Batch(builder, now, value, 1, ProducerId.None, -1, -1, history.IsCompacted);
         bool isKeyed = Random.Below(3) == 0;
         bool isReplacing = keyed.TryGetValue(partition, out long old) && isKeyed;
-        DelayedMessage message = new(new UnixMillis(now.Value + delay), isKeyed ? WithKey(batch.Span, $"{Number}.{keys}") : batch.Span.ToArray());
+        DelayedMessage message = new(
+            new UnixMillis(now.Value + delay),
+            isKeyed ? WithKey(batch.Span, $"{Number}.{keys}") : batch.Span.ToArray()
+        );
         if (isReplacing)
         {
             World.History.Cancel(Number, partition, old).Unknown(); // if it still waits
@@ -84,7 +91,11 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
 
         ClientHistory.RecordedCall call = World.History.Schedule(Number, partition, value, delay, history.IsCompacted);
         ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(
-            Process, HostFor(partition), node => node.Delayed.ScheduleAsync(partition, [message]), TimeSpan.FromSeconds(1));
+            Process,
+            HostFor(partition),
+            node => node.Delayed.ScheduleAsync(partition, [message]),
+            TimeSpan.FromSeconds(1)
+        );
         World.Operations++;
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
@@ -111,7 +122,14 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
         }
 
         TryAnotherHost(partition);
-        if (!answer.IsKnown || answer.Value.Error.Code is ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.Timeout or ErrorCode.StorageFailure)
+        if (
+            !answer.IsKnown
+            || answer.Value.Error.Code
+                is ErrorCode.OutcomeUnknown
+                    or ErrorCode.NotEnoughReplicasAfterAppend
+                    or ErrorCode.Timeout
+                    or ErrorCode.StorageFailure
+        )
         {
             call.Unknown();
         }
@@ -140,14 +158,23 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
         if (Random.Coin())
         {
             UnixMillis later = new(UnixMillis.From(Process.Time).Value + 3000 + Random.Below(500)); // never earlier than was said
-            await World.Network.CallAsync(Process, AnyHost(), node => node.Delayed.MoveAsync(message.Partition, message.Offset, later, CancellationToken.None), TimeSpan.FromSeconds(1));
+            await World.Network.CallAsync(
+                Process,
+                AnyHost(),
+                node => node.Delayed.MoveAsync(message.Partition, message.Offset, later, CancellationToken.None),
+                TimeSpan.FromSeconds(1)
+            );
             return;
         }
 
         waiting.Remove(message);
         ClientHistory.RecordedCall call = World.History.Cancel(Number, message.Partition, message.Value);
         ClientAnswer<Error> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Delayed.CancelAsync(message.Partition, message.Offset, CancellationToken.None), TimeSpan.FromSeconds(1));
+            Process,
+            AnyHost(),
+            node => node.Delayed.CancelAsync(message.Partition, message.Offset, CancellationToken.None),
+            TimeSpan.FromSeconds(1)
+        );
         if (answer is { IsKnown: true, Value.Code: ErrorCode.None })
         {
             call.Ok();
@@ -165,8 +192,14 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
     private async Task<bool> IsEmptyAsync(TopicImage topic)
     {
         ClientAnswer<Result<WaitingMessages>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Delayed.ListAsync(topic, 0, CancellationToken.None), TimeSpan.FromSeconds(2));
-        stuckOn = $"{topic.Id}: {(!answer.IsKnown ? "no answer" : answer.Value.IsOk ? $"{answer.Value.Value.Count} messages wait" : answer.Value.Error.ToString())}";
-        return answer is { IsKnown: true, Value: { IsOk: true, Value.Count: 0 } } || topic.Partitions.All(partition => World.IsGone(new TopicPartition(topic.Id, partition.Index)));
+            Process,
+            AnyHost(),
+            node => node.Delayed.ListAsync(topic, 0, CancellationToken.None),
+            TimeSpan.FromSeconds(2)
+        );
+        stuckOn =
+            $"{topic.Id}: {(!answer.IsKnown ? "no answer" : answer.Value.IsOk ? $"{answer.Value.Value.Count} messages wait" : answer.Value.Error.ToString())}";
+        return answer is { IsKnown: true, Value: { IsOk: true, Value.Count: 0 } }
+            || topic.Partitions.All(partition => World.IsGone(new TopicPartition(topic.Id, partition.Index)));
     }
 }

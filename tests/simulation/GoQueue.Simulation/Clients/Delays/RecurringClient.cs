@@ -62,7 +62,7 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
             await EndAsync(topic, name, made, until);
         }
 
-        for (Offset end = await EndOfAsync(partition); next < end;)
+        for (Offset end = await EndOfAsync(partition); next < end; )
         {
             stuckOn = $"messages of the schedules from {next} to {end}";
             await ReadAsync(partition);
@@ -77,13 +77,32 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
 
     private async Task<TopicImage?> CreateTopicAsync()
     {
-        CreateTopic request = new(TopicName, 1, new TopicSettingsPatch { RetentionMillis = -1, RetentionBytes = -1, ReplicationFactor = 3 });
+        CreateTopic request = new(
+            TopicName,
+            1,
+            new TopicSettingsPatch
+            {
+                RetentionMillis = -1,
+                RetentionBytes = -1,
+                ReplicationFactor = 3,
+            }
+        );
         while (!World.IsStopping)
         {
             if (!World.IsLosingDisk())
             {
-                await World.Network.CallAsync(Process, AnyHost(), node => node.Topics.CreateAsync(request, CancellationToken.None), Patience);
-                ClientAnswer<Result<TopicImage>> found = await World.Network.CallAsync(Process, AnyHost(), node => new ValueTask<Result<TopicImage>>(node.Topics.Describe(TopicName)), Patience);
+                await World.Network.CallAsync(
+                    Process,
+                    AnyHost(),
+                    node => node.Topics.CreateAsync(request, CancellationToken.None),
+                    Patience
+                );
+                ClientAnswer<Result<TopicImage>> found = await World.Network.CallAsync(
+                    Process,
+                    AnyHost(),
+                    node => new ValueTask<Result<TopicImage>>(node.Topics.Describe(TopicName)),
+                    Patience
+                );
                 if (found is { IsKnown: true, Value.IsOk: true })
                 {
                     World.Ledger.Created(found.Value.Value);
@@ -105,7 +124,15 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
         if (!schedules.TryGetValue(name, out Made? made))
         {
             int every = 1000 * (1 + Random.Below(2));
-            schedules.Add(name, made = new Made(every, Random.Coin() ? new ScheduleRule { EveryMillis = every } : new ScheduleRule { Cron = $"*/{every / 1000} * * * * *", TimeZone = "Europe/Berlin" }));
+            schedules.Add(
+                name,
+                made = new Made(
+                    every,
+                    Random.Coin()
+                        ? new ScheduleRule { EveryMillis = every }
+                        : new ScheduleRule { Cron = $"*/{every / 1000} * * * * *", TimeZone = "Europe/Berlin" }
+                )
+            );
         }
 
         using RecordBatchBuilder builder = new();
@@ -113,7 +140,11 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
         using SharedBuffer batch = builder.Build();
         byte[] message = batch.Span.ToArray();
         ClientAnswer<Result<ScheduleDescription>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Schedules.CreateAsync(topic, name, made.Rule, null, message, CancellationToken.None), Patience);
+            Process,
+            AnyHost(),
+            node => node.Schedules.CreateAsync(topic, name, made.Rule, null, message, CancellationToken.None),
+            Patience
+        );
         World.Operations++;
         if (answer is { IsKnown: true, Value.IsOk: true })
         {
@@ -126,8 +157,14 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
     {
         while (true)
         {
-            ClientAnswer<Result<ScheduleDescription>> found = await World.Network.CallAsync(Process, AnyHost(), node => node.Schedules.GetAsync(topic, name, CancellationToken.None), Patience);
-            stuckOn = $"the end of {name} behind {until}: {(!found.IsKnown ? "no answer" : found.Value.IsOk ? $"next run {found.Value.Value.NextRun.Value}" : found.Value.Error.ToString())}";
+            ClientAnswer<Result<ScheduleDescription>> found = await World.Network.CallAsync(
+                Process,
+                AnyHost(),
+                node => node.Schedules.GetAsync(topic, name, CancellationToken.None),
+                Patience
+            );
+            stuckOn =
+                $"the end of {name} behind {until}: {(!found.IsKnown ? "no answer" : found.Value.IsOk ? $"next run {found.Value.Value.NextRun.Value}" : found.Value.Error.ToString())}";
             if (found is { IsKnown: true, Value.IsOk: false } && found.Value.Error.Code == ErrorCode.UnknownSchedule)
             {
                 SimulationFailure.Unless(made.First < 0 || made.IsDeleted, "DL9", $"schedule {name} was made, and there is none");
@@ -137,7 +174,12 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
             if (found is { IsKnown: true, Value.IsOk: true } && found.Value.Value.NextRun.Value > until)
             {
                 made.IsDeleted = true;
-                await World.Network.CallAsync(Process, AnyHost(), node => node.Schedules.DeleteAsync(topic, name, CancellationToken.None), Patience);
+                await World.Network.CallAsync(
+                    Process,
+                    AnyHost(),
+                    node => node.Schedules.DeleteAsync(topic, name, CancellationToken.None),
+                    Patience
+                );
             }
 
             await PauseAsync(100);
@@ -148,7 +190,12 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
     {
         while (true)
         {
-            ClientAnswer<Result<PartitionOffsets>> answer = await World.Network.CallAsync(Process, HostFor(partition), node => node.Partitions.OffsetsAsync(partition, CancellationToken.None), Patience);
+            ClientAnswer<Result<PartitionOffsets>> answer = await World.Network.CallAsync(
+                Process,
+                HostFor(partition),
+                node => node.Partitions.OffsetsAsync(partition, CancellationToken.None),
+                Patience
+            );
             if (answer is { IsKnown: true, Value.IsOk: true })
             {
                 return answer.Value.Value.HighWatermark;
@@ -162,7 +209,11 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
     private async Task ReadAsync(TopicPartition partition)
     {
         ClientAnswer<FetchResult> answer = await World.Network.CallAsync(
-            Process, HostFor(partition), node => node.Partitions.FetchAsync(new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None), Patience);
+            Process,
+            HostFor(partition),
+            node => node.Partitions.FetchAsync(new FetchRequest(partition, next, 1 << 20, TimeSpan.Zero), CancellationToken.None),
+            Patience
+        );
         if (answer is not { IsKnown: true, Value.IsOk: true })
         {
             TryAnotherHost(partition);
@@ -190,8 +241,14 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
 
     private void Seen(in Record record)
     {
-        bool isNamed = record.Headers.TryGetLast("goqueue-deliver-at"u8, out RecordHeaderView dueAt) & record.Headers.TryGetLast("goqueue-schedule"u8, out RecordHeaderView schedule);
-        SimulationFailure.Unless(isNamed && schedule.Value.SequenceEqual(record.Value), "DL9", $"the message at {record.Offset} does not say which run it is");
+        bool isNamed =
+            record.Headers.TryGetLast("goqueue-deliver-at"u8, out RecordHeaderView dueAt)
+            & record.Headers.TryGetLast("goqueue-schedule"u8, out RecordHeaderView schedule);
+        SimulationFailure.Unless(
+            isNamed && schedule.Value.SequenceEqual(record.Value),
+            "DL9",
+            $"the message at {record.Offset} does not say which run it is"
+        );
         long due = long.Parse(dueAt.Value, CultureInfo.InvariantCulture);
         SimulationFailure.Unless(due <= Now + ClockBoundMillis, "D1", $"the run {due} of a schedule was there at {Now}");
         string name = Encoding.ASCII.GetString(schedule.Value);
@@ -202,10 +259,18 @@ internal sealed class RecurringClient(ClientWorld world, int number) : Simulated
     private void Check(string name, Made made, long until)
     {
         List<long> found = runs.GetValueOrDefault(name, []);
-        SimulationFailure.Unless(made.First < 0 || (found.Contains(made.First) && found[^1] > until - made.Every), "D2", $"schedule {name} was to run from {made.First} to {until}, and ran {string.Join(' ', found)}");
+        SimulationFailure.Unless(
+            made.First < 0 || (found.Contains(made.First) && found[^1] > until - made.Every),
+            "D2",
+            $"schedule {name} was to run from {made.First} to {until}, and ran {string.Join(' ', found)}"
+        );
         for (int i = 1; i < found.Count; i++)
         {
-            SimulationFailure.Unless(found[i] == found[i - 1] + made.Every, "DL9", $"schedule {name} runs every {made.Every} ms, and ran {string.Join(' ', found)}");
+            SimulationFailure.Unless(
+                found[i] == found[i - 1] + made.Every,
+                "DL9",
+                $"schedule {name} runs every {made.Every} ms, and ran {string.Join(' ', found)}"
+            );
         }
     }
 

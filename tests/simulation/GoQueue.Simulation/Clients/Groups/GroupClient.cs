@@ -16,10 +16,18 @@ internal abstract class GroupClient(ClientWorld world, int number, string name) 
     protected async Task<List<LeasedMessage>> PollAsync(TopicImage topic, int max, TimeSpan wait, TimeSpan visibility)
     {
         long asked = World.Loop.Steps;
-        PollRequest request = new(ClientHistory.SharedGroup, [topic.Name], max, MaxBytes, wait, visibility) { Consumer = Process.Name, Order = World.HasKeyOrder ? GroupOrder.Key : null };
+        PollRequest request = new(ClientHistory.SharedGroup, [topic.Name], max, MaxBytes, wait, visibility)
+        {
+            Consumer = Process.Name,
+            Order = World.HasKeyOrder ? GroupOrder.Key : null,
+        };
         ClientHistory.RecordedCall call = World.History.Receive(Number, topic.Id, visibility);
         ClientAnswer<Result<PollResult>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.PollAsync(request, CancellationToken.None), wait + TimeSpan.FromMilliseconds(200 + Random.Below(1500)));
+            Process,
+            AnyHost(),
+            node => node.Groups.PollAsync(request, CancellationToken.None),
+            wait + TimeSpan.FromMilliseconds(200 + Random.Below(1500))
+        );
         World.Operations++;
         if (!answer.IsKnown)
         {
@@ -55,13 +63,29 @@ internal abstract class GroupClient(ClientWorld world, int number, string name) 
         }
 
         // as when it is aborted
-        ClientHistory.RecordedCall[] given = [.. messages.Select(message => World.History.Settle(Settlement.Extend, message, TimeSpan.Zero))];
+        ClientHistory.RecordedCall[] given =
+        [
+            .. messages.Select(message => World.History.Settle(Settlement.Extend, message, TimeSpan.Zero)),
+        ];
         ClientHistory.RecordedCall[] calls = [.. messages.Select(message => World.History.Settle(settlement, message, null))];
-        SettleRequest request = new(ClientHistory.SharedGroup, settlement, [.. messages.Select(message => (Receipt?)new Receipt(message.Partition, message.Offset, 1, message.Delivery))]) { Transaction = transaction.Identity };
+        SettleRequest request = new(
+            ClientHistory.SharedGroup,
+            settlement,
+            [.. messages.Select(message => (Receipt?)new Receipt(message.Partition, message.Offset, 1, message.Delivery))]
+        )
+        {
+            Transaction = transaction.Identity,
+        };
         ClientAnswer<Result<IReadOnlyList<SettleOutcome>>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.SettleAsync(request, CancellationToken.None), TimeSpan.FromMilliseconds(200 + Random.Below(2000)));
+            Process,
+            AnyHost(),
+            node => node.Groups.SettleAsync(request, CancellationToken.None),
+            TimeSpan.FromMilliseconds(200 + Random.Below(2000))
+        );
         World.Operations++;
-        bool isWhole = answer is { IsKnown: true, Value: { IsOk: true, Value: var outcomes } } && outcomes.All(static outcome => outcome.Error.Code == ErrorCode.None);
+        bool isWhole =
+            answer is { IsKnown: true, Value: { IsOk: true, Value: var outcomes } }
+            && outcomes.All(static outcome => outcome.Error.Code == ErrorCode.None);
         bool isCommitted = await transaction.EndAsync(isWhole && Random.Below(4) > 0, AnyHost);
         for (int i = 0; i < messages.Count; i++)
         {
@@ -98,7 +122,12 @@ internal abstract class GroupClient(ClientWorld world, int number, string name) 
             LeasedMessage message = messages[i];
             World.Group.Settling(settlement, message);
             calls[i] = World.History.Settle(settlement, message, settlement == Settlement.Extend ? delay : null);
-            if (isRanged && i > 0 && (message.Partition, message.Delivery, message.First, message.Offset) == (messages[i - 1].Partition, messages[i - 1].Delivery, messages[i - 1].First, messages[i - 1].Offset.Next))
+            if (
+                isRanged
+                && i > 0
+                && (message.Partition, message.Delivery, message.First, message.Offset)
+                    == (messages[i - 1].Partition, messages[i - 1].Delivery, messages[i - 1].First, messages[i - 1].Offset.Next)
+            )
             {
                 receipts[^1] = receipts[^1] with { Count = receipts[^1].Count + 1 };
             }
@@ -113,11 +142,18 @@ internal abstract class GroupClient(ClientWorld world, int number, string name) 
         bool mayComeTwice = World.Network.RepeatedPerMillion > 0;
         SettleRequest request = new(ClientHistory.SharedGroup, settlement, [.. receipts.Select(receipt => (Receipt?)receipt)], delay);
         ClientAnswer<Result<IReadOnlyList<SettleOutcome>>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.SettleAsync(request, CancellationToken.None), TimeSpan.FromMilliseconds(200 + Random.Below(2000)));
+            Process,
+            AnyHost(),
+            node => node.Groups.SettleAsync(request, CancellationToken.None),
+            TimeSpan.FromMilliseconds(200 + Random.Below(2000))
+        );
         World.Operations++;
         for (int i = 0; i < messages.Count; i++)
         {
-            Error? error = !answer.IsKnown ? null : answer.Value.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error refused) ? outcomes[receiptOf[i]].Error : refused;
+            Error? error =
+                !answer.IsKnown ? null
+                : answer.Value.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error refused) ? outcomes[receiptOf[i]].Error
+                : refused;
             if (error is { Code: ErrorCode.None } && !(settlement == Settlement.Extend && mayComeTwice)) // a repeat extends it from then on
             {
                 calls[i].Ok();

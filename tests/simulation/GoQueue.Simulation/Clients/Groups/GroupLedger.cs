@@ -29,7 +29,11 @@ internal sealed class GroupLedger(ClientWorld world)
     public void Delivered(in LeasedMessage message, long asked, string worker)
     {
         bool wasDone = acknowledged.TryGetValue((message.Partition, message.Offset), out long answered) && answered < asked;
-        world.Unless(!wasDone, "Q2", $"{worker} gets message {message.Offset} of {message.Partition}, whose acknowledgement was answered in step {answered}, by a poll of step {asked}");
+        world.Unless(
+            !wasDone,
+            "Q2",
+            $"{worker} gets message {message.Offset} of {message.Partition}, whose acknowledgement was answered in step {answered}, by a poll of step {asked}"
+        );
         if (world.HasKeyOrder && begun.Add(message.Partition))
         {
             FindOvertaken(message.Partition, worker);
@@ -58,7 +62,9 @@ internal sealed class GroupLedger(ClientWorld world)
     /// <param name="deadLetters">Values of messages.</param>
     public void CheckOvertaken(TopicId topic, IReadOnlySet<long> deadLetters)
     {
-        (TopicPartition partition, long value, string how) = overtaken.Find(one => one.Partition.Topic == topic && !deadLetters.Contains(one.Value));
+        (TopicPartition partition, long value, string how) = overtaken.Find(one =>
+            one.Partition.Topic == topic && !deadLetters.Contains(one.Value)
+        );
         world.Unless(how is null, "Z4", $"{how} before message {value} of {partition} was done");
     }
 
@@ -72,10 +78,18 @@ internal sealed class GroupLedger(ClientWorld world)
         while (image.TryGetPartition(at, out PartitionImage? known) && known.Origin is { } origin)
         {
             at = at with { Partition = origin.Parent };
-            world.Unless(!origin.End.IsNone, "Z4", $"{worker} gets a message of {added}, and nobody knows yet up to where its keys stand in {at}");
+            world.Unless(
+                !origin.End.IsNone,
+                "Z4",
+                $"{worker} gets a message of {added}, and nobody knows yet up to where its keys stand in {at}"
+            );
             PartitionHistory parent = world.HistoryOf(at);
-            overtaken.AddRange(parent.MessageOffsets.TakeWhile(offset => offset < origin.End.Value).Where(offset => !done.Contains((at, offset)))
-                .Select(offset => (at, parent.ValueAt(offset), $"{worker} got a message of {added}")));
+            overtaken.AddRange(
+                parent
+                    .MessageOffsets.TakeWhile(offset => offset < origin.End.Value)
+                    .Where(offset => !done.Contains((at, offset)))
+                    .Select(offset => (at, parent.ValueAt(offset), $"{worker} got a message of {added}"))
+            );
         }
     }
 }

@@ -52,9 +52,12 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
         do
         {
             messages.AddRange(await PollAsync(topic, Random.Coin() ? 1000 : MaxInFlight / 2, TimeSpan.Zero, TimeSpan.FromSeconds(5)));
-            World.Unless(messages.Count <= MaxInFlight || World.NewestImage().Version != version, "Q4", $"{Process.Name} has {messages.Count} messages at once, and {MaxInFlight} is the limit");
-        }
-        while (messages.Count > 0 && Random.Coin());
+            World.Unless(
+                messages.Count <= MaxInFlight || World.NewestImage().Version != version,
+                "Q4",
+                $"{Process.Name} has {messages.Count} messages at once, and {MaxInFlight} is the limit"
+            );
+        } while (messages.Count > 0 && Random.Coin());
         return messages;
     }
 
@@ -62,7 +65,11 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
     private async Task<bool> IsDoneAsync(TopicImage topic)
     {
         ClientAnswer<Result<GroupDescription>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.DescribeAsync(ClientHistory.SharedGroup, CancellationToken.None), Patience);
+            Process,
+            AnyHost(),
+            node => node.Groups.DescribeAsync(ClientHistory.SharedGroup, CancellationToken.None),
+            Patience
+        );
         World.Operations++;
         if (!answer.IsKnown || !answer.Value.TryGet(out GroupDescription? group, out Error refused))
         {
@@ -70,8 +77,14 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
             return false;
         }
 
-        GroupPartition[] done = [.. group.Partitions.Where(partition => partition.Partition.Topic == topic.Id && partition is { Error.Code: ErrorCode.None, Lag: 0 })];
-        stuckOn = $"{topic.Id} ({topic.Settings.CleanupPolicy}, {topic.Settings.RetentionMillis} ms), where {done.Length} of {topic.Partitions.Count} partitions are done: {string.Join("; ", group.Partitions.Where(partition => partition.Partition.Topic == topic.Id))}";
+        GroupPartition[] done =
+        [
+            .. group.Partitions.Where(partition =>
+                partition.Partition.Topic == topic.Id && partition is { Error.Code: ErrorCode.None, Lag: 0 }
+            ),
+        ];
+        stuckOn =
+            $"{topic.Id} ({topic.Settings.CleanupPolicy}, {topic.Settings.RetentionMillis} ms), where {done.Length} of {topic.Partitions.Count} partitions are done: {string.Join("; ", group.Partitions.Where(partition => partition.Partition.Topic == topic.Id))}";
         return done.Length == topic.Partitions.Count;
     }
 
@@ -92,7 +105,11 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
             {
                 Offset from = position;
                 ClientAnswer<FetchResult> answer = await World.Network.CallAsync(
-                    Process, World.TrueLeader(id) ?? AnyHost(), node => node.Partitions.FetchAsync(new FetchRequest(id, from, 1 << 20, TimeSpan.Zero), CancellationToken.None), Patience);
+                    Process,
+                    World.TrueLeader(id) ?? AnyHost(),
+                    node => node.Partitions.FetchAsync(new FetchRequest(id, from, 1 << 20, TimeSpan.Zero), CancellationToken.None),
+                    Patience
+                );
                 if (answer is not { IsKnown: true, Value: { IsOk: true } result })
                 {
                     stuckOn = $"reading the dead letters of {source} in {id}: {(answer.IsKnown ? answer.Value!.Error : "no answer")}";

@@ -27,8 +27,17 @@ internal readonly record struct LeasedMessage(TopicPartition Partition, Offset O
                 for (int i = 0; i < lease.Count; i++)
                 {
                     Offset offset = lease.First + i;
-                    SimulationFailure.Unless(values.TryGetValue(offset, out long value), "Q10", $"{reader} is told that it has leased {offset} of {polled.Partition}, and the answer does not hold a message there");
-                    messages.Add(new LeasedMessage(polled.Partition, offset, value, lease.Delivery, lease.First, lease.Attempt) { Lane = LaneOf(polled.Slices, offset) });
+                    SimulationFailure.Unless(
+                        values.TryGetValue(offset, out long value),
+                        "Q10",
+                        $"{reader} is told that it has leased {offset} of {polled.Partition}, and the answer does not hold a message there"
+                    );
+                    messages.Add(
+                        new LeasedMessage(polled.Partition, offset, value, lease.Delivery, lease.First, lease.Attempt)
+                        {
+                            Lane = LaneOf(polled.Slices, offset),
+                        }
+                    );
                 }
             }
         }

@@ -35,12 +35,18 @@ internal partial class MemberClient
         TimeSpan wait = Random.Coin() ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Random.Below(200));
         PollRequest request = new(ClientHistory.ExclusiveGroup, null, 1 + Random.Below(10), MaxBytes, wait, null)
         {
-            Member = new MemberIdentity(member.Id, member.Epoch), Consumer = Process.Name, Received = member.Received,
+            Member = new MemberIdentity(member.Id, member.Epoch),
+            Consumer = Process.Name,
+            Received = member.Received,
         };
         long asked = World.Loop.Steps;
         ClientHistory.RecordedCall call = World.History.PollAsMember(Number, member);
         ClientAnswer<Result<PollResult>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.PollAsync(request, CancellationToken.None), wait + TimeSpan.FromMilliseconds(200 + Random.Below(1500)));
+            Process,
+            AnyHost(),
+            node => node.Groups.PollAsync(request, CancellationToken.None),
+            wait + TimeSpan.FromMilliseconds(200 + Random.Below(1500))
+        );
         World.Operations++;
         if (!answer.IsKnown)
         {
@@ -118,7 +124,11 @@ internal partial class MemberClient
     }
 
     private static CommittedPosition[] Behind(List<LeasedMessage> messages) =>
-        [.. messages.GroupBy(static message => message.Partition).Select(static each => new CommittedPosition(each.Key, each.Max(static message => message.Offset).Next))];
+        [
+            .. messages
+                .GroupBy(static message => message.Partition)
+                .Select(static each => new CommittedPosition(each.Key, each.Max(static message => message.Offset).Next)),
+        ];
 
     /// <summary>Everything before the positions is done.</summary>
     protected async Task CommitAsync(MemberView member, CommittedPosition[] positions)
@@ -128,16 +138,29 @@ internal partial class MemberClient
             return;
         }
 
-        ConsumerTransaction? transaction = !IsSteady && Random.Below(6) == 0 ? await ConsumerTransaction.BeginAsync(World, this, AnyHost()) : null;
-        CommitRequest request = new(ClientHistory.ExclusiveGroup, new MemberIdentity(member.Id, member.Epoch), positions) { Transaction = transaction?.Identity };
+        ConsumerTransaction? transaction =
+            !IsSteady && Random.Below(6) == 0 ? await ConsumerTransaction.BeginAsync(World, this, AnyHost()) : null;
+        CommitRequest request = new(ClientHistory.ExclusiveGroup, new MemberIdentity(member.Id, member.Epoch), positions)
+        {
+            Transaction = transaction?.Identity,
+        };
         ClientHistory.RecordedCall call = World.History.Commit(Number, member, positions);
         ClientAnswer<Error> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.CommitAsync(request, CancellationToken.None), TimeSpan.FromMilliseconds(200 + Random.Below(1500)));
+            Process,
+            AnyHost(),
+            node => node.Groups.CommitAsync(request, CancellationToken.None),
+            TimeSpan.FromMilliseconds(200 + Random.Below(1500))
+        );
         World.Operations++;
-        bool isCommitted = transaction is null || await transaction.EndAsync(answer is { IsKnown: true, Value.Code: ErrorCode.None }, AnyHost);
+        bool isCommitted =
+            transaction is null || await transaction.EndAsync(answer is { IsKnown: true, Value.Code: ErrorCode.None }, AnyHost);
         if (!isCommitted || answer is not { IsKnown: true, Value.Code: ErrorCode.None })
         {
-            if (answer is { IsKnown: true, Value.Code: ErrorCode.FencedMember or ErrorCode.UnknownMember } && positions.Length == 1 && World.Network.RepeatedPerMillion == 0)
+            if (
+                answer is { IsKnown: true, Value.Code: ErrorCode.FencedMember or ErrorCode.UnknownMember }
+                && positions.Length == 1
+                && World.Network.RepeatedPerMillion == 0
+            )
             {
                 call.Refused(answer.Value);
                 return;
@@ -164,7 +187,11 @@ internal partial class MemberClient
     {
         ClientHistory.RecordedCall call = World.History.AskCommitted(Number);
         ClientAnswer<Result<GroupDescription>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.DescribeAsync(ClientHistory.ExclusiveGroup, CancellationToken.None), TimeSpan.FromSeconds(2));
+            Process,
+            AnyHost(),
+            node => node.Groups.DescribeAsync(ClientHistory.ExclusiveGroup, CancellationToken.None),
+            TimeSpan.FromSeconds(2)
+        );
         World.Operations++;
         if (!answer.IsKnown || !answer.Value.TryGet(out GroupDescription? group, out _))
         {
@@ -185,9 +212,20 @@ internal partial class MemberClient
             return;
         }
 
-        Receipt?[] receipts = [.. messages.Select(message => (Receipt?)new Receipt(message.Partition, message.Offset, 1, message.Delivery))];
+        Receipt?[] receipts =
+        [
+            .. messages.Select(message => (Receipt?)new Receipt(message.Partition, message.Offset, 1, message.Delivery)),
+        ];
         ClientAnswer<Result<IReadOnlyList<SettleOutcome>>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.SettleAsync(new SettleRequest(ClientHistory.ExclusiveGroup, Settlement.Acknowledge, receipts), CancellationToken.None), TimeSpan.FromMilliseconds(200 + Random.Below(1500)));
+            Process,
+            AnyHost(),
+            node =>
+                node.Groups.SettleAsync(
+                    new SettleRequest(ClientHistory.ExclusiveGroup, Settlement.Acknowledge, receipts),
+                    CancellationToken.None
+                ),
+            TimeSpan.FromMilliseconds(200 + Random.Below(1500))
+        );
         World.Operations++;
         if (!answer.IsKnown || !answer.Value.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out _))
         {

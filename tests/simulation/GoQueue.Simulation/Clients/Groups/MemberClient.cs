@@ -48,10 +48,21 @@ internal partial class MemberClient(ClientWorld world, int number, string name =
             return null;
         }
 
-        JoinRequest request = new(ClientHistory.ExclusiveGroup, [.. topics.Select(topic => topic.Name)], GroupType.Exclusive, SessionTimeout, instance, Process.Name);
+        JoinRequest request = new(
+            ClientHistory.ExclusiveGroup,
+            [.. topics.Select(topic => topic.Name)],
+            GroupType.Exclusive,
+            SessionTimeout,
+            instance,
+            Process.Name
+        );
         ClientHistory.RecordedCall call = World.History.Subscribe(Number, topics);
         ClientAnswer<Result<Membership>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Groups.JoinAsync(request, CancellationToken.None), TimeSpan.FromMilliseconds(500 + Random.Below(3000)));
+            Process,
+            AnyHost(),
+            node => node.Groups.JoinAsync(request, CancellationToken.None),
+            TimeSpan.FromMilliseconds(500 + Random.Below(3000))
+        );
         World.Operations++;
         if (answer is not { IsKnown: true, Value.IsOk: true })
         {
@@ -76,7 +87,11 @@ internal partial class MemberClient(ClientWorld world, int number, string name =
             TimeSpan wait = member.Revoked.Count == 0 && Random.Coin() ? TimeSpan.FromMilliseconds(Random.Below(200)) : TimeSpan.Zero;
             HeartbeatRequest request = new(ClientHistory.ExclusiveGroup, member.Id, member.Epoch, [.. member.Held.Keys]) { MaxWait = wait };
             ClientAnswer<Result<HeartbeatResult>> answer = await World.Network.CallAsync(
-                Process, AnyHost(), node => node.Groups.HeartbeatAsync(request, CancellationToken.None), wait + TimeSpan.FromMilliseconds(200 + Random.Below(500)));
+                Process,
+                AnyHost(),
+                node => node.Groups.HeartbeatAsync(request, CancellationToken.None),
+                wait + TimeSpan.FromMilliseconds(200 + Random.Below(500))
+            );
             World.Operations++;
             if (member.IsOver)
             {
@@ -89,7 +104,10 @@ internal partial class MemberClient(ClientWorld world, int number, string name =
                 Adopt(member, beat.Epoch, beat.Assignment);
                 member.Beats++;
             }
-            else if ((answer.IsKnown && answer.Value.Error.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember or ErrorCode.UnknownGroup) || Process.Time.Monotonic - member.HeardAt > SessionTimeout)
+            else if (
+                (answer.IsKnown && answer.Value.Error.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember or ErrorCode.UnknownGroup)
+                || Process.Time.Monotonic - member.HeardAt > SessionTimeout
+            )
             {
                 World.Members.Ended(member);
             }
@@ -123,7 +141,11 @@ internal partial class MemberClient(ClientWorld world, int number, string name =
         if (!wasOver && (IsSteady || Random.Coin()))
         {
             await World.Network.CallAsync(
-                Process, AnyHost(), node => node.Groups.LeaveAsync(ClientHistory.ExclusiveGroup, member.Id, CancellationToken.None), TimeSpan.FromMilliseconds(200 + Random.Below(1000)));
+                Process,
+                AnyHost(),
+                node => node.Groups.LeaveAsync(ClientHistory.ExclusiveGroup, member.Id, CancellationToken.None),
+                TimeSpan.FromMilliseconds(200 + Random.Below(1000))
+            );
             World.Operations++;
         }
     }

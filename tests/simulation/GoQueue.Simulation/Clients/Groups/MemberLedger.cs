@@ -17,7 +17,10 @@ internal sealed class MemberLedger(ClientWorld world)
     private MetadataImage seen = MetadataImage.Empty;
 
     /// <summary>Messages that were worked on and committed.</summary>
-    public int Done => partitions.Values.Sum(static progress => progress.Worked.Count(offset => offset < progress.Committed || progress.Settled.ContainsKey(offset)));
+    public int Done =>
+        partitions.Values.Sum(static progress =>
+            progress.Worked.Count(offset => offset < progress.Committed || progress.Settled.ContainsKey(offset))
+        );
 
     public void Joined(MemberView member) => members.Add(member.Id, member);
 
@@ -35,7 +38,11 @@ internal sealed class MemberLedger(ClientWorld world)
         long offset = message.Offset.Value;
         long committed = progress.CommittedBefore(asked);
         bool wasDone = offset < committed || (progress.Settled.TryGetValue(offset, out long settled) && settled < asked);
-        world.Unless(!wasDone, "O5", $"{member} gets message {offset} of {message.Partition} by a poll of step {asked}, and it was {(offset < committed ? $"committed up to {committed}" : "acknowledged")} before");
+        world.Unless(
+            !wasDone,
+            "O5",
+            $"{member} gets message {offset} of {message.Partition} by a poll of step {asked}, and it was {(offset < committed ? $"committed up to {committed}" : "acknowledged")} before"
+        );
     }
 
     public void Worked(in LeasedMessage message) => Of(message.Partition).Worked.Add(message.Offset.Value);
@@ -59,7 +66,11 @@ internal sealed class MemberLedger(ClientWorld world)
     {
         Progress progress = Of(partition);
         long skipped = messages.Where(offset => offset < progress.End && !progress.Worked.Contains(offset)).Append(-1).First();
-        world.Unless(skipped < 0, "O4", $"nobody worked on message {skipped} of {partition}, and the group is at {progress.End}; commits behind it: {string.Join(", ", progress.Commits.Where(commit => commit.Next > skipped).Take(3))}");
+        world.Unless(
+            skipped < 0,
+            "O4",
+            $"nobody worked on message {skipped} of {partition}, and the group is at {progress.End}; commits behind it: {string.Join(", ", progress.Commits.Where(commit => commit.Next > skipped).Take(3))}"
+        );
     }
 
     /// <summary>After every step: a new owner, and the one before it has not given the partition back.</summary>
@@ -83,7 +94,11 @@ internal sealed class MemberLedger(ClientWorld world)
             {
                 PartitionOwner owner = group.OwnerOf(held);
                 bool isAnothers = !owner.IsUnassigned && new MemberId(group.Id, owner.Member).ToString() != member.Id;
-                world.Unless(!isAnothers || !group.FindMember(member.Id).IsOk, "O3", $"{held} goes to member {owner.Member} in epoch {owner.Epoch}, and {member} has not given it back");
+                world.Unless(
+                    !isAnothers || !group.FindMember(member.Id).IsOk,
+                    "O3",
+                    $"{held} goes to member {owner.Member} in epoch {owner.Epoch}, and {member} has not given it back"
+                );
             }
         }
     }

@@ -32,16 +32,27 @@ internal sealed class MemberSettler(ClientWorld world, int number) : MemberClien
                 World.History.Stands(group, Wanted);
                 isDone = IsNothingLeft(member, group);
                 // one may have failed
-                await CommitAsync(member, [.. member.Held.Where(static held => held.Value is not null).Select(static held => new CommittedPosition(held.Key, held.Value!.Value))]);
+                await CommitAsync(
+                    member,
+                    [
+                        .. member
+                            .Held.Where(static held => held.Value is not null)
+                            .Select(static held => new CommittedPosition(held.Key, held.Value!.Value)),
+                    ]
+                );
             }
         }
     }
 
     private bool IsNothingLeft(MemberView member, GroupDescription group)
     {
-        TopicPartition[] all = [.. Wanted.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index)))];
+        TopicPartition[] all =
+        [
+            .. Wanted.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index))),
+        ];
         GroupPartition[] done = [.. group.Partitions.Where(static partition => partition is { Error.Code: ErrorCode.None, Lag: 0 })];
-        stuckOn = $"{member} of {group.Members.Count} members holds {member.Held.Count} of {all.Length} partitions, {done.Length} are done: {string.Join("; ", group.Partitions.Where(partition => !done.Contains(partition)))}";
+        stuckOn =
+            $"{member} of {group.Members.Count} members holds {member.Held.Count} of {all.Length} partitions, {done.Length} are done: {string.Join("; ", group.Partitions.Where(partition => !done.Contains(partition)))}";
         if (all.Except(done.Select(static partition => partition.Partition)).Any())
         {
             return false;

@@ -40,7 +40,10 @@ internal sealed class MemberView(string id)
 
     /// <summary>Whether a message is to be the next one after those that came.</summary>
     public bool GoesOn(TopicPartition partition, Offset message) =>
-        Held.GetValueOrDefault(partition) is { } next && next <= message && !(Unsure.TryGetValue(partition, out Offset unsure) && unsure > next);
+        Held.GetValueOrDefault(partition) is { } next
+        && next <= message
+        && !(Unsure.TryGetValue(partition, out Offset unsure) && unsure > next);
 
-    public override string ToString() => $"{Id} e{Epoch} [{string.Join(' ', Held.Keys.Select(held => $"{held}{(Revoked.Contains(held) ? "-" : "")}{(InWork.Contains(held) ? "*" : "")}"))}]";
+    public override string ToString() =>
+        $"{Id} e{Epoch} [{string.Join(' ', Held.Keys.Select(held => $"{held}{(Revoked.Contains(held) ? "-" : "")}{(InWork.Contains(held) ? "*" : "")}"))}]";
 }

@@ -34,7 +34,14 @@ internal sealed class WorkerClient(ClientWorld world, int number) : GroupClient(
         }
     }
 
-    private static readonly Settlement[] Settlements = [Settlement.Acknowledge, Settlement.Acknowledge, Settlement.Return, Settlement.Reject, Settlement.Extend];
+    private static readonly Settlement[] Settlements =
+    [
+        Settlement.Acknowledge,
+        Settlement.Acknowledge,
+        Settlement.Return,
+        Settlement.Reject,
+        Settlement.Extend,
+    ];
 
     private async Task WorkOnAsync(List<LeasedMessage> messages)
     {

@@ -28,7 +28,11 @@ internal sealed class ConsumerTransaction
     {
         string id = client.Process.Name;
         ClientAnswer<Result<TransactionImage>> answer = await world.Network.CallAsync(
-            client.Process, host, node => node.Transactions.BeginAsync(new BeginRequest(id, Timeout, "simulated"), CancellationToken.None), TimeSpan.FromSeconds(2));
+            client.Process,
+            host,
+            node => node.Transactions.BeginAsync(new BeginRequest(id, Timeout, "simulated"), CancellationToken.None),
+            TimeSpan.FromSeconds(2)
+        );
         world.Operations++;
         return answer is { IsKnown: true, Value: { IsOk: true, Value.Current: var current } }
             ? new ConsumerTransaction(world, client, new TransactionReference(id, new ProducerIdentity(current.Producer, current.Epoch)))
@@ -41,7 +45,11 @@ internal sealed class ConsumerTransaction
         while (true)
         {
             ClientAnswer<Result<ProducerIdentity>> answer = await world.Network.CallAsync(
-                client.Process, anyHost(), node => node.Transactions.EndAsync(transaction, isCommit, CancellationToken.None), TimeSpan.FromSeconds(2));
+                client.Process,
+                anyHost(),
+                node => node.Transactions.EndAsync(transaction, isCommit, CancellationToken.None),
+                TimeSpan.FromSeconds(2)
+            );
             world.Operations++;
             if (answer.IsKnown && (answer.Value.IsOk || !ErrorCodes.IsRetriable(answer.Value.Error.Code)))
             {

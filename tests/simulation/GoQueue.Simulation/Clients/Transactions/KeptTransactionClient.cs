@@ -46,7 +46,9 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
 
     protected override async Task<bool> WriteAsync(ProducerIdentity producer, Batch batch)
     {
-        ClientAnswer<Error> registered = await AskAsync(session => session.RegisterAsync(Process.Name, producer, [batch.Partition], CancellationToken.None));
+        ClientAnswer<Error> registered = await AskAsync(session =>
+            session.RegisterAsync(Process.Name, producer, [batch.Partition], CancellationToken.None)
+        );
         if (registered is not { IsKnown: true, Value.Code: ErrorCode.None })
         {
             mustExchange |= registered is { IsKnown: true, Value.Code: ErrorCode.UnknownProducer };
@@ -58,7 +60,12 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
         for (int tries = 0; tries < 10; tries++)
         {
             int host = HostFor(batch.Partition);
-            ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(Process, host, node => PublishAsync(node, producer, batch, sequence, time), TimeSpan.FromMilliseconds(500));
+            ClientAnswer<PublishReceipt> answer = await World.Network.CallAsync(
+                Process,
+                host,
+                node => PublishAsync(node, producer, batch, sequence, time),
+                TimeSpan.FromMilliseconds(500)
+            );
             World.Operations++;
             if (answer is { IsKnown: true, Value.IsOk: true })
             {
@@ -81,12 +88,19 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
         return false;
     }
 
-    protected override async Task EndAsync(TransactionReference transaction, bool isCommit, List<Batch> batches, ClientHistory.RecordedCall call)
+    protected override async Task EndAsync(
+        TransactionReference transaction,
+        bool isCommit,
+        List<Batch> batches,
+        ClientHistory.RecordedCall call
+    )
     {
         long asked = World.Loop.Now;
         while (true)
         {
-            ClientAnswer<Error> answer = await AskAsync(session => session.EndAsync(Process.Name, transaction.Producer, isCommit, CancellationToken.None));
+            ClientAnswer<Error> answer = await AskAsync(session =>
+                session.EndAsync(Process.Name, transaction.Producer, isCommit, CancellationToken.None)
+            );
             switch (answer.IsKnown ? answer.Value.Code : ErrorCode.Timeout)
             {
                 case ErrorCode.None when isCommit:
@@ -113,18 +127,36 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
     }
 
     private async ValueTask<PublishReceipt> PublishAsync(
-        INodeProgram node, ProducerIdentity producer, Batch batch, int sequence, UnixMillis time)
+        INodeProgram node,
+        ProducerIdentity producer,
+        Batch batch,
+        int sequence,
+        UnixMillis time
+    )
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
-            node.Transactions, node.Image!.Transactions, new TransactionReference(Process.Name, producer),
-                batch.Partition, CancellationToken.None);
+            node.Transactions,
+            node.Image!.Transactions,
+            new TransactionReference(Process.Name, producer),
+            batch.Partition,
+            CancellationToken.None
+        );
         if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
         {
             return new PublishReceipt(refused, Offset.None, UnixMillis.None, 0, Flushed: false);
         }
 
         using Core.Records.RecordBatchBuilder builder = new();
-        SharedBuffer written = MessageValue.Batch(builder, time, batch.First, batch.Count, transaction.Id, transaction.Epoch, sequence, isTransactional: true);
+        SharedBuffer written = MessageValue.Batch(
+            builder,
+            time,
+            batch.First,
+            batch.Count,
+            transaction.Id,
+            transaction.Epoch,
+            sequence,
+            isTransactional: true
+        );
         return await node.Partitions.PublishAsync(new PublishRequest(batch.Partition, written, Acks.All) { Since = producer.Epoch });
     }
 

@@ -44,7 +44,11 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
             }
 
             List<Batch> batches = Plan();
-            ClientHistory.RecordedCall call = World.History.Transaction(Number, transaction.Producer.Epoch, batches.ConvertAll(static batch => (batch.Partition, batch.First, batch.Count)));
+            ClientHistory.RecordedCall call = World.History.Transaction(
+                Number,
+                transaction.Producer.Epoch,
+                batches.ConvertAll(static batch => (batch.Partition, batch.First, batch.Count))
+            );
             bool isWritten = true;
             foreach (Batch batch in batches)
             {
@@ -97,9 +101,7 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
     }
 
     /// <summary>The client forgets its open transaction, as after a crash.</summary>
-    protected virtual void Leave()
-    {
-    }
+    protected virtual void Leave() { }
 
     protected virtual async Task<TransactionReference?> BeginAsync()
     {
@@ -111,9 +113,15 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
 
         string id = Process.Name;
         ClientAnswer<Result<TransactionImage>> answer = await World.Network.CallAsync(
-            Process, AnyHost(), node => node.Transactions.BeginAsync(new BeginRequest(id, Timeout, "simulated"), CancellationToken.None), TimeSpan.FromSeconds(5));
+            Process,
+            AnyHost(),
+            node => node.Transactions.BeginAsync(new BeginRequest(id, Timeout, "simulated"), CancellationToken.None),
+            TimeSpan.FromSeconds(5)
+        );
         World.Operations++;
-        return answer is { IsKnown: true, Value: { IsOk: true, Value.Current: var current } } ? new TransactionReference(id, new ProducerIdentity(current.Producer, current.Epoch)) : null;
+        return answer is { IsKnown: true, Value: { IsOk: true, Value.Current: var current } }
+            ? new TransactionReference(id, new ProducerIdentity(current.Producer, current.Epoch))
+            : null;
     }
 
     /// <summary>False when it is certainly not stored, or nobody knows and the transaction is to be aborted.</summary>
@@ -149,13 +157,34 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
         return await World.Network.CallAsync(
             Process,
             host,
-            node => node.Partitions.PublishAsync(new PublishRequest(
-                batch.Partition, MessageValue.Batch(Builder, time, batch.First, batch.Count, producer.Id, producer.Epoch, batch.Sequence, isTransactional: true), Acks.All)),
-            TimeSpan.FromMilliseconds(500));
+            node =>
+                node.Partitions.PublishAsync(
+                    new PublishRequest(
+                        batch.Partition,
+                        MessageValue.Batch(
+                            Builder,
+                            time,
+                            batch.First,
+                            batch.Count,
+                            producer.Id,
+                            producer.Epoch,
+                            batch.Sequence,
+                            isTransactional: true
+                        ),
+                        Acks.All
+                    )
+                ),
+            TimeSpan.FromMilliseconds(500)
+        );
     }
 
     /// <summary>Asks until it is known how it ended.</summary>
-    protected virtual async Task EndAsync(TransactionReference transaction, bool isCommit, List<Batch> batches, ClientHistory.RecordedCall call)
+    protected virtual async Task EndAsync(
+        TransactionReference transaction,
+        bool isCommit,
+        List<Batch> batches,
+        ClientHistory.RecordedCall call
+    )
     {
         long asked = World.Loop.Now;
         transaction = transaction with { GoesOn = Random.Below(2) > 0 };
@@ -163,10 +192,17 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
         while (true)
         {
             ClientAnswer<Result<ProducerIdentity>> answer = await World.Network.CallAsync(
-                Process, AnyHost(), node => node.Transactions.EndAsync(transaction, isCommit, CancellationToken.None), TimeSpan.FromSeconds(2));
+                Process,
+                AnyHost(),
+                node => node.Transactions.EndAsync(transaction, isCommit, CancellationToken.None),
+                TimeSpan.FromSeconds(2)
+            );
             World.Operations++;
             stuckOn = $"the end of {transaction}: {(answer.IsKnown ? answer.Value.Error.ToString() : "no answer")}";
-            following = isFollowed && answer is { IsKnown: true, Value.IsOk: true } ? new TransactionReference(transaction.TransactionalId, answer.Value.Value) : null;
+            following =
+                isFollowed && answer is { IsKnown: true, Value.IsOk: true }
+                    ? new TransactionReference(transaction.TransactionalId, answer.Value.Value)
+                    : null;
             if (answer is { IsKnown: true, Value.IsOk: true } && isCommit)
             {
                 Committed++;
@@ -175,7 +211,14 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
                 return;
             }
 
-            if (answer.IsKnown && (answer.Value.IsOk || answer.Value.Error.Code == ErrorCode.TransactionEnded || (!isCommit && !ErrorCodes.IsRetriable(answer.Value.Error.Code))))
+            if (
+                answer.IsKnown
+                && (
+                    answer.Value.IsOk
+                    || answer.Value.Error.Code == ErrorCode.TransactionEnded
+                    || (!isCommit && !ErrorCodes.IsRetriable(answer.Value.Error.Code))
+                )
+            )
             {
                 Abort(batches, call); // as asked, or by its time-out
                 return;
@@ -198,7 +241,8 @@ internal class TransactionClient(ClientWorld world, int number) : SimulatedClien
         batches.ForEach(batch => World.HistoryOf(batch.Partition).Failed(batch.First, batch.Count));
     }
 
-    protected static List<(TopicPartition, long, int, Offset?)> Seen(List<Batch> batches) => batches.ConvertAll(static batch => (batch.Partition, batch.First, batch.Count, batch.Offset));
+    protected static List<(TopicPartition, long, int, Offset?)> Seen(List<Batch> batches) =>
+        batches.ConvertAll(static batch => (batch.Partition, batch.First, batch.Count, batch.Offset));
 
     protected sealed record Batch(TopicPartition Partition, long First, int Count, int Sequence)
     {

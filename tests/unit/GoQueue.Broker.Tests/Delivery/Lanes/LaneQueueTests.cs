@@ -12,7 +12,14 @@ namespace GoQueue.Broker.Tests.Delivery.Lanes;
 /// <summary>Queues that deliver by priority, on one broker.</summary>
 public sealed class LaneQueueTests
 {
-    private static readonly PriorityLane[] Lanes = [PriorityLane.Critical, PriorityLane.High, PriorityLane.Normal, PriorityLane.Low, PriorityLane.Background];
+    private static readonly PriorityLane[] Lanes =
+    [
+        PriorityLane.Critical,
+        PriorityLane.High,
+        PriorityLane.Normal,
+        PriorityLane.Low,
+        PriorityLane.Background,
+    ];
 
     [Fact]
     public async Task An_urgent_message_goes_first_wherever_it_stands()
@@ -21,7 +28,13 @@ public sealed class LaneQueueTests
         TopicPartition partition = await broker.CreateAsync("orders");
         for (int i = 0; i < 300; i++)
         {
-            await broker.PublishAsync(partition, Batches.Of(i % 2 == 0 ? PriorityLane.Low : PriorityLane.Normal, [.. Enumerable.Range(0, 20).Select(j => $"{i}.{j} {new string('x', 100)}")]));
+            await broker.PublishAsync(
+                partition,
+                Batches.Of(
+                    i % 2 == 0 ? PriorityLane.Low : PriorityLane.Normal,
+                    [.. Enumerable.Range(0, 20).Select(j => $"{i}.{j} {new string('x', 100)}")]
+                )
+            );
         }
 
         Worker worker = new(broker.Groups, "billing", "orders");
@@ -35,7 +48,10 @@ public sealed class LaneQueueTests
     {
         VirtualDisk disk = new();
         TestBroker broker = TestBroker.Open(disk);
-        TopicPartition partition = await broker.CreateAsync("orders", new() { PriorityWeights = LaneWeights.Strict, RetryBackoffMillis = 0 });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { PriorityWeights = LaneWeights.Strict, RetryBackoffMillis = 0 }
+        );
         await broker.PublishAsync(partition, Batches.Of(PriorityLane.Low, "low1", "low2"));
         await broker.PublishAsync(partition, Batches.Of(PriorityLane.High, "high1", "high2"));
         await broker.PublishAsync(partition, Batches.Of("normal"));
@@ -82,7 +98,13 @@ public sealed class LaneQueueTests
 
         int cost(PriorityLane lane) => unit == PriorityUnit.Messages ? 1 : 9 + lane.ToString().Length;
         double all = Lanes.Sum(lane => (double)got[lane.ToString()] * cost(lane));
-        Assert.All(Lanes, lane => Assert.InRange(100 * got[lane.ToString()] * cost(lane) / all, LaneWeights.Default.Of(lane) - 2, LaneWeights.Default.Of(lane) + 2));
+        Assert.All(Lanes, lane =>
+            Assert.InRange(
+                100 * got[lane.ToString()] * cost(lane) / all,
+                LaneWeights.Default.Of(lane) - 2,
+                LaneWeights.Default.Of(lane) + 2
+            )
+        );
     }
 
     /// <summary>
@@ -117,7 +139,9 @@ public sealed class LaneQueueTests
             }
         }
 
-        Assert.All(Lanes, lane => Assert.InRange(100.0 * got[(int)lane] / got.Sum(), LaneWeights.Default.Of(lane) - 1, LaneWeights.Default.Of(lane) + 1));
+        Assert.All(Lanes, lane =>
+            Assert.InRange(100.0 * got[(int)lane] / got.Sum(), LaneWeights.Default.Of(lane) - 1, LaneWeights.Default.Of(lane) + 1)
+        );
     }
 
     [Fact]
@@ -127,7 +151,10 @@ public sealed class LaneQueueTests
         TopicPartition partition = await broker.CreateAsync("orders");
         for (int i = 0; i < 100; i++)
         {
-            await broker.PublishAsync(partition, Batches.Fair(PriorityLane.Normal, [.. Enumerable.Range(0, 50).Select(_ => ("noisy", "noisy"))]));
+            await broker.PublishAsync(
+                partition,
+                Batches.Fair(PriorityLane.Normal, [.. Enumerable.Range(0, 50).Select(_ => ("noisy", "noisy"))])
+            );
         }
 
         await broker.PublishAsync(partition, Batches.Fair(PriorityLane.Normal, ("a", "a1"), ("b", "b1"), ("a", "a2"), ("", "nobody")));
@@ -167,7 +194,15 @@ public sealed class LaneQueueTests
         Random random = new(seed);
         VirtualDisk disk = new();
         TestBroker broker = TestBroker.Open(disk);
-        TopicPartition partition = await broker.CreateAsync("orders", new() { MaxAttempts = 1000, RetryBackoffMillis = 0, PriorityWeights = seed % 2 == 0 ? LaneWeights.Strict : LaneWeights.Default });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new()
+            {
+                MaxAttempts = 1000,
+                RetryBackoffMillis = 0,
+                PriorityWeights = seed % 2 == 0 ? LaneWeights.Strict : LaneWeights.Default,
+            }
+        );
         HashSet<string> open = [];
         int published = 0;
         List<Delivered> leased = [];
@@ -184,17 +219,26 @@ public sealed class LaneQueueTests
                 Delivered[] some = [.. leased.Where(_ => random.Next(2) == 0)];
                 leased.RemoveAll(some.Contains);
                 bool isAcknowledged = random.Next(4) > 0;
-                ErrorCode[] codes = some.Length == 0 ? [] : await worker.SettleAsync(isAcknowledged ? Settlement.Acknowledge : Settlement.Return, some);
+                ErrorCode[] codes =
+                    some.Length == 0 ? [] : await worker.SettleAsync(isAcknowledged ? Settlement.Acknowledge : Settlement.Return, some);
                 for (int i = 0; i < codes.Length; i++)
                 {
                     Assert.True(codes[i] is ErrorCode.None or ErrorCode.LeaseExpired or ErrorCode.UnknownReceipt, codes[i].ToString());
-                    Assert.True(codes[i] != ErrorCode.None || !isAcknowledged || open.Remove(some[i].Value), $"{some[i].Value} was done before");
+                    Assert.True(
+                        codes[i] != ErrorCode.None || !isAcknowledged || open.Remove(some[i].Value),
+                        $"{some[i].Value} was done before"
+                    );
                 }
             }
             else if (choice < 18)
             {
                 bool isPlain = random.Next(3) == 0;
-                (string, string)[] messages = [.. Enumerable.Range(0, random.Next(1, 12)).Select(_ => (isPlain ? string.Empty : $"c{random.Next(3)}", $"m{published++}"))];
+                (string, string)[] messages =
+                [
+                    .. Enumerable
+                        .Range(0, random.Next(1, 12))
+                        .Select(_ => (isPlain ? string.Empty : $"c{random.Next(3)}", $"m{published++}")),
+                ];
                 open.UnionWith(messages.Select(message => message.Item2));
                 await broker.PublishAsync(partition, Batches.Fair((PriorityLane)random.Next(5), messages));
             }

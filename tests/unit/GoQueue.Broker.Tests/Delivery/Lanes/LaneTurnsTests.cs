@@ -56,7 +56,10 @@ public sealed class LaneTurnsTests
             turns.Spend(turns.Next(hasMessages, Weighted, TimeSpan.Zero), 1000, TimeSpan.Zero);
             if (i % 20 == 0)
             {
-                Assert.Equal(PriorityLane.Critical, turns.Next(Only(PriorityLane.Critical, PriorityLane.Background, PriorityLane.Normal), Weighted, TimeSpan.Zero));
+                Assert.Equal(
+                    PriorityLane.Critical,
+                    turns.Next(Only(PriorityLane.Critical, PriorityLane.Background, PriorityLane.Normal), Weighted, TimeSpan.Zero)
+                );
                 turns.Spend(PriorityLane.Critical, 1000, TimeSpan.Zero);
             }
         }
@@ -110,5 +113,6 @@ public sealed class LaneTurnsTests
         }
     }
 
-    private static bool[] Only(params PriorityLane[] lanes) => [.. Enumerable.Range(0, 5).Select(lane => lanes.Contains((PriorityLane)lane))];
+    private static bool[] Only(params PriorityLane[] lanes) =>
+        [.. Enumerable.Range(0, 5).Select(lane => lanes.Contains((PriorityLane)lane))];
 }

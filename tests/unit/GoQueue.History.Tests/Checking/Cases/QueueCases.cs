@@ -9,78 +9,297 @@ internal static class QueueCases
 {
     public static readonly Case[] All =
     [
-        Flagged("Q1", "nowhere at the end", static h => Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Receive(1, Delivered("0-0")).Ack(1, "0-0").Queue()),
-        Flagged("Q1", "rejected, and no dead letter", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Reject, "0-0").DeadLetters().Queue()),
-        Clean("Q1", "rejected after an ack that may have worked", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).IsUnknown().Ack(1, "0-0")
-            .Receive(2, Delivered("0-0", 2, again: true)).Settle(2, Operation.Reject, "0-0", attempt: 2).DeadLetters().Queue()),
-        Flagged("Q1", "rejected after an ack that was refused", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Fails("LEASE_EXPIRED").Ack(1, "0-0")
-            .Wait(1100).Receive(2, Delivered("0-0", 2, again: true)).Settle(2, Operation.Reject, "0-0", attempt: 2).DeadLetters().Queue()),
-        Clean("Q1", "in the queue, acked, rejected, or a dead letter", static h => Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Send(0, "2=0-2").Send(0, "3=0-3")
-            .Receive(1, Delivered("0-0"), Delivered("0-3")).IsUnknown().Ack(1, "0-0").Settle(2, Operation.Reject, "0-3").DeadLetters("0-2", "0-3").Queue(("0-1", QueuedState.Available))),
-
-        Flagged("Q2", "handed out after its ack", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Ack(1, "0-0").Receive(2, Delivered("0-0", 2))),
-        Clean("Q2", "the receive was called before the ack was answered", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0"))
-            .Invoke(2, Operation.Receive, Receiving(1000)).Ack(1, "0-0").End(2, Operation.Receive, Receiving(1000, Delivered("0-0", 2)))),
-
-        Flagged("Q3", "two consumers at once", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2))),
-        Shown("Q3", "the lease was lost with its leader", static h => Forgetful(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2)).Leader("2", 1)),
-        Flagged("Q3", "there was a fault, and no other leader", static h => Forgetful(h).Send(0, "0=0-0").Receive(1, Delivered("0-0"))
-            .Fault(1, FaultEdge.Begin).Fault(1, FaultEdge.End).Receive(2, Delivered("0-0", 2)).Leader("1", 0)),
-        Flagged("Q3", "the leader changed before", static h => Forgetful(h).Leader("2", 1).Wait(200).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2))),
-        Clean("Q3", "the first lease had ended", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 2))),
-        Clean("Q3", "the first holder gave it back", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Nack, "0-0").Receive(2, Delivered("0-0", 2))),
-
-        Flagged("Q4", "an ack with an expired receipt", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Ack(1, "0-0")),
-        Flagged("Q4", "an ack with a replaced receipt", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(100).Receive(2, 1000, Delivered("0-0", 2)).Ack(1, "0-0")),
-        Clean("Q4", "it was refused", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Fails("EXPIRED").Ack(1, "0-0")),
-        Clean("Q4", "it had been extended, nobody knows when", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).IsUnknown().Settle(2, Operation.Extend, "0-0", lease: 1000).Wait(1500).Ack(1, "0-0")),
-        Flagged("Q4", "an extension that was refused", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Fails().Settle(1, Operation.Extend, "0-0", lease: 1000).Wait(500).Ack(1, "0-0")),
-        Clean("Q4", "it had been extended", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(50).Settle(1, Operation.Extend, "0-0", lease: 1000).Wait(500).Ack(1, "0-0")),
-
-        Flagged("Q5", "counted too low", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 1, "other", again: true))),
-        Flagged("Q5", "more often than allowed", static h => Queue(h).Topic(static topic => topic with { MaxDeliveries = 1 }).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 2))),
-        Flagged("Q5", "acked and a dead letter", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Ack(1, "0-0").DeadLetters("0-0")),
-        Shown("Q5", "the count was lost with its leader", static h => Forgetful(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 1, "other", again: true)).Leader("2", 1)),
-        Shown("Q5", "the leader before handed it out first, and that answer came late", static h => Forgetful(h).Send(0, "0=0-0").Invoke(3, Operation.Receive, Receiving(100)).Wait(50).Leader("2", 1).Wait(200)
-            .Receive(1, 100, Delivered("0-0")).Wait(200).End(3, Operation.Receive, Receiving(100, Delivered("0-0", 1, "first"))).Receive(2, Delivered("0-0", 2, "third", again: true))),
-        Shown("Q5", "acked and a dead letter, where that may be", static h => Queue(h).Configure(static run => run with { AreDeadLettersExactlyOnce = false }).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Ack(1, "0-0").DeadLetters("0-0")),
-        Clean("Q5", "counted higher than was seen: an answer was lost", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0", 3)).Ack(1, "0-0", 3).DeadLetters()),
-
-        Flagged("Q6", "not marked", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200)
-            .Do(2, Operation.Receive, Receiving(100, Delivered("0-0", 2) with { IsRedelivered = false }))),
-        Shown("Q6", "its leader had not heard of the first", static h => Forgetful(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200)
-            .Do(2, Operation.Receive, Receiving(100, Delivered("0-0", 2) with { IsRedelivered = false })).Leader("2", 1)),
-        Clean("Q6", "marked", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, 100, Delivered("0-0", 2))),
-
-        Flagged("Q7", "the second of a key before the first is settled", static h => Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-1"))),
-        Flagged("Q7", "turned round in one answer", static h => Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, Delivered("0-1"), Delivered("0-0"))),
-        Clean("Q7", "after the first was acked, together, or of another key", static h => Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Send(0, "2=0-2:k").Send(0, "3=0-3:j")
-            .Receive(1, Delivered("0-0")).Receive(2, Delivered("0-3")).Ack(1, "0-0").Receive(2, Delivered("0-1"), Delivered("0-2"))),
-        Clean("Q7", "the first became a dead letter", static h => Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, 100, Delivered("0-0")).Wait(500).Receive(2, Delivered("0-1")).DeadLetters("0-0")),
-        Clean("Q7", "its topic was deleted, and nobody knows whether the first became one", static h => Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, 100, Delivered("0-0")).Wait(500).Receive(2, Delivered("0-1"))
-            .Topic(3, Operation.Delete, "t")),
-
-        Flagged("Q8", "its lease ended, and nobody gets it", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(1000).Receive(2).Queue(("0-0", QueuedState.Acquired))),
-        Flagged("Q8", "messages are left, and nobody gets them", static h => Queue(h).Send(0, "0=0-0").Receive(1).See(
-            Operation.QueueState, new QueueStateValue { Topic = "t", Group = "g", Messages = [new QueuedMessage(Id("0-0"), QueuedState.Available, 0)], Stuck = 1 })),
-        Clean("Q8", "its lease has not ended for long", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(150).Receive(2).Queue(("0-0", QueuedState.Acquired))),
-        Flagged("Q9", "delivered with another priority", static h => Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0") with { Priority = "normal" })),
-        Flagged("Q9", "returned, and behind later ones", static h => Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0").Wait(20), "high", 25)),
-        Clean("Q9", "returned, and behind more urgent ones", static h => Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0").Wait(20), "critical", 25)),
-        Clean("Q9", "returned for a time that is not over", static h => Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0", delay: 10_000), "high", 25)),
+        Flagged("Q1", "nowhere at the end", static h =>
+            Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Receive(1, Delivered("0-0")).Ack(1, "0-0").Queue()
+        ),
+        Flagged("Q1", "rejected, and no dead letter", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Reject, "0-0").DeadLetters().Queue()
+        ),
+        Clean("Q1", "rejected after an ack that may have worked", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .IsUnknown()
+                .Ack(1, "0-0")
+                .Receive(2, Delivered("0-0", 2, again: true))
+                .Settle(2, Operation.Reject, "0-0", attempt: 2)
+                .DeadLetters()
+                .Queue()
+        ),
+        Flagged("Q1", "rejected after an ack that was refused", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Fails("LEASE_EXPIRED")
+                .Ack(1, "0-0")
+                .Wait(1100)
+                .Receive(2, Delivered("0-0", 2, again: true))
+                .Settle(2, Operation.Reject, "0-0", attempt: 2)
+                .DeadLetters()
+                .Queue()
+        ),
+        Clean("Q1", "in the queue, acked, rejected, or a dead letter", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Send(0, "1=0-1")
+                .Send(0, "2=0-2")
+                .Send(0, "3=0-3")
+                .Receive(1, Delivered("0-0"), Delivered("0-3"))
+                .IsUnknown()
+                .Ack(1, "0-0")
+                .Settle(2, Operation.Reject, "0-3")
+                .DeadLetters("0-2", "0-3")
+                .Queue(("0-1", QueuedState.Available))
+        ),
+        Flagged("Q2", "handed out after its ack", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Ack(1, "0-0").Receive(2, Delivered("0-0", 2))
+        ),
+        Clean("Q2", "the receive was called before the ack was answered", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Invoke(2, Operation.Receive, Receiving(1000))
+                .Ack(1, "0-0")
+                .End(2, Operation.Receive, Receiving(1000, Delivered("0-0", 2)))
+        ),
+        Flagged("Q3", "two consumers at once", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2))
+        ),
+        Shown("Q3", "the lease was lost with its leader", static h =>
+            Forgetful(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2)).Leader("2", 1)
+        ),
+        Flagged("Q3", "there was a fault, and no other leader", static h =>
+            Forgetful(h)
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Fault(1, FaultEdge.Begin)
+                .Fault(1, FaultEdge.End)
+                .Receive(2, Delivered("0-0", 2))
+                .Leader("1", 0)
+        ),
+        Flagged("Q3", "the leader changed before", static h =>
+            Forgetful(h).Leader("2", 1).Wait(200).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2))
+        ),
+        Clean("Q3", "the first lease had ended", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 2))
+        ),
+        Clean("Q3", "the first holder gave it back", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Nack, "0-0").Receive(2, Delivered("0-0", 2))
+        ),
+        Flagged("Q4", "an ack with an expired receipt", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Ack(1, "0-0")
+        ),
+        Flagged("Q4", "an ack with a replaced receipt", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(100).Receive(2, 1000, Delivered("0-0", 2)).Ack(1, "0-0")
+        ),
+        Clean("Q4", "it was refused", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Fails("EXPIRED").Ack(1, "0-0")
+        ),
+        Clean("Q4", "it had been extended, nobody knows when", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .IsUnknown()
+                .Settle(2, Operation.Extend, "0-0", lease: 1000)
+                .Wait(1500)
+                .Ack(1, "0-0")
+        ),
+        Flagged("Q4", "an extension that was refused", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Fails()
+                .Settle(1, Operation.Extend, "0-0", lease: 1000)
+                .Wait(500)
+                .Ack(1, "0-0")
+        ),
+        Clean("Q4", "it had been extended", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(50)
+                .Settle(1, Operation.Extend, "0-0", lease: 1000)
+                .Wait(500)
+                .Ack(1, "0-0")
+        ),
+        Flagged("Q5", "counted too low", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, Delivered("0-0", 1, "other", again: true))
+        ),
+        Flagged("Q5", "more often than allowed", static h =>
+            Queue(h)
+                .Topic(static topic => topic with { MaxDeliveries = 1 })
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(200)
+                .Receive(2, Delivered("0-0", 2))
+        ),
+        Flagged("Q5", "acked and a dead letter", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Ack(1, "0-0").DeadLetters("0-0")
+        ),
+        Shown("Q5", "the count was lost with its leader", static h =>
+            Forgetful(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(200)
+                .Receive(2, Delivered("0-0", 1, "other", again: true))
+                .Leader("2", 1)
+        ),
+        Shown("Q5", "the leader before handed it out first, and that answer came late", static h =>
+            Forgetful(h)
+                .Send(0, "0=0-0")
+                .Invoke(3, Operation.Receive, Receiving(100))
+                .Wait(50)
+                .Leader("2", 1)
+                .Wait(200)
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(200)
+                .End(3, Operation.Receive, Receiving(100, Delivered("0-0", 1, "first")))
+                .Receive(2, Delivered("0-0", 2, "third", again: true))
+        ),
+        Shown("Q5", "acked and a dead letter, where that may be", static h =>
+            Queue(h)
+                .Configure(static run => run with { AreDeadLettersExactlyOnce = false })
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Ack(1, "0-0")
+                .DeadLetters("0-0")
+        ),
+        Clean("Q5", "counted higher than was seen: an answer was lost", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0", 3)).Ack(1, "0-0", 3).DeadLetters()
+        ),
+        Flagged("Q6", "not marked", static h =>
+            Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(200)
+                .Do(2, Operation.Receive, Receiving(100, Delivered("0-0", 2) with { IsRedelivered = false }))
+        ),
+        Shown("Q6", "its leader had not heard of the first", static h =>
+            Forgetful(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(200)
+                .Do(2, Operation.Receive, Receiving(100, Delivered("0-0", 2) with { IsRedelivered = false }))
+                .Leader("2", 1)
+        ),
+        Clean("Q6", "marked", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(200).Receive(2, 100, Delivered("0-0", 2))
+        ),
+        Flagged("Q7", "the second of a key before the first is settled", static h =>
+            Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-1"))
+        ),
+        Flagged("Q7", "turned round in one answer", static h =>
+            Fifo(h).Send(0, "0=0-0:k").Send(0, "1=0-1:k").Receive(1, Delivered("0-1"), Delivered("0-0"))
+        ),
+        Clean("Q7", "after the first was acked, together, or of another key", static h =>
+            Fifo(h)
+                .Send(0, "0=0-0:k")
+                .Send(0, "1=0-1:k")
+                .Send(0, "2=0-2:k")
+                .Send(0, "3=0-3:j")
+                .Receive(1, Delivered("0-0"))
+                .Receive(2, Delivered("0-3"))
+                .Ack(1, "0-0")
+                .Receive(2, Delivered("0-1"), Delivered("0-2"))
+        ),
+        Clean("Q7", "the first became a dead letter", static h =>
+            Fifo(h)
+                .Send(0, "0=0-0:k")
+                .Send(0, "1=0-1:k")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(500)
+                .Receive(2, Delivered("0-1"))
+                .DeadLetters("0-0")
+        ),
+        Clean("Q7", "its topic was deleted, and nobody knows whether the first became one", static h =>
+            Fifo(h)
+                .Send(0, "0=0-0:k")
+                .Send(0, "1=0-1:k")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(500)
+                .Receive(2, Delivered("0-1"))
+                .Topic(3, Operation.Delete, "t")
+        ),
+        Flagged("Q8", "its lease ended, and nobody gets it", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(1000).Receive(2).Queue(("0-0", QueuedState.Acquired))
+        ),
+        Flagged("Q8", "messages are left, and nobody gets them", static h => Queue(h)
+                .Send(0, "0=0-0")
+                .Receive(1)
+                .See(
+                    Operation.QueueState,
+                    new QueueStateValue
+                    {
+                        Topic = "t",
+                        Group = "g",
+                        Messages = [new QueuedMessage(Id("0-0"), QueuedState.Available, 0)],
+                        Stuck = 1,
+                    }
+                )),
+        Clean("Q8", "its lease has not ended for long", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(150).Receive(2).Queue(("0-0", QueuedState.Acquired))
+        ),
+        Flagged("Q9", "delivered with another priority", static h =>
+            Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0") with { Priority = "normal" })
+        ),
+        Flagged("Q9", "returned, and behind later ones", static h =>
+            Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0").Wait(20), "high", 25)
+        ),
+        Clean("Q9", "returned, and behind more urgent ones", static h =>
+            Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0").Wait(20), "critical", 25)
+        ),
+        Clean("Q9", "returned for a time that is not over", static h =>
+            Many(Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0")).Return(1, "0-0", delay: 10_000), "high", 25)
+        ),
         Clean("Q9", "somebody may have it", static h => Many(Lanes(h).Publish(0, "high", "0=0-0").IsUnknown().Receive(3), "high", 25)),
-        Clean("Q9", "given up after answers that nobody got", static h => Many(Lanes(h).Topic(static topic => topic with { MaxDeliveries = 2 }).Publish(0, "high", "0=0-0")
-            .Fails().Receive(3, 10).Wait(50).Fails().Receive(3, 10).Wait(50), "high", 25)),
-        Flagged("Q9", "one answer was lost, and it came back", static h => Many(Lanes(h).Topic(static topic => topic with { MaxDeliveries = 2 }).Publish(0, "high", "0=0-0").Fails().Receive(3, 10).Wait(50), "high", 25)),
-
+        Clean("Q9", "given up after answers that nobody got", static h =>
+            Many(
+                Lanes(h)
+                    .Topic(static topic => topic with { MaxDeliveries = 2 })
+                    .Publish(0, "high", "0=0-0")
+                    .Fails()
+                    .Receive(3, 10)
+                    .Wait(50)
+                    .Fails()
+                    .Receive(3, 10)
+                    .Wait(50),
+                "high",
+                25
+            )
+        ),
+        Flagged("Q9", "one answer was lost, and it came back", static h =>
+            Many(
+                Lanes(h)
+                    .Topic(static topic => topic with { MaxDeliveries = 2 })
+                    .Publish(0, "high", "0=0-0")
+                    .Fails()
+                    .Receive(3, 10)
+                    .Wait(50),
+                "high",
+                25
+            )
+        ),
         Flagged("Q10", "nothing of a priority for long", static h => Many(Lanes(h).Publish(0, "low", "0=0-0"), "high", 60)),
-        Shown("Q10", "the leader changed meanwhile", static h => Many(Lanes(h).Leader("1", 0).Publish(0, "low", "0=0-0").Leader("2", 1), "high", 40)),
-        Clean("Q10", "one in time", static h => Many(Many(Lanes(h).Publish(0, "low", "0=0-0").Publish(0, "low", "1=0-1"), "high", 20).Receive(1, Delivered("0-0")), "high", 25, 100)),
-
-        Clean("Q8", "nobody asked", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(1000).Queue(("0-0", QueuedState.Available))),
+        Shown("Q10", "the leader changed meanwhile", static h =>
+            Many(Lanes(h).Leader("1", 0).Publish(0, "low", "0=0-0").Leader("2", 1), "high", 40)
+        ),
+        Clean("Q10", "one in time", static h =>
+            Many(
+                Many(Lanes(h).Publish(0, "low", "0=0-0").Publish(0, "low", "1=0-1"), "high", 20).Receive(1, Delivered("0-0")),
+                "high",
+                25,
+                100
+            )
+        ),
+        Clean("Q8", "nobody asked", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(1000).Queue(("0-0", QueuedState.Available))
+        ),
     ];
 
-    private static Script Lanes(Script script) => Queue(script).Topic(static topic => topic with { HasPriorities = true }).Configure(static run => run with { StarvationBoundMillis = 120, ObservationBoundMillis = 10 });
+    private static Script Lanes(Script script) =>
+        Queue(script)
+            .Topic(static topic => topic with { HasPriorities = true })
+            .Configure(static run => run with { StarvationBoundMillis = 120, ObservationBoundMillis = 10 });
 
     private static Script Queue(Script script) => script.Topic(static topic => topic with { Queues = ["g"] });
 
@@ -96,7 +315,8 @@ internal static class QueueCases
     }
 
     /// <summary>What leaders know of deliveries ends with them; another one is seen within 100 ms.</summary>
-    private static Script Forgetful(Script script) => Queue(script).Configure(static run => run with { DoLeasesSurviveFaults = false, ObservationBoundMillis = 100 });
+    private static Script Forgetful(Script script) =>
+        Queue(script).Configure(static run => run with { DoLeasesSurviveFaults = false, ObservationBoundMillis = 100 });
 
     private static Script Fifo(Script script) => Queue(script).Topic(static topic => topic with { HasOrderedKeys = true });
 }
