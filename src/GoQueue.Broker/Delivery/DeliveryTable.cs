@@ -172,7 +172,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
     /// </summary>
     private static async ValueTask<OperationReply> CountAsync(
-        ILeaderPartition partition,
+        PartitionLoop partition,
         UnsettledQuery query,
         CancellationToken cancellationToken
     )
@@ -203,11 +203,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             : UnsettledQuery.Reply(messages);
     }
 
-    private async ValueTask<OperationReply> SettleAsync(
-        ILeaderPartition partition,
-        SettleOperation operation,
-        ProducerIdentity? transaction
-    )
+    private async ValueTask<OperationReply> SettleAsync(PartitionLoop partition, SettleOperation operation, ProducerIdentity? transaction)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         IReadOnlyList<SettleOutcome> outcomes = [];
@@ -254,7 +250,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return committed.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(committed);
     }
 
-    private async ValueTask<OperationReply> DescribeAsync(ILeaderPartition partition, GroupId group, CancellationToken cancellationToken)
+    private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition, GroupId group, CancellationToken cancellationToken)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
@@ -287,7 +283,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
     }
 
     private async ValueTask<OperationReply> AwaitAsync(
-        ILeaderPartition partition,
+        PartitionLoop partition,
         LeaseRequest request,
         TimeSpan maxWait,
         CancellationToken cancellationToken
@@ -328,7 +324,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         return opened.IsOk || error.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(error);
     }
 
-    private async ValueTask<OperationReply> ForgetAsync(ILeaderPartition partition, GroupId group)
+    private async ValueTask<OperationReply> ForgetAsync(PartitionLoop partition, GroupId group)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         PublishReceipt forgotten = await partition.AppendStateAsync(

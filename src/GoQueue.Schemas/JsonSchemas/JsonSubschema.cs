@@ -92,7 +92,7 @@ internal sealed record JsonSubschema(SchemaNode Node, DynamicScope? Dynamic)
         keyword != "$ref"
         && Keyword(keyword)?.Target is { } target
         && Node.GetString(keyword)!.Split('#') is [_, string anchor]
-        && (anchor == SchemaResource.RecursiveAnchor) == (keyword == "$recursiveRef")
+        && (anchor is SchemaResource.RecursiveAnchor) == (keyword == "$recursiveRef")
         && target.Resource.DynamicAnchors.GetValueOrDefault(anchor) == target
             ? anchor
             : null;

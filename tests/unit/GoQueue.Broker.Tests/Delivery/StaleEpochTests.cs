@@ -30,7 +30,7 @@ public sealed class StaleEpochTests
             (await table.CommitAsync(control.Partition, reset, null)).Dispose(); // creates the group's offset
         }
 
-        Task<OperationReply> stale = (isReset ? table.CommitAsync(leader, reset, null) : table.LeaseAsync(leader, poll)).AsTask();
+        Task<OperationReply> stale = isReset ? table.CommitAsync(leader, reset, null).AsTask() : table.LeaseAsync(leader, poll).AsTask();
         await control.Reelected.Task.WaitAsync(TimeSpan.FromMinutes(1));
         using OperationReply first = await table.LeaseAsync(leader, poll);
         Assert.Single(LeaseReply.Read(first.Body.Span)!.Leases);
