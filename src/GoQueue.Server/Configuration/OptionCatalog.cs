@@ -347,35 +347,6 @@ internal static class OptionCatalog
         "HTTP/2 flow-control window per connection. It should be at least grpc.call-window."
     );
 
-    public static readonly Option<int> TopicsDefaultPartitions = OptionKinds
-        .Number("topics.default-partitions", 3, 1, 10_000, "partitions", "Default number of partitions for new topics.")
-        .WhileRunning(static (options, value) => options.Broker.DefaultPartitions = value);
-
-    public static readonly Option<TimeSpan> TopicsDefaultRetention = OptionKinds
-        .Duration(
-            "topics.default-retention",
-            "7d",
-            "1s",
-            "36500d",
-            "Default retention time for new topics. Existing topics are not affected."
-        )
-        .WhileRunning(static (options, value) => options.Broker.DefaultRetention = value);
-
-    public static readonly Option<long> TopicsDefaultRetentionBytes = OptionKinds
-        .BytesOrNone("topics.default-retention-bytes", "1MiB", "1048576GiB", "Default retention size per partition for new topics.")
-        .WhileRunning(static (options, value) => options.Broker.DefaultRetentionBytes = value);
-
-    public static readonly Option<TimeSpan> TopicsDeletedRetention = OptionKinds
-        .Duration(
-            "topics.deleted-retention",
-            "1d",
-            "0s",
-            "365d",
-            "How long a deleted topic can be restored. Its messages use disk space until then. 0 removes topics immediately. When a "
-                + "disk is full, the node removes deleted topics early, the earliest deletion first."
-        )
-        .WhileRunning(static (options, value) => options.Broker.DeletedTopicRetention = value);
-
     public static readonly Option<long> StoragePendingBytes = OptionKinds.Bytes(
         "storage.pending-bytes",
         "32MiB",
@@ -733,10 +704,7 @@ internal static class OptionCatalog
         GrpcMaxSubscriptions,
         GrpcCallWindow,
         GrpcConnectionWindow,
-        TopicsDefaultPartitions,
-        TopicsDefaultRetention,
-        TopicsDefaultRetentionBytes,
-        TopicsDeletedRetention,
+        .. TopicOptionCatalog.All,
         StoragePendingBytes,
         StoragePendingBatches,
         StorageGroupBytes,

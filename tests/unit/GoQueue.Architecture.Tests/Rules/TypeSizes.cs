@@ -23,7 +23,6 @@ internal static class TypeSizes
         ["GoQueue.History.Mutation.HistoryMutator"] = 839,
         ["GoQueue.Metadata.MetadataState"] = 1574,
         ["GoQueue.Replication.PartitionReplica"] = 1006,
-        ["GoQueue.Server.Configuration.OptionCatalog"] = 806,
         ["GoQueue.Storage.PartitionLog"] = 2390,
     };
 

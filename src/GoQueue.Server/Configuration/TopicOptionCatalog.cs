@@ -1,0 +1,36 @@
+namespace GoQueue.Server.Configuration;
+
+/// <summary>The options for creating and deleting topics.</summary>
+internal static class TopicOptionCatalog
+{
+    public static readonly Option<int> DefaultPartitions = OptionKinds
+        .Number("topics.default-partitions", 3, 1, 10_000, "partitions", "Default number of partitions for new topics.")
+        .WhileRunning(static (options, value) => options.Broker.DefaultPartitions = value);
+
+    public static readonly Option<TimeSpan> DefaultRetention = OptionKinds
+        .Duration(
+            "topics.default-retention",
+            "7d",
+            "1s",
+            "36500d",
+            "Default retention time for new topics. Existing topics are not affected."
+        )
+        .WhileRunning(static (options, value) => options.Broker.DefaultRetention = value);
+
+    public static readonly Option<long> DefaultRetentionBytes = OptionKinds
+        .BytesOrNone("topics.default-retention-bytes", "1MiB", "1048576GiB", "Default retention size per partition for new topics.")
+        .WhileRunning(static (options, value) => options.Broker.DefaultRetentionBytes = value);
+
+    public static readonly Option<TimeSpan> DeletedRetention = OptionKinds
+        .Duration(
+            "topics.deleted-retention",
+            "1d",
+            "0s",
+            "365d",
+            "How long a deleted topic can be restored. Its messages use disk space until then. 0 removes topics immediately. When a "
+                + "disk is full, the node removes deleted topics early, the earliest deletion first."
+        )
+        .WhileRunning(static (options, value) => options.Broker.DeletedTopicRetention = value);
+
+    public static IReadOnlyList<Option> All { get; } = [DefaultPartitions, DefaultRetention, DefaultRetentionBytes, DeletedRetention];
+}
