@@ -23,9 +23,6 @@ internal sealed class DeadLetters(
     TimeProvider time
 ) : IDeadLetters
 {
-    /// <summary>Extra bytes allowed for the headers added to a maximum-size message.</summary>
-    private const int ExtraHeaderBytes = 16 << 10;
-
     private readonly Dictionary<TopicId, Task<Result<TopicImage>>> creating = [];
     private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new(
         (id, batcher) => !metadata.Image.TryGetPartition(id, out _)
@@ -161,14 +158,7 @@ internal sealed class DeadLetters(
 
     private async Task<Result<TopicImage>> CreateTopicAsync(TopicImage source, string name)
     {
-        TopicSettingsPatch settings = new()
-        {
-            ReplicationFactor = source.Settings.ReplicationFactor,
-            MinInSyncReplicas = source.Settings.MinInSyncReplicas,
-            MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes),
-            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
-        };
-        CreateTopic request = new(name, source.Partitions.Count, settings) { Creator = source.Creator, IsForDeadLettering = true };
+        CreateTopic request = CreateTopic.ForDeadLettersOf(source) with { Creator = source.Creator, IsForDeadLettering = true };
         Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
@@ -27,6 +28,9 @@ public interface IKafkaBroker
     /// <summary>Waits for an image newer than the given version.</summary>
     ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken);
 
+    /// <summary>Whether a Metadata request may create missing topics.</summary>
+    bool AutoCreatesTopics { get; }
+
     /// <summary>The partition count of a topic created without one.</summary>
     int DefaultPartitions { get; }
 
@@ -34,6 +38,9 @@ public interface IKafkaBroker
     NodeStorage Storage();
 
     ITopicRequests Topics { get; }
+
+    /// <summary>Runs dry runs and version-checked changes.</summary>
+    AdminPlanner Planner { get; }
 
     /// <summary>Operations on the partitions that this node leads. Kafka clients connect to leaders directly.</summary>
     IPartitionRequests Partitions { get; }

@@ -83,6 +83,10 @@ public interface IKafkaClient
     /// <param name="act">The name of the administrative operation; null for other requests.</param>
     void Begin(string? clientId, string? act);
 
+    /// <summary>Audits a change that is a side effect of a request that is not audited itself.</summary>
+    /// <param name="result">The outcome, as one word.</param>
+    ValueTask AuditAsync(string operation, ResourceKind kind, string name, string result);
+
     /// <summary>Marks the end of a request.</summary>
     /// <param name="result">The outcome, as one word.</param>
     ValueTask EndAsync(string result);

@@ -49,8 +49,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 ApiVersionsRequest.Write(to, KafkaError.None);
                 return default;
             case MetadataRequest metadata:
-                new MetadataApi(broker, nodes).Write(metadata, to, names);
-                return default;
+                return new MetadataApi(broker, client, nodes, time).HandleAsync(metadata, to, names);
             case ProduceRequest produce:
                 return new ProduceApi(broker).HandleAsync(produce, to, names);
             case InitProducerIdRequest init:

@@ -67,7 +67,7 @@ internal sealed partial class DescribeConfigsRequest
     /// </summary>
     private static DescribeConfigsResponse.Config[] ConfigsOf(IKafkaBroker broker, ClusterNodes nodes) =>
         [
-            Fixed("auto.create.topics.enable", "false", SetForNode, 1),
+            Fixed("auto.create.topics.enable", broker.AutoCreatesTopics ? "true" : "false", SetForNode, 1),
             Fixed("default.replication.factor", $"{Math.Min(3, Math.Max(1, nodes.Reachable().Count))}", Unset, 3),
             Fixed("inter.broker.protocol.version", "3.9", Unset, 2),
             Fixed("num.partitions", $"{broker.DefaultPartitions}", Unset, 3),

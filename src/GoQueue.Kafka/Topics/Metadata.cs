@@ -7,12 +7,13 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Topics;
 
-internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
+internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, ClusterNodes nodes, TimeProvider time)
 {
-    public void Write(MetadataRequest request, ResponseWriter to, ClientNames names)
+    public async ValueTask HandleAsync(MetadataRequest request, ResponseWriter to, ClientNames names)
     {
-        IReadOnlyList<ReachableNode> reachable = nodes.Reachable();
         bool isAboutAll = request.Topics is null || (request.Topics.Length == 0 && to.Version == 0);
+        List<Lookup> lookups = await FindAsync(request, names);
+        IReadOnlyList<ReachableNode> reachable = nodes.Reachable();
         new MetadataResponse
         {
             Nodes =
@@ -29,27 +30,41 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
             Controller = nodes.Controller(reachable),
             Topics = isAboutAll
                 ? [.. names.Topics().Select(topic => Show(topic, names, reachable))]
-                :
-                [
-                    .. request
-                        .Topics!.DistinctBy(static asked => (asked.Name, asked.Id)) // each duplicate would add all its partitions again
-                        .Select(asked => Find(asked, names, reachable)),
-                ],
+                : [.. lookups.Select(lookup => Show(lookup, names, reachable))],
         }.Write(to);
     }
 
-    private MetadataResponse.Topic Find(in MetadataRequest.Topic asked, ClientNames names, IReadOnlyList<ReachableNode> reachable)
+    /// <summary>Resolves the requested topics, and creates the missing ones if both the client and the broker allow it.</summary>
+    private async ValueTask<List<Lookup>> FindAsync(MetadataRequest request, ClientNames names)
     {
-        KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
-        return error == KafkaError.None
-            ? Show(topic!, names, reachable)
+        using AutoTopicCreation creation = new(broker, client, time);
+        List<Lookup> lookups = [];
+
+        // Each duplicate would add all its partitions to the response again.
+        foreach (MetadataRequest.Topic asked in (request.Topics ?? []).DistinctBy(static asked => (asked.Name, asked.Id)))
+        {
+            KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
+            if (error == KafkaError.UnknownTopicOrPartition && request.MayCreate && broker.AutoCreatesTopics)
+            {
+                error = await creation.CreateAsync(names.ToInternal(asked.Name!));
+                error = error == KafkaError.None ? names.Find(asked.Name!, AccessActions.Describe, out topic) : error;
+            }
+
+            lookups.Add(new Lookup(asked, error, topic));
+        }
+
+        return lookups;
+    }
+
+    private MetadataResponse.Topic Show(Lookup lookup, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
+        lookup.Topic is { } topic
+            ? Show(topic, names, reachable)
             : new MetadataResponse.Topic
             {
-                Error = error,
-                Name = topic is null ? asked.Name : names.ToExternal(topic.Name),
-                Id = topic?.Id.Value ?? asked.Id,
+                Error = lookup.Error,
+                Name = lookup.Requested.Name,
+                Id = lookup.Requested.Id,
             };
-    }
 
     private MetadataResponse.Topic Show(TopicImage topic, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
         new()
@@ -76,4 +91,6 @@ internal sealed class MetadataApi(IKafkaBroker broker, ClusterNodes nodes)
             ),
         };
     }
+
+    private readonly record struct Lookup(MetadataRequest.Topic Requested, KafkaError Error, TopicImage? Topic);
 }

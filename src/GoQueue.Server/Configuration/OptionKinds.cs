@@ -65,8 +65,8 @@ internal static class OptionKinds
                 || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value <= ushort.MaxValue);
         });
 
-    public static Option<bool> Switch(string key, string summary) =>
-        new(key, "false", "true or false", summary, (string text, out bool value) => bool.TryParse(text, out value));
+    public static Option<bool> Switch(string key, string summary, bool fallback = false) =>
+        new(key, fallback ? "true" : "false", "true or false", summary, (string text, out bool value) => bool.TryParse(text, out value));
 
     public static Option<T> Choice<T>(string key, T fallback, string summary)
         where T : struct, Enum =>

@@ -3,6 +3,15 @@ namespace GoQueue.Server.Configuration;
 /// <summary>The options for creating and deleting topics.</summary>
 internal static class TopicOptionCatalog
 {
+    public static readonly Option<bool> AutoCreate = OptionKinds
+        .Switch(
+            "topics.auto-create",
+            "Creates a missing topic when a Kafka client requests its metadata and allows automatic creation. ACLs and quotas apply. "
+                + "REST and gRPC clients must always create topics explicitly.",
+            fallback: true
+        )
+        .WhileRunning(static (options, value) => options.Broker.AutoCreatesTopics = value);
+
     public static readonly Option<int> DefaultPartitions = OptionKinds
         .Number("topics.default-partitions", 3, 1, 10_000, "partitions", "Default number of partitions for new topics.")
         .WhileRunning(static (options, value) => options.Broker.DefaultPartitions = value);
@@ -32,5 +41,6 @@ internal static class TopicOptionCatalog
         )
         .WhileRunning(static (options, value) => options.Broker.DeletedTopicRetention = value);
 
-    public static IReadOnlyList<Option> All { get; } = [DefaultPartitions, DefaultRetention, DefaultRetentionBytes, DeletedRetention];
+    public static IReadOnlyList<Option> All { get; } =
+    [AutoCreate, DefaultPartitions, DefaultRetention, DefaultRetentionBytes, DeletedRetention];
 }

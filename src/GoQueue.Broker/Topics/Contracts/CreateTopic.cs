@@ -6,9 +6,25 @@ namespace GoQueue.Broker.Topics;
 /// <param name="Partitions">Null: the default, 3.</param>
 public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatch Settings)
 {
+    /// <summary>Extra bytes allowed for the headers that dead-lettering adds to a maximum-size message.</summary>
+    private const int ExtraHeaderBytes = 16 << 10;
+
     /// <summary>The creator, whose quotas the topic counts toward in addition to the tenant's.</summary>
     public Creator Creator { get; init; } = Creator.None;
 
     /// <summary>True if the broker needs the topic to dead-letter a message. Quotas do not block such a request.</summary>
     internal bool IsForDeadLettering { get; init; }
+
+    /// <summary>Returns the request for the dead-letter topic of a topic.</summary>
+    public static CreateTopic ForDeadLettersOf(TopicImage source)
+    {
+        TopicSettingsPatch settings = new()
+        {
+            ReplicationFactor = source.Settings.ReplicationFactor,
+            MinInSyncReplicas = source.Settings.MinInSyncReplicas,
+            MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes),
+            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
+        };
+        return new CreateTopic(DeadLetterTopic.Of(source.Name), source.Partitions.Count, settings);
+    }
 }

@@ -34,6 +34,7 @@ internal sealed class KafkaCaller : IKafkaClient
     private readonly AccessMiddleware access;
     private readonly CallerAuthentication authentication;
     private readonly QuotaGate quotas;
+    private readonly AuditLog audit;
     private readonly CredentialCheck credentials;
     private readonly HashSet<(AccessActions Action, ResourceKind Kind, string Name)> allowed = [];
     private AccessPolicy? seen;
@@ -48,7 +49,8 @@ internal sealed class KafkaCaller : IKafkaClient
         AccessMiddleware access,
         CallerAuthentication authentication,
         CredentialCheck credentials,
-        QuotaGate quotas
+        QuotaGate quotas,
+        AuditLog audit
     )
     {
         this.connection = connection;
@@ -56,6 +58,7 @@ internal sealed class KafkaCaller : IKafkaClient
         this.access = access;
         this.authentication = authentication;
         this.quotas = quotas;
+        this.audit = audit;
         this.credentials = credentials;
         Open = connection.Features.Get<ClientConnection>();
         http.Features.Set(Open);
@@ -230,6 +233,13 @@ internal sealed class KafkaCaller : IKafkaClient
         }
 
         Open?.RequestBegan(http);
+    }
+
+    public ValueTask AuditAsync(string operation, ResourceKind kind, string name, string result)
+    {
+        AuditTrail trail = new();
+        trail.Add(kind, name);
+        return audit.RecordAsync(http.Caller(), $"Kafka {operation}", trail, result);
     }
 
     public async ValueTask EndAsync(string result)

@@ -5,6 +5,7 @@ using GoQueue.Kafka.Serving;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
 using GoQueue.Server.Security.Tenants;
 using Microsoft.AspNetCore.Connections;
@@ -23,6 +24,7 @@ internal sealed class KafkaConnectionHandler(
     CallerAuthentication authentication,
     CredentialCheck credentials,
     QuotaGate quotas,
+    AuditLog audit,
     ServerOptions options,
     IMeterFactory meters,
     TimeProvider time,
@@ -63,7 +65,7 @@ internal sealed class KafkaConnectionHandler(
             return; // the client retries or uses another node
         }
 
-        KafkaCaller caller = new(connection, authorizer, access, authentication, credentials, quotas);
+        KafkaCaller caller = new(connection, authorizer, access, authentication, credentials, quotas, audit);
         await caller.AuthenticateByCertificateAsync();
         if (mark.IsEncrypted || StreamOf(connection) is not { } socket)
         {

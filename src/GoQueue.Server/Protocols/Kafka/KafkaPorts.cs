@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
@@ -27,6 +28,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
         broker.WaitForChangeAsync(seenVersion, cancellationToken);
 
+    public bool AutoCreatesTopics => options.Broker.AutoCreatesTopics;
+
     public int DefaultPartitions => options.Broker.DefaultPartitions;
 
     public NodeStorage Storage()
@@ -46,6 +49,9 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
     }
 
     public ITopicRequests Topics => broker;
+
+    public AdminPlanner Planner =>
+        broker.Api.Acts ?? throw new InvariantViolationException("the Kafka listener requires a metadata quorum");
 
     public IPartitionRequests Partitions => broker.Local;
 

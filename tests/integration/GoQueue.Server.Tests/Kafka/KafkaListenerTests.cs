@@ -58,7 +58,7 @@ public sealed class KafkaListenerTests
     public async Task A_large_request_may_come_in_pieces()
     {
         const int Topics = 10_000;
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "topics.auto-create=false"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         ArrayBufferWriter<byte> request = new();
         KafkaWire.Int32(request, (Metadata << 16) | 1);

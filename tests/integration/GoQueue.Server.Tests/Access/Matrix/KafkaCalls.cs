@@ -33,7 +33,7 @@ internal static class KafkaCalls
         Api<DescribeAclsRequest, DescribeAclsResponse>(Authenticated, _ => new()).Fails("SecurityDisabled"),
         Api<FindCoordinatorRequest, FindCoordinatorResponse>(Authenticated, _ => new() { Keys = ["any"] }),
         Api<MetadataRequest, MetadataResponse>(Authenticated, _ => new() { Topics = null }).Read().With("topic"),
-        Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Name = s("topic") }] }).Read(),
+        Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Name = s("topic") }], MayCreate = false }).Read(),
         Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Id = Guid.Parse(s("topicId")) }] })
             .Read()
             .Hides("UnknownTopicId"),
