@@ -36,18 +36,22 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
     private async ValueTask ReadAsync(FetchRequest request, PartitionRead[] reads, CancellationToken gone)
     {
         long began = time.GetTimestamp();
+        int maxBytes = Math.Max(0, request.MaxBytes);
+        int length = 0;
         while (true)
         {
-            int length = 0;
+            long available = 0;
             foreach (PartitionRead read in reads)
             {
-                await read.ReadAsync(ahead, request.MaxBytes - length, request.Isolation == CommittedOnly, gone);
-                length += read.Length;
+                int before = read.Length;
+                await read.ReadAsync(ahead, maxBytes - length, isResponseEmpty: length == 0, request.Isolation == CommittedOnly, gone);
+                length += read.Length - before;
+                available += read.Available;
             }
 
             TimeSpan left = TimeSpan.FromMilliseconds(Math.Min(request.WaitMillis, LongestWaitMillis)) - time.GetElapsedTime(began);
             if (
-                length >= Math.Max(1, request.MinBytes)
+                available >= Math.Max(1, Math.Min(request.MinBytes, maxBytes))
                 || left <= TimeSpan.Zero
                 || broker.Stopping.IsCancellationRequested
                 || reads.Any(static read => read.Error != KafkaError.None)
@@ -56,7 +60,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
                 return;
             }
 
-            await WaitAsync(reads, left, gone);
+            await WaitAsync(Array.FindAll(reads, static read => !read.IsFull), left, gone);
         }
     }
 

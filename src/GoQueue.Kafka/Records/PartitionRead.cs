@@ -31,30 +31,47 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     /// <summary>The number of bytes to send.</summary>
     public int Length { get; private set; }
 
+    /// <summary>Whether a size limit ended the read, so that waiting cannot add data.</summary>
+    public bool IsFull { get; private set; }
+
+    /// <summary>The bytes that count toward <c>min_bytes</c>. As in Kafka, a full partition counts with its limit.</summary>
+    public int Available => IsFull ? Math.Max(Length, asked.MaxBytes) : Length;
+
     /// <summary>Predicts the client's next fetch. Returns null if no more data is available.</summary>
     public Broker.Operations.FetchRequest? PredictNextFetch(bool isCommittedOnly) =>
         Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
 
     /// <summary>Reads the batches that arrived since the previous call.</summary>
     /// <param name="room">The bytes left in the response. If there are none, only the end offset is looked up.</param>
-    public async ValueTask ReadAsync(ReadAhead partitions, int room, bool isCommittedOnly, CancellationToken cancellationToken)
+    /// <param name="isResponseEmpty">Whether the first batch may exceed both size limits, so that the consumer advances (KIP-74).</param>
+    public async ValueTask ReadAsync(
+        ReadAhead partitions,
+        int room,
+        bool isResponseEmpty,
+        bool isCommittedOnly,
+        CancellationToken cancellationToken
+    )
     {
         int before = Length;
-        int most = Math.Min(room, asked.MaxBytes - Length);
-        bool mayTake = room > 0 && (most > 0 || Length == 0);
-        for (int round = 0; round < MaxRounds && Error == KafkaError.None && Length == before && (mayTake || HighWatermark.IsNone); round++)
+        int most = Math.Min(room, Math.Max(0, asked.MaxBytes) - Length);
+        IsFull |= most <= 0 && !isResponseEmpty;
+        for (int round = 0; round < MaxRounds && Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
         {
             using FetchResult read = await partitions.FetchAsync(RequestFor(most, isCommittedOnly), cancellationToken);
             (HighWatermark, LogStart) = (read.HighWatermark, read.LogStartOffset);
             Error = read.Error.Code.ToKafka();
-            if (!read.IsOk || !mayTake)
+            if (!read.IsOk || IsFull)
             {
                 return;
             }
 
             foreach (BufferSlice slice in read.Slices)
             {
-                Take(slice);
+                Take(slice, before + most, isResponseEmpty);
+                if (IsFull)
+                {
+                    return;
+                }
             }
 
             if (read.NextOffset == next)
@@ -65,7 +82,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
             next = read.NextOffset;
         }
 
-        if (Length == 0 && mayTake && Error == KafkaError.None)
+        if (Length == 0 && !IsFull && Error == KafkaError.None)
         {
             HighWatermark = new Offset(asked.Offset); // lets the client see that it has caught up
         }
@@ -116,17 +133,25 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
         };
 
-    private void Take(in BufferSlice slice)
+    /// <summary>Adds whole batches while <see cref="Length"/> stays within the limit.</summary>
+    private void Take(in BufferSlice slice, int limit, bool mayFirstExceed)
     {
         int from = 0;
         int at = 0;
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
         {
             RecordBatchHeader header = new(batch);
+            int taken = Length + at - from;
             if (header.IsControl || header.RecordCount == 0)
             {
                 Send(slice, from, at);
                 from = at + batch.Length;
+            }
+            else if (batch.Length > limit - taken && !(mayFirstExceed && taken == 0))
+            {
+                IsFull = true;
+                next = header.BaseOffset > next ? header.BaseOffset : next;
+                break;
             }
 
             at += batch.Length;
