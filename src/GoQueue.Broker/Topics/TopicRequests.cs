@@ -57,7 +57,7 @@ internal sealed partial class TopicRequests(
 
         TopicId id = new(environment.NewId());
         if (
-            !Place(image, 0, Placement.EqualRanges(count), settings.ReplicationFactor, id)
+            !Place(image, 0, Placement.EqualRanges(count), settings.ReplicationFactor, id, request.Assignment)
                 .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
         )
         {
@@ -118,7 +118,14 @@ internal sealed partial class TopicRequests(
         int total,
         long? expectedVersion,
         CancellationToken cancellationToken
-    ) => ChangeAsync(name, expectedVersion, topic => Addition(topic, total), cancellationToken);
+    ) => ChangeAsync(name, expectedVersion, topic => Addition(topic, total, null), cancellationToken);
+
+    public ValueTask<Result<TopicImage>> AddAssignedPartitionsAsync(
+        string name,
+        int total,
+        IReadOnlyList<NodeList> assignment,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(name, null, topic => Addition(topic, total, assignment), cancellationToken);
 
     /// <summary>
     /// Performs a read-modify-write on a topic. The command carries the version read, so a concurrent change causes a rejection instead of
@@ -183,7 +190,7 @@ internal sealed partial class TopicRequests(
         return settings.Validate() is { } error ? error : new AlterTopicCommand(topic.Id, settings, topic.Version);
     }
 
-    private Result<MetadataCommand> Addition(TopicImage topic, int total)
+    private Result<MetadataCommand> Addition(TopicImage topic, int total, IReadOnlyList<NodeList>? assignment)
     {
         int added = total - topic.Partitions.Count;
         if (ValidateCount(total) is { } error)
@@ -200,7 +207,8 @@ internal sealed partial class TopicRequests(
         }
 
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, added);
-        return Place(metadata.Image, topic.Partitions.Count, ranges, topic.Settings.ReplicationFactor, topic.Id)
+        int replicationFactor = assignment is null ? topic.Settings.ReplicationFactor : topic.Partitions[0].Target.Count;
+        return Place(metadata.Image, topic.Partitions.Count, ranges, replicationFactor, topic.Id, assignment)
             .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
             ? new AddPartitionsCommand(topic.Id, topic.Version, narrowed, placed) { AddedAt = UnixMillis.From(environment.Time) }
             : noRoom;
@@ -236,12 +244,15 @@ internal sealed partial class TopicRequests(
         int firstIndex,
         IReadOnlyList<HashRange> ranges,
         int replicationFactor,
-        TopicId topic
+        TopicId topic,
+        IReadOnlyList<NodeList>? assignment
     )
     {
         LeaderEpoch first = new((int)Math.Min(image.Version, int.MaxValue / 2));
-        return PlaceReplicas(image, firstIndex, ranges, replicationFactor, topic)
-            .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
+        Result<IReadOnlyList<PartitionImage>> result = assignment is null
+            ? PlaceReplicas(image, firstIndex, ranges, replicationFactor, topic)
+            : Placement.Assign(image, firstIndex, ranges, replicationFactor, assignment);
+        return result.TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
             ? placed.Select(partition => partition with { LeaderEpoch = first }).ToArray()
             : noRoom;
     }

@@ -104,7 +104,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case DeleteGroupsRequest delete:
                 return delete.HandleAsync(to, broker, names, gone);
             case CreateTopicsRequest create:
-                return create.HandleAsync(to, broker, names, gone);
+                return create.HandleAsync(to, broker, names, nodes, gone);
             case DeleteTopicsRequest delete:
                 return delete.HandleAsync(to, broker, names, gone);
             case DeleteRecordsRequest delete:
@@ -113,7 +113,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 sizes.Write(to, broker, names, client);
                 return default;
             case CreatePartitionsRequest add:
-                return add.HandleAsync(to, broker, names, gone);
+                return add.HandleAsync(to, broker, names, nodes, gone);
             case DescribeConfigsRequest configs:
                 configs.Write(to, broker, names, client, nodes);
                 return default;

@@ -8,30 +8,54 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class CreatePartitionsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        ClusterNodes nodes,
+        CancellationToken gone
+    )
     {
         CreatePartitionsResponse.Topic[] topics = new CreatePartitionsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
         {
             Topic asked = Topics[i];
-            TopicImage? topic = null;
-            KafkaError error = asked.Placements is { Length: > 0 }
-                ? KafkaError.InvalidReplicaAssignment
-                : names.Find(asked.Name, AccessActions.Alter, out topic);
-            Error failed =
-                error != KafkaError.None ? default
-                : !IsDryRun ? (await broker.Topics.AddPartitionsAsync(topic!.Name, asked.Total, null, gone)).Error
-                : asked.Total <= topic!.Partitions.Count
-                    ? new Error(ErrorCode.InvalidPartitionCount, $"topic {asked.Name} already has {topic.Partitions.Count} partitions")
-                : default;
+            // The broker looks up an unknown topic again, because another node may have just created it.
+            KafkaError error = names.Find(asked.Name, AccessActions.Alter, out _);
+            Error failed = default;
+            if (error is KafkaError.None or KafkaError.UnknownTopicOrPartition)
+            {
+                failed = (await AddAsync(asked, names.ToInternal(asked.Name), broker, nodes, gone)).Error;
+                error = asked.Placements is { Length: > 0 } ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError();
+            }
+
             topics[i] = new CreatePartitionsResponse.Topic
             {
                 Name = asked.Name,
-                Error = error == KafkaError.None ? failed.Code.ToAdminError() : error,
+                Error = error,
                 Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
             };
         }
 
         new CreatePartitionsResponse { Topics = topics }.Write(to);
+    }
+
+    private async ValueTask<Result<TopicImage>> AddAsync(
+        Topic asked,
+        string name,
+        IKafkaBroker broker,
+        ClusterNodes nodes,
+        CancellationToken gone
+    )
+    {
+        if (asked.Placements is not { Length: > 0 } placements)
+        {
+            return await broker.ChangeTopicAsync(IsDryRun, topics => topics.AddPartitionsAsync(name, asked.Total, null, gone), gone);
+        }
+
+        Result<List<NodeList>> resolved = ReplicaAssignments.Resolve(placements.Select(static placement => placement.Nodes), nodes);
+        return resolved.TryGet(out List<NodeList>? lists, out Error invalid)
+            ? await broker.ChangeTopicAsync(IsDryRun, topics => topics.AddAssignedPartitionsAsync(name, asked.Total, lists, gone), gone)
+            : invalid;
     }
 }

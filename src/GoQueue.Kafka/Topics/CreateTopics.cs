@@ -9,16 +9,22 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class CreateTopicsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        ClusterNodes nodes,
+        CancellationToken gone
+    )
     {
         CreateTopicsResponse.Topic[] topics = new CreateTopicsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, gone);
+            (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, nodes, gone);
             topics[i] = new CreateTopicsResponse.Topic
             {
                 Name = Topics[i].Name,
-                Id = topic?.Id.Value ?? default,
+                Id = IsDryRun || topic is null ? Guid.Empty : topic.Id.Value,
                 Error = error,
                 Why = names.ToExternalText(reason),
                 Partitions = topic?.Partitions.Count ?? -1,
@@ -44,16 +50,14 @@ internal sealed partial class CreateTopicsRequest
         Topic wanted,
         IKafkaBroker broker,
         ClientNames names,
+        ClusterNodes nodes,
         CancellationToken gone
     )
     {
-        if (wanted.Placements.Length > 0)
+        bool isAssigned = wanted.Placements.Length > 0;
+        if (isAssigned && (wanted.Partitions != -1 || wanted.Replicas != -1))
         {
-            return (
-                KafkaError.InvalidReplicaAssignment,
-                "manual replica assignment is not supported; specify a replication factor instead",
-                null
-            );
+            return (KafkaError.InvalidRequest, "with a replica assignment, the partition count and replication factor must be -1", null);
         }
 
         // A topic created through this API is written by Kafka clients, most of which partition by murmur2.
@@ -71,30 +75,35 @@ internal sealed partial class CreateTopicsRequest
         }
 
         patch = SchemaConfigs.Complete(patch, TopicSettings.Default);
-        KafkaError error = names.Find(wanted.Name, AccessActions.Create, out TopicImage? before);
+        KafkaError error = names.Find(wanted.Name, AccessActions.Create, out _);
         if (error is not (KafkaError.None or KafkaError.UnknownTopicOrPartition))
         {
             return (error, null, null);
         }
 
-        if (IsDryRun)
+        CreateTopic request = new(names.ToInternal(wanted.Name), wanted.Partitions < 0 ? null : wanted.Partitions, patch)
         {
-            Error? rejection = patch.ApplyTo(TopicSettings.Default).Validate();
-            return before is not null ? (KafkaError.TopicAlreadyExists, null, null)
-                : rejection is { } no ? (no.Code.ToKafka(), no.Detail, null)
-                : (KafkaError.None, null, null);
+            Creator = names.Creator,
+        };
+        if (isAssigned)
+        {
+            if (!ReplicaAssignments.Resolve(wanted.Placements, nodes).TryGet(out List<NodeList>? assignment, out Error invalid))
+            {
+                return (KafkaError.InvalidReplicaAssignment, invalid.Detail, null);
+            }
+
+            request = request with
+            {
+                Partitions = assignment.Count,
+                Settings = patch with { ReplicationFactor = assignment[0].Count },
+                Assignment = assignment,
+            };
         }
 
-        Result<TopicImage> created = await broker.Topics.CreateAsync(
-            new CreateTopic(names.ToInternal(wanted.Name), wanted.Partitions < 0 ? null : wanted.Partitions, patch)
-            {
-                Creator = names.Creator,
-            },
-            gone
-        );
+        Result<TopicImage> created = await broker.ChangeTopicAsync(IsDryRun, topics => topics.CreateAsync(request, gone), gone);
         return created.TryGet(out TopicImage? topic, out Error failed)
             ? (KafkaError.None, null, topic)
-            : (failed.Code.ToAdminError(), failed.Detail, null);
+            : (isAssigned ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError(), failed.Detail, null);
     }
 }
 

@@ -58,6 +58,52 @@ public static class Placement
         return partitions;
     }
 
+    /// <summary>
+    /// Builds one partition for each key range on the replicas that a client chose. Unavailable brokers start outside the ISR, and the
+    /// first available replica leads. Errors: <c>InvalidArgument</c>.
+    /// </summary>
+    public static Result<IReadOnlyList<PartitionImage>> Assign(
+        MetadataImage image,
+        int firstIndex,
+        IReadOnlyList<HashRange> ranges,
+        int replicationFactor,
+        IReadOnlyList<NodeList> assignment
+    )
+    {
+        if (assignment.Count != ranges.Count)
+        {
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"{ranges.Count} new partitions need as many replica lists, not {assignment.Count}"
+            );
+        }
+
+        PartitionImage[] partitions = new PartitionImage[ranges.Count];
+        for (int i = 0; i < partitions.Length; i++)
+        {
+            NodeList replicas = assignment[i];
+            NodeList excluded = replicas.Where(node => !image.TryGetBroker(node, out BrokerImage? broker) || broker.IsDraining);
+            NodeList inSync = replicas.Where(node => image.TryGetBroker(node, out BrokerImage? broker) && broker.MayLead);
+            string? fault =
+                replicas.Count != replicationFactor ? $"has {replicas.Count} replicas, but the topic has {replicationFactor}"
+                : excluded.Count > 0 ? $"is assigned to {excluded[0]}, which is being drained or is not registered"
+                : inSync.Count == 0 ? $"has no available broker among its replicas {replicas}"
+                : null;
+            if (fault is not null)
+            {
+                return new Error(ErrorCode.InvalidArgument, $"partition {firstIndex + i} {fault}");
+            }
+
+            partitions[i] = PartitionImage.New(new PartitionIndex(firstIndex + i), ranges[i], replicas) with
+            {
+                InSync = inSync,
+                Leader = inSync[0],
+            };
+        }
+
+        return partitions;
+    }
+
     /// <summary>Divides the hash space into equal ranges.</summary>
     public static IReadOnlyList<HashRange> EqualRanges(int count)
     {

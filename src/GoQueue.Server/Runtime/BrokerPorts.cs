@@ -83,6 +83,13 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
         CancellationToken cancellationToken
     ) => Api.Topics.AddPartitionsAsync(name, total, expectedVersion, cancellationToken);
 
+    public ValueTask<Result<TopicImage>> AddAssignedPartitionsAsync(
+        string name,
+        int total,
+        IReadOnlyList<NodeList> assignment,
+        CancellationToken cancellationToken
+    ) => Api.Topics.AddAssignedPartitionsAsync(name, total, assignment, cancellationToken);
+
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken) =>
         Api.Topics.DeleteAsync(name, cancellationToken);
 

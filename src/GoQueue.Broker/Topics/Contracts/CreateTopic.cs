@@ -1,3 +1,4 @@
+using GoQueue.Core;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -11,6 +12,12 @@ public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatc
 
     /// <summary>The creator, whose quotas the topic counts toward in addition to the tenant's.</summary>
     public Creator Creator { get; init; } = Creator.None;
+
+    /// <summary>
+    /// The replicas of each partition, preferred leader first; null lets the broker place them. An assignment that does not match the
+    /// partition count, the replication factor or the brokers fails with InvalidArgument.
+    /// </summary>
+    public IReadOnlyList<NodeList>? Assignment { get; init; }
 
     /// <summary>True if the broker needs the topic to dead-letter a message. Quotas do not block such a request.</summary>
     internal bool IsForDeadLettering { get; init; }

@@ -49,6 +49,15 @@ public interface ITopicRequests
     /// <param name="total">The new total partition count.</param>
     ValueTask<Result<TopicImage>> AddPartitionsAsync(string name, int total, long? expectedVersion, CancellationToken cancellationToken);
 
+    /// <summary>Like <see cref="AddPartitionsAsync"/>, but on the given replicas. Also fails with InvalidArgument.</summary>
+    /// <param name="assignment">The replicas of each new partition; as many as the first partition has.</param>
+    ValueTask<Result<TopicImage>> AddAssignedPartitionsAsync(
+        string name,
+        int total,
+        IReadOnlyList<NodeList> assignment,
+        CancellationToken cancellationToken
+    );
+
     /// <summary>
     /// Deletes a topic and returns its last state. It stays restorable for a limited time. Errors: UnknownTopic, MetadataUnavailable.
     /// </summary>

@@ -124,6 +124,13 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
             : new(new Error(ErrorCode.InvalidPartitionCount, $"{total} partitions, {topic.Partitions.Count} are there"));
     }
 
+    public ValueTask<Result<TopicImage>> AddAssignedPartitionsAsync(
+        string name,
+        int total,
+        IReadOnlyList<NodeList> assignment,
+        CancellationToken cancellationToken
+    ) => throw new NotSupportedException("the in-memory broker has no replicas");
+
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken)
     {
         if (!Describe(name).TryGet(out TopicImage? topic, out Error error))

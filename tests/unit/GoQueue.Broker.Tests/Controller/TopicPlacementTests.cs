@@ -46,6 +46,27 @@ public sealed class TopicPlacementTests
     }
 
     [Fact]
+    public async Task A_manual_assignment_is_kept_and_only_available_replicas_lead()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        await cluster.FenceAsync("n3");
+        ITopicRequests topics = cluster["n2"].Broker.Api.Topics;
+        (NodeId n1, NodeId n2, NodeId n3) = (new("n1"), new("n2"), new("n3"));
+        CreateTopic request = new("manual", 1, new() { ReplicationFactor = 2 }) { Assignment = [NodeList.Of(n2, n1)] };
+        Assert.True((await topics.CreateAsync(request, CancellationToken.None)).IsOk);
+
+        TopicImage topic = (await topics.AddAssignedPartitionsAsync("manual", 2, [NodeList.Of(n3, n1)], CancellationToken.None)).Value;
+
+        Assert.Equal(["[n2 n1] n2", "[n3 n1] n1"], topic.Partitions.Select(static partition => $"{partition.Replicas} {partition.Leader}"));
+        Assert.Equal(NodeList.Of(n1), topic.Partitions[1].InSync);
+        Result<TopicImage> tooFew = await topics.AddAssignedPartitionsAsync("manual", 3, [NodeList.Of(n1)], CancellationToken.None);
+        Assert.Equal(ErrorCode.InvalidArgument, tooFew.Error.Code);
+        CreateTopic offline = new("offline", 1, new() { ReplicationFactor = 1 }) { Assignment = [NodeList.Of(n3)] };
+        Assert.Equal(ErrorCode.InvalidArgument, (await topics.CreateAsync(offline, CancellationToken.None)).Error.Code);
+    }
+
+    [Fact]
     public async Task Z1_partitions_are_added_while_the_topic_is_in_use_and_keep_what_was_there()
     {
         await using TestBroker broker = TestBroker.Open();
