@@ -21,6 +21,9 @@ public sealed class AdminPlanner(
     /// <summary>Maximum attempts when concurrent changes conflict.</summary>
     private const int MaxTries = 20;
 
+    /// <summary>Waits until the local metadata has every change committed before the call. Errors: MetadataUnavailable.</summary>
+    public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) => catchUp(cancellationToken);
+
     /// <summary>
     /// Returns the changes that the operation would make, without applying them. Errors: the operation's, MetadataUnavailable.
     /// </summary>

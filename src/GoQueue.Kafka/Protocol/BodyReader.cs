@@ -127,16 +127,41 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
         return count < 0 ? null : [.. texts];
     }
 
+    /// <summary>Reads an int64 array; null is returned as empty.</summary>
+    public long[] Int64s()
+    {
+        int count = Count();
+        if (count > from.Remaining / sizeof(long))
+        {
+            return Break<long[]>() ?? [];
+        }
+
+        long[] numbers = count <= 0 ? [] : new long[count];
+        for (int i = 0; i < numbers.Length; i++)
+        {
+            numbers[i] = Int64();
+        }
+
+        return numbers;
+    }
+
     /// <summary>Reads an int32 array; null is returned as empty.</summary>
-    public int[] Int32s()
+    public int[] Int32s() => NullableInt32s() ?? [];
+
+    public int[]? NullableInt32s()
     {
         int count = Count();
         if (count > from.Remaining / sizeof(int))
         {
-            return Break<int[]>() ?? [];
+            return Break<int[]>();
         }
 
-        int[] numbers = count <= 0 ? [] : new int[count];
+        if (count < 0)
+        {
+            return null;
+        }
+
+        int[] numbers = count == 0 ? [] : new int[count];
         for (int i = 0; i < numbers.Length; i++)
         {
             numbers[i] = Int32();

@@ -126,10 +126,19 @@ internal sealed class ResponseWriter : IDisposable
     /// <summary>Writes an array length; -1 for null.</summary>
     public void Count(int count) => Size(count);
 
-    public void Int32s(IReadOnlyCollection<int> values)
+    public void Int64s(long[] values)
     {
-        Count(values.Count);
-        foreach (int value in values)
+        Count(values.Length);
+        foreach (long value in values)
+        {
+            Int64(value);
+        }
+    }
+
+    public void Int32s(IReadOnlyCollection<int>? values)
+    {
+        Count(values?.Count ?? -1);
+        foreach (int value in values ?? [])
         {
             Int32(value);
         }

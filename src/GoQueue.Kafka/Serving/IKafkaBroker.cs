@@ -1,3 +1,4 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
@@ -41,6 +42,8 @@ public interface IKafkaBroker
 
     /// <summary>Runs dry runs and version-checked changes.</summary>
     AdminPlanner Planner { get; }
+
+    IClusterRequests Cluster { get; }
 
     /// <summary>Operations on the partitions that this node leads. Kafka clients connect to leaders directly.</summary>
     IPartitionRequests Partitions { get; }

@@ -121,6 +121,16 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 return alter.HandleAsync(to, broker, names, gone);
             case IncrementalAlterConfigsRequest alter:
                 return alter.HandleAsync(to, broker, names, gone);
+            case ElectLeadersRequest elect:
+                return new ElectLeadersApi(broker, client, names).HandleAsync(elect, to, gone);
+            case AlterPartitionReassignmentsRequest alter:
+                return new ReassignmentApi(broker, client, names, nodes).AlterAsync(alter, to, gone);
+            case ListPartitionReassignmentsRequest list:
+                return new ReassignmentApi(broker, client, names, nodes).ListAsync(list, to, gone);
+            case ListTransactionsRequest list:
+                return new TransactionAdminApi(broker, client, names, time).ListAsync(list, to, nodes, gone);
+            case DescribeTransactionsRequest describe:
+                return new TransactionAdminApi(broker, client, names, time).DescribeAsync(describe, to, gone);
             case DescribeAclsRequest:
                 DescribeAclsRequest.Refuse(to);
                 return default;

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
@@ -52,6 +53,9 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public AdminPlanner Planner =>
         broker.Api.Acts ?? throw new InvariantViolationException("the Kafka listener requires a metadata quorum");
+
+    public IClusterRequests Cluster =>
+        broker.IfOpen?.Cluster ?? throw new InvariantViolationException("the Kafka listener requires a cluster");
 
     public IPartitionRequests Partitions => broker.Local;
 

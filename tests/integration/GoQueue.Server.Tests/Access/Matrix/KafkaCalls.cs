@@ -187,7 +187,21 @@ internal static class KafkaCalls
                 Epoch = (short)Number(s("epoch")),
                 IsCommit = true,
             }),
+        Api<ListTransactionsRequest, ListTransactionsResponse>(Authenticated, _ => new()).Read().With("transactionalId"),
+        Api<DescribeTransactionsRequest, DescribeTransactionsResponse>(TransactionReaders, s =>
+                new() { TransactionalIds = [s("transactionalId")] }
+            )
+            .Read(),
         .. Call.OnCluster(
+            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, _ => new()).With("topic"),
+            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, s =>
+                    new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }
+                )
+                .Fails("ElectionNotNeeded"),
+            Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(Operators, s =>
+                new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }
+            ),
+            Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
             Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
             Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })
         ),
