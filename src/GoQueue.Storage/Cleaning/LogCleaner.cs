@@ -40,11 +40,15 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
     private Pass? pass;
     private bool hasMore;
 
+    /// <summary>A change takes effect with the next pass.</summary>
+    public LogCleanerOptions Options { get; set; } = options;
+
     /// <summary>The error that blocks compaction.</summary>
     public Error? Problem { get; private set; }
 
     /// <summary>
-    /// Starts a pass if the dirty ratio or expired tombstones justify it. Returns <c>Idle</c> otherwise, or if the log has failed.
+    /// Starts a pass if the dirty ratio, the maximum lag or expired tombstones justify it. Returns <c>Idle</c> otherwise, or if
+    /// the log has failed.
     /// </summary>
     /// <param name="notBeyond">Records from here on are not compacted (high watermark, last stable offset).</param>
     /// <param name="now">Wall-clock time.</param>
@@ -71,21 +75,25 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         }
 
         CleanerState state = CleanerState.Load(log.Directory);
-        Segment[] cleanable = log.CleanableSegments(notBeyond);
+        Segment[] cleanable =
+        [
+            .. log.CleanableSegments(notBeyond).TakeWhile(segment => segment.End <= state.CleanedUpTo || HasMinLag(segment, now)),
+        ];
         long dirty = cleanable.Where(segment => segment.End > state.CleanedUpTo).Sum(segment => segment.Size);
         long all = cleanable.Sum(segment => segment.Size);
         bool hasDueTombstones =
             state.HasTombstones
             && state.CleanedUpTo > Offset.Zero
-            && state.TombstoneHorizon(now, options.TombstoneMillis) == state.CleanedUpTo;
-        bool isWorthIt = all > 0 && (hasMore || (dirty > 0 && dirty >= options.MinDirtyRatio * all) || hasDueTombstones);
+            && state.TombstoneHorizon(now, Options.TombstoneMillis) == state.CleanedUpTo;
+        bool isOverdue = Array.Exists(cleanable, segment => segment.End > state.CleanedUpTo && HasMaxLag(segment, now));
+        bool isWorthIt = all > 0 && (hasMore || isOverdue || (dirty > 0 && dirty >= Options.MinDirtyRatio * all) || hasDueTombstones);
         if (!isWorthIt)
         {
             return CleanerStatus.Idle;
         }
 
         hasMore = false;
-        pass = new Pass(log, options, state, cleanable, now, isAborted ?? (static (in _) => false));
+        pass = new Pass(log, Options, state, cleanable, now, isAborted ?? (static (in _) => false));
         return CleanerStatus.Working;
     }
 
@@ -156,6 +164,26 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
     }
 
     public void Dispose() => DiscardPass();
+
+    private bool HasMinLag(Segment segment, UnixMillis now)
+    {
+        if (Options.MinLagMillis == 0)
+        {
+            return true;
+        }
+
+        if (segment.LastArrival.IsNone)
+        {
+            segment.LastArrival = now; // The index was lost. Counting from now never compacts too early.
+        }
+
+        return now.Value - segment.LastArrival.Value >= Options.MinLagMillis;
+    }
+
+    /// <summary>A segment of unknown age counts as overdue.</summary>
+    private bool HasMaxLag(Segment segment, UnixMillis now) =>
+        Options.MaxLagMillis != long.MaxValue
+        && (segment.FirstArrival.IsNone || now.Value - segment.FirstArrival.Value >= Options.MaxLagMillis);
 
     private void DiscardPass()
     {

@@ -6,6 +6,18 @@ public sealed record LogCleanerOptions
     /// <summary>The fraction of sealed bytes that must be uncompacted before a pass starts. Default 0.5, as in Kafka.</summary>
     public double MinDirtyRatio { get; init; } = 0.5;
 
+    /// <summary>A segment is not compacted until its last append is this old, in ms. Default 0.</summary>
+    public long MinLagMillis { get; init; }
+
+    /// <summary>A pass starts at any dirty ratio once a dirty segment's first append is this old, in ms. Default: unlimited.</summary>
+    public long MaxLagMillis { get; init; } = long.MaxValue;
+
+    /// <summary>
+    /// The maximum time between the first and the last append of segments that are merged, in ms. A segment expires with its last append,
+    /// so repeated merging would keep old records from expiring. Default: unlimited.
+    /// </summary>
+    public long MaxMergeSpanMillis { get; init; } = long.MaxValue;
+
     /// <summary>How long a tombstone is kept after the first pass that covered it, in ms. Default 24 hours, as in Kafka.</summary>
     public long TombstoneMillis { get; init; } = 24L * 60 * 60 * 1000;
 

@@ -131,7 +131,7 @@ internal sealed class Pass : IDisposable
                 log.Epochs.Entries,
                 mappedUpTo,
                 state.TombstoneHorizon(now, options.TombstoneMillis),
-                new UnixMillis(now.Value - options.TombstoneMillis),
+                new UnixMillis(Math.Max(0, now.Value - options.TombstoneMillis)),
                 stateRecordHorizon,
                 isAborted
             );
@@ -281,7 +281,17 @@ internal sealed class Pass : IDisposable
 
     /// <summary>Returns true if the segment can be merged into the current output within one segment's size and offset range.</summary>
     private bool FitsGroup(Segment segment) =>
-        writer!.Size + segment.Size <= log.SegmentBytes && segment.End - writer.BaseOffset <= int.MaxValue;
+        writer!.Size + segment.Size <= log.SegmentBytes
+        && segment.End - writer.BaseOffset <= int.MaxValue
+        && FitsMergeSpan(writer.Sources[0], segment);
+
+    private bool FitsMergeSpan(Segment first, Segment last) =>
+        options.MaxMergeSpanMillis == long.MaxValue
+        || (
+            !first.FirstArrival.IsNone
+            && !last.LastArrival.IsNone
+            && last.LastArrival.Value - first.FirstArrival.Value <= options.MaxMergeSpanMillis
+        );
 
     private bool BeginSegment(Segment segment, bool isVerifying)
     {

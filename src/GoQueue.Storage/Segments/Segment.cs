@@ -82,7 +82,7 @@ internal sealed class Segment
 
     /// <summary>
     /// The arrival time of the first batch, even if the segment was sealed before the log was opened. None if empty or unknown. Writer
-    /// only.
+    /// only, except that compaction reads it for sealed segments.
     /// </summary>
     public UnixMillis FirstArrival => !CreatedAt.IsNone || !Offsets.TryLast(out _) ? CreatedAt : Offsets.Arrival;
 
