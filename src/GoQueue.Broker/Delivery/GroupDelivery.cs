@@ -111,7 +111,7 @@ internal sealed partial class GroupDelivery(
 
         TakeBackUnreceived(request);
         TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic);
-        Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy == CleanupPolicy.Compact);
+        Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy.Compacts());
         bool isByLane = IsByLane(request);
         Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
         if (!isByLane && error.Code == ErrorCode.None && !MustWait(visibility))

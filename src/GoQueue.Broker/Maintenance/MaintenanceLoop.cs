@@ -29,7 +29,7 @@ internal sealed class MaintenanceLoop(BrokerOptions options, BrokerEnvironment e
                             Array.ConvertAll(some, static loop => loop.MaintainAsync(TurnsHere.Instance))
                         )
                     );
-                    foreach (PartitionLoop loop in some.Where(static loop => loop.Topic.CleanupPolicy == CleanupPolicy.Compact))
+                    foreach (PartitionLoop loop in some.Where(static loop => loop.Topic.CleanupPolicy.Compacts()))
                     {
                         await CompactAsync(loop, cancellationToken);
                     }
@@ -46,7 +46,7 @@ internal sealed class MaintenanceLoop(BrokerOptions options, BrokerEnvironment e
     {
         try
         {
-            await loop.Maintenance.CompactAsync(options.CompactionBytesPerSecond, cancellationToken);
+            await loop.Maintenance.CompactAsync(loop.Topic, options.CompactionBytesPerSecond, cancellationToken);
         }
         catch (IOException failure)
         {

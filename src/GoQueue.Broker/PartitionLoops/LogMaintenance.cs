@@ -32,7 +32,7 @@ internal sealed partial class LogMaintenance(
     /// or when the partition closes; what is copied but not swapped in by then is thrown away.
     /// </summary>
     /// <exception cref="IOException">The disk failed or is full; the log is as it was, or the partition has stopped.</exception>
-    public async Task CompactAsync(long bytesPerSecond, CancellationToken cancellationToken)
+    public async Task CompactAsync(TopicSettings topic, long bytesPerSecond, CancellationToken cancellationToken)
     {
         if (inbox.IsClosed)
         {
@@ -45,6 +45,7 @@ internal sealed partial class LogMaintenance(
         {
             await compacting.WaitAsync(stop.Token);
             isEntered = true;
+            cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic);
             await RunPassAsync(bytesPerSecond, stop.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -132,14 +132,14 @@ internal sealed partial class PartitionLoop
             CommitInternalBatches(forgotten);
         }
 
-        if (options.Topic.CleanupPolicy == CleanupPolicy.Compact)
+        if (options.Topic.CleanupPolicy.Compacts())
         {
             partitionLog.SealAged(now);
         }
 
         if (
             Status.Role == ReplicaRole.Leader
-            && options.Topic.CleanupPolicy == CleanupPolicy.Compact
+            && options.Topic.CleanupPolicy.Compacts()
             && fold.State.SnapshotRecordDue(now, partitionLog.EndOffset, options.Topic.MaxMessageBytes) is { } snapshot
         )
         {

@@ -24,7 +24,7 @@ internal sealed partial class PartitionLoop
         now = options.Pause.TimeFor(now, topic.RetentionMillis);
         if (
             Status.Role == ReplicaRole.Leader
-            && topic.CleanupPolicy == CleanupPolicy.Delete
+            && topic.CleanupPolicy.Deletes()
             && partitionLog.FindExpired(topic.RetentionMillis, topic.RetentionBytes, Status.HighWatermark, now) > Status.PromisedStart
         )
         {

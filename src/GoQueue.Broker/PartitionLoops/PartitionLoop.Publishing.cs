@@ -133,14 +133,7 @@ internal sealed partial class PartitionLoop
         }
 
         ids = new RecordBatchHeader(batch).HasMessageIds ? new BatchIds() : null;
-        bool isAnyTimeFine = topic.TimestampDifferenceMillis < 0 || topic.TimestampType == TimestampType.Append;
-        return RecordBatchValidator.ValidateRecords(
-            batch,
-            RecordReadLimits.Default,
-            isAnyTimeFine ? UnixMillis.None : UnixMillis.From(time),
-            topic.TimestampDifferenceMillis,
-            ids
-        );
+        return TimestampLimits.ValidateRecords(batch, topic, time, ids);
     }
 
     private void RunPublishes()

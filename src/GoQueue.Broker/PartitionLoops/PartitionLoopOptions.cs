@@ -89,16 +89,30 @@ internal sealed record PartitionLoopOptions
         new()
         {
             FirstOffset = FirstOffset,
-            SegmentBytes = (int)Math.Min(PerSegment(Topic.SegmentBytes, Topic.RetentionBytes, SmallestSegmentBytes), MaxSegmentBytes),
-            SegmentMillis = PerSegment(Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
+            SegmentBytes = (int)
+                Math.Min(PerSegment(Topic, Topic.SegmentBytes, Topic.RetentionBytes, SmallestSegmentBytes), MaxSegmentBytes),
+            SegmentMillis = Math.Min(
+                PerSegment(Topic, Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
+                Topic.CleanupPolicy.Compacts() ? OrUnlimited(Topic.MaxCompactionLagMillis) : long.MaxValue
+            ),
             TailCacheBytes = TailCacheBytes,
             Memory = Memory,
             WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
         };
 
+    public static LogCleanerOptions ToCleanerOptions(TopicSettings topic) =>
+        new()
+        {
+            MinDirtyRatio = topic.MinCleanableDirtyRatio,
+            TombstoneMillis = OrUnlimited(topic.DeleteRetentionMillis),
+            MinLagMillis = OrUnlimited(topic.MinCompactionLagMillis),
+            MaxLagMillis = OrUnlimited(topic.MaxCompactionLagMillis),
+            MaxMergeSpanMillis = PerSegment(topic, long.MaxValue, topic.RetentionMillis, SmallestSegmentMillis),
+        };
+
+    private static long OrUnlimited(long millis) => millis < 0 ? long.MaxValue : millis;
+
     /// <summary>Caps a segment's size or age at a fraction of the retention limit, because retention deletes whole segments.</summary>
-    private long PerSegment(long asked, long retention, long smallest) =>
-        retention < 0 || Topic.CleanupPolicy != CleanupPolicy.Delete
-            ? asked
-            : Math.Min(asked, Math.Max(retention / SegmentsPerRetention, smallest));
+    private static long PerSegment(TopicSettings topic, long asked, long retention, long smallest) =>
+        retention < 0 || !topic.CleanupPolicy.Deletes() ? asked : Math.Min(asked, Math.Max(retention / SegmentsPerRetention, smallest));
 }

@@ -40,7 +40,7 @@ internal sealed partial class TopicRequests(
         }
 
         TopicSettings settings = Replicated(request.Settings.ApplyTo(DefaultSettings()), request.Settings, image);
-        if (settings.Validate() is { } wrong)
+        if (request.Settings.Validate(settings) is { } wrong)
         {
             return wrong;
         }
@@ -187,7 +187,7 @@ internal sealed partial class TopicRequests(
     private static Result<MetadataCommand> Alteration(TopicImage topic, TopicSettingsPatch patch)
     {
         TopicSettings settings = patch.ApplyTo(topic.Settings);
-        return settings.Validate() is { } error ? error : new AlterTopicCommand(topic.Id, settings, topic.Version);
+        return patch.Validate(settings, topic.Settings) is { } error ? error : new AlterTopicCommand(topic.Id, settings, topic.Version);
     }
 
     private Result<MetadataCommand> Addition(TopicImage topic, int total, IReadOnlyList<NodeList>? assignment)

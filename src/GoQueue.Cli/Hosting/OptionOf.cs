@@ -75,6 +75,10 @@ internal static class OptionOf
             "a positive number of messages per second"
         );
 
+    /// <summary>A fraction between 0 and 1; absent is null.</summary>
+    public static Option<double?> Ratio(string name, string description) =>
+        Parsed<double>(name, [], description, "RATIO", RatioText.TryParse, RatioText.Expected);
+
     /// <summary>One of a few words; absent is null.</summary>
     public static Option<T?> Choice<T>(string name, string[] aliases, string description, params (string Word, T Value)[] choices)
         where T : struct

@@ -82,7 +82,7 @@ internal sealed class Import(
     {
         try
         {
-            await client.Admin.CreateTopicAsync(name, partitions, await source.SettingsOfAsync(name), session.Cancel);
+            await client.Admin.CreateTopicWithKafkaBoundsAsync(name, partitions, await source.SettingsOfAsync(name), session.Cancel);
             session.Notices.Detail($"topic {name} created with {partitions} partitions");
         }
         catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)

@@ -4,6 +4,7 @@ using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using GoQueue.Cli.Failures;
+using GoQueue.Cli.Values;
 using GoQueue.Client;
 
 namespace GoQueue.Cli.Import;
@@ -112,18 +113,26 @@ internal sealed class KafkaSource : IDisposable
             string? Of(string key) => found.Entries.TryGetValue(key, out ConfigEntryResult? entry) && !entry.IsDefault ? entry.Value : null;
             long? Number(string key) =>
                 long.TryParse(Of(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value : null;
+            TimeSpan? Duration(string key) =>
+                Number(key) is not { } millis ? null
+                : millis < 0 || millis > TimeSpan.MaxValue.TotalMilliseconds ? Timeout.InfiniteTimeSpan
+                : TimeSpan.FromMilliseconds(millis);
+            bool? HasPolicy(string policy) => Of("cleanup.policy")?.Contains(policy, StringComparison.Ordinal);
             return same with
             {
-                Cleanup = Of("cleanup.policy") is { } policy
-                    ? policy.Contains("compact", StringComparison.Ordinal)
-                        ? TopicCleanup.Compact
-                        : TopicCleanup.Delete
-                    : null,
-                Retention = Number("retention.ms") is { } millis
-                    ? millis < 0 || millis > TimeSpan.MaxValue.TotalMilliseconds
-                        ? Timeout.InfiniteTimeSpan
-                        : TimeSpan.FromMilliseconds(millis)
-                    : null,
+                Cleanup = (HasPolicy("compact"), HasPolicy("delete")) switch
+                {
+                    (true, true) => TopicCleanup.CompactDelete,
+                    (true, false) => TopicCleanup.Compact,
+                    (false, true) => TopicCleanup.Delete,
+                    (false, false) => TopicCleanup.None,
+                    _ => null,
+                },
+                DeleteRetention = Duration("delete.retention.ms"),
+                MinCompactionLag = Duration("min.compaction.lag.ms"),
+                MaxCompactionLag = Duration("max.compaction.lag.ms"),
+                MinCleanableDirtyRatio = RatioText.TryParse(Of("min.cleanable.dirty.ratio"), out double ratio) ? ratio : null,
+                Retention = Duration("retention.ms"),
                 RetentionBytes = Number("retention.bytes"),
                 MaxMessageBytes = (int?)Number("max.message.bytes"),
             };

@@ -55,10 +55,12 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
         {
             Timestamps = TopicTimestamps.Create,
             TimestampDifference = Timeout.InfiniteTimeSpan,
+            TimestampBeforeMax = Timeout.InfiniteTimeSpan,
+            TimestampAfterMax = Timeout.InfiniteTimeSpan,
             DeduplicationWindow = TimeSpan.Zero,
             SchemaValidation = TopicSchemaValidation.Off,
         };
-        await client.Admin.CreateTopicAsync(name, topic.Messages.Count, whileRestoring, cancel);
+        await client.Admin.CreateTopicWithKafkaBoundsAsync(name, topic.Messages.Count, whileRestoring, cancel);
         ProducerOptions options = new() { MaxWaitingSends = MaxConcurrentPartitions * ChunkMessages };
         await using (GoQueueProducer producer = client.CreateProducer(options))
         {
@@ -83,6 +85,8 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             {
                 Timestamps = settings.Timestamps,
                 TimestampDifference = settings.TimestampDifference,
+                TimestampBeforeMax = settings.TimestampBeforeMax,
+                TimestampAfterMax = settings.TimestampAfterMax,
                 DeduplicationWindow = settings.DeduplicationWindow,
             },
             null,

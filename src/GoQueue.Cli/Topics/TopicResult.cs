@@ -92,5 +92,5 @@ internal static class TopicResult
     private static JsonArray Array(IReadOnlyList<string> nodes) => [.. nodes.Select(node => (JsonNode)JsonValue.Create(node))];
 
     private static string Word<T>(T? value)
-        where T : struct, Enum => value?.ToString().ToLowerInvariant() ?? "-";
+        where T : struct, Enum => TopicSetting.WordOf(value) ?? "-";
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
@@ -91,14 +92,31 @@ internal sealed record TopicSetting(string Key, string Name)
             Format = settings => get(settings)?.ToString(CultureInfo.InvariantCulture) ?? "-",
         };
 
+    public static TopicSetting Ratio(string key, string name, string help, Func<TopicConfiguration, double?> get, Setter<double?> set) =>
+        new(key, name)
+        {
+            CreateOption = () => Bind(OptionOf.Ratio("--" + name, help), set),
+            Parse = (settings, typed, value) =>
+                RatioText.TryParse(value, out double ratio) ? set(settings, ratio) : throw Invalid(typed, value, RatioText.Expected),
+            ToJson = settings => get(settings),
+            Format = settings => get(settings)?.ToString(CultureInfo.InvariantCulture) ?? "-",
+        };
+
     public static TopicSetting Flag(string key, string name, string help, Func<TopicConfiguration, bool?> get, Setter<bool?> set) =>
-        OneOf(key, name, help, get, set, [true, false]) with
+        OneOf(key, name, help, get, set, [true, false], []) with
         {
             ToJson = settings => get(settings),
         };
 
-    public static TopicSetting Choice<T>(string key, string name, string help, Func<TopicConfiguration, T?> get, Setter<T?> set)
-        where T : struct, Enum => OneOf(key, name, help, get, set, Enum.GetValues<T>());
+    public static TopicSetting Choice<T>(
+        string key,
+        string name,
+        string help,
+        Func<TopicConfiguration, T?> get,
+        Setter<T?> set,
+        params (string Word, T Value)[] synonyms
+    )
+        where T : struct, Enum => OneOf(key, name, help, get, set, Enum.GetValues<T>(), synonyms);
 
     /// <summary>A value that the server parses.</summary>
     public static TopicSetting Text(
@@ -117,6 +135,9 @@ internal sealed record TopicSetting(string Key, string Name)
             Format = settings => get(settings) ?? "-",
         };
 
+    public static string? WordOf<T>(T? value)
+        where T : struct => value?.ToString() is { } name ? JsonNamingPolicy.KebabCaseLower.ConvertName(name) : null;
+
     public static TimeSpan ParseHours(string key, string value)
     {
         if (value is "-1")
@@ -130,22 +151,28 @@ internal sealed record TopicSetting(string Key, string Name)
             : throw Invalid(key, value, "a number of hours or -1 for unlimited");
     }
 
-    private static TopicSetting OneOf<T>(string key, string name, string help, Func<TopicConfiguration, T?> get, Setter<T?> set, T[] values)
+    private static TopicSetting OneOf<T>(
+        string key,
+        string name,
+        string help,
+        Func<TopicConfiguration, T?> get,
+        Setter<T?> set,
+        T[] values,
+        (string Word, T Value)[] synonyms
+    )
         where T : struct
     {
-        (string Word, T Value)[] choices = Array.ConvertAll(values, static value => (WordOf(value)!, value));
+        (string Word, T Value)[] choices = [.. values.Select(static value => (WordOf<T>(value)!, value)), .. synonyms];
         return new TopicSetting(key, name)
         {
             CreateOption = () => Bind(OptionOf.Choice("--" + name, [], help, choices), set),
             Parse = (settings, typed, value) =>
                 Array.FindIndex(choices, choice => choice.Word.Equals(value.Trim(), StringComparison.OrdinalIgnoreCase)) is >= 0 and int i
-                    ? set(settings, values[i])
+                    ? set(settings, choices[i].Value)
                     : throw Invalid(typed, value, string.Join(" or ", choices.Select(static choice => choice.Word))),
             ToJson = settings => WordOf(get(settings)),
             Format = settings => WordOf(get(settings)) ?? "-",
         };
-
-        static string? WordOf(T? value) => value?.ToString()?.ToLowerInvariant();
     }
 
     private static (Option Option, OptionReader Read) Bind<T>(Option<T> option, Setter<T> set) =>

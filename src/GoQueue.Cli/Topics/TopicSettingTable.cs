@@ -1,4 +1,5 @@
 using GoQueue.Cli.Failures;
+using GoQueue.Client;
 
 namespace GoQueue.Cli.Topics;
 
@@ -43,9 +44,11 @@ internal static class TopicSettingTable
         TopicSetting.Choice(
             "cleanupPolicy",
             "cleanup-policy",
-            "delete removes old messages; compact keeps the latest message of each key. Default: delete.",
+            "delete removes old messages; compact keeps the latest message of each key; compact-delete does both. Default: delete.",
             static topic => topic.Cleanup,
-            static (topic, value) => topic with { Cleanup = value }
+            static (topic, value) => topic with { Cleanup = value },
+            ("compact,delete", TopicCleanup.CompactDelete),
+            ("delete,compact", TopicCleanup.CompactDelete)
         ) with
         {
             DescribeOrder = -1,
@@ -234,6 +237,67 @@ internal static class TopicSettingTable
             static topic => topic.Tracing,
             static (topic, value) => topic with { Tracing = value },
             placeholder: "SAMPLING"
+        ),
+        TopicSetting.Duration(
+            "deleteRetentionMs",
+            "delete-retention",
+            "How long a tombstone is kept after compaction first processes it; -1 for unlimited. Default: 1d.",
+            static topic => topic.DeleteRetention,
+            static (topic, value) => topic with { DeleteRetention = value },
+            unlimited: true
+        ),
+        TopicSetting.Duration(
+            "minCompactionLagMs",
+            "min-compaction-lag",
+            "Minimum age of a message before compaction processes it; -1 for unlimited. Default: 0.",
+            static topic => topic.MinCompactionLag,
+            static (topic, value) => topic with { MinCompactionLag = value },
+            unlimited: true
+        ),
+        TopicSetting.Duration(
+            "maxCompactionLagMs",
+            "max-compaction-lag",
+            "Age of an uncompacted message that triggers compaction at any dirty ratio; -1 for unlimited. Default: -1.",
+            static topic => topic.MaxCompactionLag,
+            static (topic, value) => topic with { MaxCompactionLag = value },
+            unlimited: true
+        ),
+        TopicSetting.Duration(
+            "timestampBeforeMaxMs",
+            "timestamp-before-max",
+            "How far a producer's timestamp may be in the past; -1 for unlimited. Default: -1.",
+            static topic => topic.TimestampBeforeMax,
+            static (topic, value) => topic with { TimestampBeforeMax = value },
+            unlimited: true
+        ),
+        TopicSetting.Duration(
+            "timestampAfterMaxMs",
+            "timestamp-after-max",
+            "How far a producer's timestamp may be in the future; -1 for unlimited. Default: -1.",
+            static topic => topic.TimestampAfterMax,
+            static (topic, value) => topic with { TimestampAfterMax = value },
+            unlimited: true
+        ),
+        TopicSetting.Ratio(
+            "minCleanableDirtyRatio",
+            "min-cleanable-dirty-ratio",
+            "Uncompacted fraction of the closed segments that triggers compaction, 0 to 1. Default: 0.5.",
+            static topic => topic.MinCleanableDirtyRatio,
+            static (topic, value) => topic with { MinCleanableDirtyRatio = value }
+        ),
+        TopicSetting.Text(
+            "kafkaHints",
+            "kafka-hints",
+            "Kafka topic configs that are stored without effect: none, or NAME=VALUE pairs separated by semicolons. Default: none.",
+            static topic => topic.KafkaHints,
+            static (topic, value) =>
+                value is "" // gRPC would treat it as "unchanged"
+                    ? throw CommandFailure.Usage("the list of Kafka hints is empty", "use none to remove all hints")
+                    : topic with
+                    {
+                        KafkaHints = value,
+                    },
+            placeholder: "HINTS"
         ),
     ];
 }

@@ -22,11 +22,30 @@ public sealed class GoQueueAdmin
     /// <param name="partitions">The number of partitions, 1 to 10000. 0 uses the server's default, 3.</param>
     /// <param name="configuration">The topic settings. Null properties use the server's defaults.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<TopicDescription> CreateTopicAsync(
+    public Task<TopicDescription> CreateTopicAsync(
         string name,
         int partitions = 0,
         TopicConfiguration? configuration = null,
         CancellationToken cancellationToken = default
+    ) => CreateAsync(name, partitions, configuration, kafkaBounds: false, cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="CreateTopicAsync"/>, but also accepts values that otherwise only Kafka clients can set, such as a retention below
+    /// one second. Use this method to copy the settings of an existing topic.
+    /// </summary>
+    public Task<TopicDescription> CreateTopicWithKafkaBoundsAsync(
+        string name,
+        int partitions,
+        TopicConfiguration configuration,
+        CancellationToken cancellationToken = default
+    ) => CreateAsync(name, partitions, configuration, kafkaBounds: true, cancellationToken);
+
+    private async Task<TopicDescription> CreateAsync(
+        string name,
+        int partitions,
+        TopicConfiguration? configuration,
+        bool kafkaBounds,
+        CancellationToken cancellationToken
     )
     {
         CreateTopicRequest request = new()
@@ -34,6 +53,7 @@ public sealed class GoQueueAdmin
             Name = name,
             Partitions = partitions,
             Settings = TopicMapping.ToWire(configuration),
+            KafkaBounds = kafkaBounds,
         };
         CreateTopicResponse response = await caller
             .CallAsync("CreateTopic", request, CreateTopicResponse.Parser, isRepeatable: false, cancellationToken)

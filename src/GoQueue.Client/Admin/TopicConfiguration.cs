@@ -8,6 +8,12 @@ public enum TopicCleanup
 
     /// <summary>The latest message of each key is kept. A message without a value (a tombstone) removes its key.</summary>
     Compact,
+
+    /// <summary>The topic is compacted, and old segments are also deleted by age and size.</summary>
+    CompactDelete,
+
+    /// <summary>Neither compaction nor retention removes messages.</summary>
+    None,
 }
 
 /// <summary>The fsync policy of a topic, which determines when a message counts as stored.</summary>
@@ -194,4 +200,40 @@ public sealed record TopicConfiguration
     /// <c>flagged</c> (messages that their producer traces), or <c>flagged+1%</c>. Failures are always traced.
     /// </summary>
     public string? Tracing { get; init; }
+
+    /// <summary>
+    /// How long a tombstone is kept after compaction first processes it. Default: 1 day.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
+    /// </summary>
+    public TimeSpan? DeleteRetention { get; init; }
+
+    /// <summary>
+    /// Minimum age of a message before compaction processes it. Default: zero.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
+    /// </summary>
+    public TimeSpan? MinCompactionLag { get; init; }
+
+    /// <summary>
+    /// Age of an uncompacted message that triggers compaction at any dirty ratio. Default: no limit.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
+    /// </summary>
+    public TimeSpan? MaxCompactionLag { get; init; }
+
+    /// <summary>
+    /// How far a producer's timestamp may be in the past. Default: no limit.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
+    /// </summary>
+    public TimeSpan? TimestampBeforeMax { get; init; }
+
+    /// <summary>
+    /// How far a producer's timestamp may be in the future. Default: no limit.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
+    /// </summary>
+    public TimeSpan? TimestampAfterMax { get; init; }
+
+    /// <summary>Uncompacted fraction of the closed segments that triggers compaction, 0 to 1. Default 0.5.</summary>
+    public double? MinCleanableDirtyRatio { get; init; }
+
+    /// <summary>Kafka topic configs that are stored without effect: none, or NAME=VALUE pairs separated by semicolons.</summary>
+    public string? KafkaHints { get; init; }
 }

@@ -50,7 +50,7 @@ internal static class TopicMapping
 
         if (configuration.SegmentAge is { } segmentAge)
         {
-            wire.SegmentMs = Millis(segmentAge);
+            wire.SegmentMs = segmentAge == Timeout.InfiniteTimeSpan ? long.MaxValue : Millis(segmentAge);
         }
 
         if (configuration.MaxMessageBytes is { } maxMessageBytes)
@@ -113,6 +113,37 @@ internal static class TopicMapping
             wire.DeduplicationWindowMs = Millis(window);
         }
 
+        if (configuration.DeleteRetention is { } deleteRetention)
+        {
+            wire.DeleteRetentionMs = Millis(deleteRetention);
+        }
+
+        if (configuration.MinCompactionLag is { } minCompactionLag)
+        {
+            wire.MinCompactionLagMs = Millis(minCompactionLag);
+        }
+
+        if (configuration.MaxCompactionLag is { } maxCompactionLag)
+        {
+            wire.MaxCompactionLagMs = Millis(maxCompactionLag);
+        }
+
+        if (configuration.TimestampBeforeMax is { } timestampBeforeMax)
+        {
+            wire.TimestampBeforeMaxMs = Millis(timestampBeforeMax);
+        }
+
+        if (configuration.TimestampAfterMax is { } timestampAfterMax)
+        {
+            wire.TimestampAfterMaxMs = Millis(timestampAfterMax);
+        }
+
+        if (configuration.MinCleanableDirtyRatio is { } ratio)
+        {
+            wire.MinCleanableDirtyRatio = ratio;
+        }
+
+        wire.KafkaHints = configuration.KafkaHints ?? string.Empty;
         wire.PriorityWeights = configuration.PriorityWeights ?? string.Empty;
         wire.Tracing = configuration.Tracing ?? string.Empty;
         wire.SchemaSubject = configuration.SchemaSubject ?? string.Empty;
@@ -142,6 +173,8 @@ internal static class TopicMapping
         {
             TopicCleanup.Delete => CleanupPolicy.Delete,
             TopicCleanup.Compact => CleanupPolicy.Compact,
+            TopicCleanup.CompactDelete => CleanupPolicy.CompactDelete,
+            TopicCleanup.None => CleanupPolicy.None,
             _ => CleanupPolicy.Unspecified,
         };
         wire.FlushMode = configuration.Flush switch
@@ -167,6 +200,8 @@ internal static class TopicMapping
                 {
                     CleanupPolicy.Delete => TopicCleanup.Delete,
                     CleanupPolicy.Compact => TopicCleanup.Compact,
+                    CleanupPolicy.CompactDelete => TopicCleanup.CompactDelete,
+                    CleanupPolicy.None => TopicCleanup.None,
                     _ => null,
                 },
                 MaxMessageBytes = settings.HasMaxMessageBytes ? settings.MaxMessageBytes : null,
@@ -215,6 +250,13 @@ internal static class TopicMapping
                     ? null
                     : (TopicPartitioner)(settings.Partitioner - 1),
                 Tracing = settings.Tracing.Length > 0 ? settings.Tracing : null,
+                DeleteRetention = settings.HasDeleteRetentionMs ? Duration(settings.DeleteRetentionMs) : null,
+                MinCompactionLag = settings.HasMinCompactionLagMs ? Duration(settings.MinCompactionLagMs) : null,
+                MaxCompactionLag = settings.HasMaxCompactionLagMs ? Duration(settings.MaxCompactionLagMs) : null,
+                TimestampBeforeMax = settings.HasTimestampBeforeMaxMs ? Duration(settings.TimestampBeforeMaxMs) : null,
+                TimestampAfterMax = settings.HasTimestampAfterMaxMs ? Duration(settings.TimestampAfterMaxMs) : null,
+                MinCleanableDirtyRatio = settings.HasMinCleanableDirtyRatio ? settings.MinCleanableDirtyRatio : null,
+                KafkaHints = settings.KafkaHints.Length > 0 ? settings.KafkaHints : null,
             };
 
     private static long Millis(TimeSpan span) => span == Timeout.InfiniteTimeSpan ? -1 : (long)span.TotalMilliseconds;

@@ -26,7 +26,7 @@ internal sealed class TopicLayout
         MetadataVersion = metadataVersion;
         FetchedAt = fetchedAt;
         MaxMessageBytes = topic.Configuration.MaxMessageBytes ?? DefaultMaxMessageBytes;
-        IsCompacted = topic.Configuration.Cleanup == TopicCleanup.Compact;
+        IsCompacted = topic.Configuration.Cleanup is TopicCleanup.Compact or TopicCleanup.CompactDelete;
         MaxAttempts = topic.Configuration.MaxAttempts ?? DefaultMaxAttempts;
         Visibility = topic.Configuration.Visibility ?? DefaultVisibility;
         RetryBackoff = topic.Configuration.RetryBackoff ?? DefaultRetryBackoff;

@@ -16,9 +16,12 @@ internal sealed partial class AlterConfigsRequest
             Resource asked = Resources[i];
 
             // Omitted configs return to their defaults, except that a tool unaware of schema validation must not disable it.
-            IEnumerable<ConfigChange> changes =
+            ConfigChange[] changes =
             [
-                .. TopicConfig.All.Except(SchemaConfigs.All).Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
+                .. TopicConfig
+                    .All.Except(SchemaConfigs.All)
+                    .Where(config => config.IsListed && !Array.Exists(asked.Configs, one => one.Name == config.Name))
+                    .Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
                 .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value)),
             ];
             (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
@@ -51,7 +54,7 @@ internal sealed partial class IncrementalAlterConfigsRequest
         for (int i = 0; i < resources.Length; i++)
         {
             Resource asked = Resources[i];
-            IEnumerable<ConfigChange> changes = asked.Configs.Select(static one => new ConfigChange(one.Name, one.Operation, one.Value));
+            ConfigChange[] changes = Array.ConvertAll(asked.Configs, static one => new ConfigChange(one.Name, one.Operation, one.Value));
             (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
                 asked.Kind,
                 asked.Name,
@@ -74,17 +77,22 @@ internal sealed partial class IncrementalAlterConfigsRequest
     }
 }
 
-/// <param name="Operation">Kafka's operation code: 0 set, 1 delete, 2 and 3 list operations.</param>
+/// <param name="Operation">Kafka's operation code: 0 set, 1 delete, 2 append, 3 subtract.</param>
 internal readonly record struct ConfigChange(string Name, byte Operation, string? Value)
 {
     public const byte Set = 0;
     public const byte Unset = 1;
+    private const byte Append = 2;
+    private const byte Subtract = 3;
 
-    /// <summary>Applies the changes to a topic's settings, in order.</summary>
+    /// <summary>Maximum attempts for a list operation that conflicts with concurrent changes.</summary>
+    private const int MaxAttempts = 100;
+
+    /// <summary>Applies the changes to a topic's settings atomically.</summary>
     public static async ValueTask<(KafkaError Error, string? Why)> AlterAsync(
         byte kind,
         string name,
-        IEnumerable<ConfigChange> changes,
+        ConfigChange[] changes,
         bool isDryRun,
         IKafkaBroker broker,
         ClientNames names,
@@ -99,29 +107,80 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
             );
         }
 
-        KafkaError error = names.Find(name, AccessActions.Alter, out TopicImage? topic);
-        if (error != KafkaError.None)
+        for (int attempt = 1; ; attempt++)
         {
-            return (error, null);
-        }
+            KafkaError error = names.Find(name, AccessActions.Alter, out TopicImage? topic);
+            if (error != KafkaError.None)
+            {
+                return (error, null);
+            }
 
+            if (ToPatch(changes, topic!.Settings, broker.Topics.Defaults).TryGet(out TopicSettingsPatch? patch, out Error failed))
+            {
+                // The result of a list operation depends on the value that was read.
+                long? version = Array.Exists(changes, static change => change.Operation is Append or Subtract) ? topic.Version : null;
+                failed = (
+                    await broker.ChangeTopicAsync(isDryRun, topics => topics.AlterAsync(topic.Name, patch, version, gone), gone)
+                ).Error;
+            }
+
+            if (failed.Code != ErrorCode.PreconditionFailed || attempt == MaxAttempts)
+            {
+                return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.Detail);
+            }
+        }
+    }
+
+    private static Result<TopicSettingsPatch> ToPatch(ConfigChange[] changes, TopicSettings current, TopicSettings defaults)
+    {
         TopicSettingsPatch patch = TopicSettingsPatch.Nothing;
+        HashSet<string> seen = new(StringComparer.Ordinal);
         foreach (ConfigChange change in changes)
         {
-            string? value = change.Operation == Unset ? TopicConfig.Find(change.Name)?.Default(topic!.Settings) : change.Value;
-            string? wrong = change.Operation is Set or Unset
-                ? TopicConfig.Set(ref patch, change.Name, value)
-                : $"{change.Name}: only SET and DELETE are supported, not APPEND or SUBTRACT";
-            if (wrong is not null)
+            string? malformed =
+                !seen.Add(change.Name) ? "appears more than once"
+                : change.Operation > Subtract ? $"has the unknown operation {change.Operation}"
+                : change is { Operation: not Unset, Value: null } ? "requires a value"
+                : null;
+            if (malformed is not null)
             {
-                return (KafkaError.InvalidConfig, wrong);
+                return new Error(ErrorCode.InvalidArgument, $"{change.Name} {malformed}");
+            }
+
+            if (change.AddTo(ref patch, current, defaults) is { } invalid)
+            {
+                return new Error(ErrorCode.InvalidConfiguration, invalid);
             }
         }
 
-        patch = SchemaConfigs.Complete(patch, topic!.Settings);
-        Error failed = isDryRun
-            ? patch.ApplyTo(topic.Settings).Validate() ?? default
-            : (await broker.Topics.AlterAsync(topic.Name, patch, null, gone)).Error;
-        return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.Detail);
+        return SchemaConfigs.Complete(patch, current);
+    }
+
+    /// <summary>Returns an error message, or null on success.</summary>
+    private string? AddTo(ref TopicSettingsPatch patch, TopicSettings current, TopicSettings defaults)
+    {
+        if (Operation == Set || TopicConfig.Find(Name) is not { } config || Value is { Length: > KafkaHints.MaxLength })
+        {
+            return TopicConfig.Set(ref patch, Name, Value);
+        }
+
+        if (Operation == Unset)
+        {
+            return TopicConfig.Set(ref patch, Name, config.Default(current, defaults));
+        }
+
+        if (config.Type != TopicConfig.List)
+        {
+            return $"{Name} is not a list, so it does not support APPEND or SUBTRACT";
+        }
+
+        string[] stored = Items(config.Read(current));
+        IEnumerable<string> items =
+            Operation == Append
+                ? stored.Union(Items(Value!), StringComparer.Ordinal)
+                : stored.Except(Items(Value!), StringComparer.Ordinal);
+        return TopicConfig.Set(ref patch, Name, string.Join(',', items));
+
+        static string[] Items(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
     }
 }

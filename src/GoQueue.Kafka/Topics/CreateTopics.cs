@@ -31,19 +31,24 @@ internal sealed partial class CreateTopicsRequest
                 Replicas = (short)(topic?.Settings.ReplicationFactor ?? -1),
                 Configs = topic is null
                     ? null
-                    : [.. TopicConfig.All.Where(static config => config.IsListed).Select(config => Show(config, topic.Settings))],
+                    :
+                    [
+                        .. TopicConfig
+                            .All.Where(static config => config.IsListed)
+                            .Select(config => Show(config, topic.Settings, broker.Topics.Defaults)),
+                    ],
             };
         }
 
         new CreateTopicsResponse { Topics = topics }.Write(to);
     }
 
-    private static CreateTopicsResponse.Config Show(TopicConfig config, TopicSettings topic) =>
+    private static CreateTopicsResponse.Config Show(TopicConfig config, TopicSettings topic, TopicSettings defaults) =>
         new()
         {
             Name = config.Name,
             Value = config.Read(topic),
-            Source = DescribeConfigsRequest.SourceOf(config, topic),
+            Source = DescribeConfigsRequest.SourceOf(config, topic, defaults),
         };
 
     private async ValueTask<(KafkaError Error, string? Why, TopicImage? Topic)> CreateAsync(

@@ -8,21 +8,21 @@ namespace GoQueue.Kafka.Topics;
 internal sealed partial class DescribeConfigsRequest
 {
     public const byte OfTopic = 2;
+    public const byte SetForNode = 4;
+    public const byte Unset = 5;
     private const byte OfNode = 4;
     private const byte SetForTopic = 1;
-    private const byte SetForNode = 4;
-    private const byte Unset = 5;
 
     /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
-    public static byte SourceOf(TopicConfig config, TopicSettings topic) =>
-        config.Read(topic) == config.Default(topic) ? Unset : SetForTopic;
+    public static byte SourceOf(TopicConfig config, TopicSettings topic, TopicSettings defaults) =>
+        config.Read(topic) != config.Default(topic, defaults) ? SetForTopic : DefaultSourceOf(config, topic, defaults);
 
     public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
         new DescribeConfigsResponse { Resources = Array.ConvertAll(Resources, asked => Show(asked, broker, names, client, nodes)) }.Write(
             to
         );
 
-    private static DescribeConfigsResponse.Resource Show(
+    private DescribeConfigsResponse.Resource Show(
         Resource asked,
         IKafkaBroker broker,
         ClientNames names,
@@ -39,16 +39,18 @@ internal sealed partial class DescribeConfigsRequest
                 : KafkaError.ClusterAuthorizationFailed,
             _ => KafkaError.InvalidRequest,
         };
+        TopicSettings defaults = broker.Topics.Defaults;
         IEnumerable<DescribeConfigsResponse.Config> all =
             error != KafkaError.None ? []
-            : topic is null ? ConfigsOf(broker, nodes)
+            : topic is null ? BrokerConfigs.Describe(asked.Name, broker, nodes, WithPlaces)
             : TopicConfig
                 .All.Where(config => config.IsListed || asked.Keys is { Length: > 0 })
                 .Select(config => new DescribeConfigsResponse.Config
                 {
                     Name = config.Name,
                     Value = config.Read(topic.Settings),
-                    Source = SourceOf(config, topic.Settings),
+                    Source = SourceOf(config, topic.Settings, defaults),
+                    Places = WithPlaces ? [.. SynonymsOf(config, topic.Settings, defaults)] : [],
                     Type = config.Type,
                 });
         return new DescribeConfigsResponse.Resource
@@ -61,25 +63,30 @@ internal sealed partial class DescribeConfigsRequest
         };
     }
 
-    /// <summary>
-    /// Returns the broker configs that tools check before offering a feature. Other node settings have their own names (<c>goqueue
-    /// config</c>).
-    /// </summary>
-    private static DescribeConfigsResponse.Config[] ConfigsOf(IKafkaBroker broker, ClusterNodes nodes) =>
-        [
-            Fixed("auto.create.topics.enable", broker.AutoCreatesTopics ? "true" : "false", SetForNode, 1),
-            Fixed("default.replication.factor", $"{Math.Min(3, Math.Max(1, nodes.Reachable().Count))}", Unset, 3),
-            Fixed("inter.broker.protocol.version", "3.9", Unset, 2),
-            Fixed("num.partitions", $"{broker.DefaultPartitions}", Unset, 3),
-        ];
+    private static byte DefaultSourceOf(TopicConfig config, TopicSettings topic, TopicSettings defaults) =>
+        config.Default(topic, defaults) == config.Default(topic, TopicSettings.Default) ? Unset : SetForNode;
 
-    private static DescribeConfigsResponse.Config Fixed(string name, string value, byte source, byte type) =>
-        new()
+    /// <summary>Returns the topic's own value, if it has one, and then the broker config that it overrides.</summary>
+    private static IEnumerable<DescribeConfigsResponse.Place> SynonymsOf(TopicConfig config, TopicSettings topic, TopicSettings defaults)
+    {
+        if (SourceOf(config, topic, defaults) == SetForTopic)
         {
-            Name = name,
-            Value = value,
-            IsFixed = true,
-            Source = source,
-            Type = type,
-        };
+            yield return new()
+            {
+                Name = config.Name,
+                Value = config.Read(topic),
+                Source = SetForTopic,
+            };
+        }
+
+        if (BrokerConfigs.SynonymOf(config) is { } name)
+        {
+            yield return new()
+            {
+                Name = name,
+                Value = config.Default(topic, defaults),
+                Source = DefaultSourceOf(config, topic, defaults),
+            };
+        }
+    }
 }

@@ -8,5 +8,5 @@ namespace GoQueue.Metadata.Commands;
 /// </summary>
 public sealed record AlterTopicCommand(TopicId Id, TopicSettings Settings, long ExpectedVersion) : MetadataCommand
 {
-    public override Error? Validate() => TopicIds.Validate(Id) ?? Settings.Validate();
+    public override Error? Validate() => TopicIds.Validate(Id) ?? Settings.ValidateStored();
 }

@@ -26,7 +26,7 @@ public sealed record CreateTopicCommand(
     public override Error? Validate() =>
         TopicIds.Validate(Id)
         ?? TopicName.ValidateQualified(Name)
-        ?? Settings.Validate()
+        ?? Settings.ValidateStored()
         ?? PartitionLayout.Validate(Partitions)
         ?? (Creator.IsValid ? null : new Error(ErrorCode.InvalidArgument, "the name of the topic's creator is not a valid quota subject"));
 }

@@ -20,8 +20,14 @@ internal static class TopicFields
     /// <summary>Set in the last byte of the level 1 settings if the level 2 settings follow.</summary>
     private const int LevelTwoFlag = 0x80;
 
-    /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
-    public static bool NeedsLevelTwo(TopicSettings settings) => settings.SchemaSubject != SchemaSubject.Any;
+    /// <summary>Set in the subject strategy byte if the <see cref="TopicLogFields"/> follow the subject.</summary>
+    private const int LogFieldsFlag = 0x80;
+
+    /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
+    public static bool NeedsLevelTwo(TopicSettings settings) =>
+        HasLevelTwoFields(settings)
+        || settings.CleanupPolicy is CleanupPolicy.CompactDelete or CleanupPolicy.None
+        || (settings.Validate() is not null && settings.ValidateStored() is null);
 
     /// <param name="level">
     /// The cluster's format level. Below level 1, the settings introduced by that level have their defaults and are omitted.
@@ -61,16 +67,21 @@ internal static class TopicFields
         to.WriteByte(settings.DeadLetterExpired ? (byte)1 : (byte)0);
         to.WriteInt32(settings.Tracing.Millionths);
         to.WriteByte(settings.Tracing.IsFlagged ? (byte)1 : (byte)0);
-        int flag = NeedsLevelTwo(settings) ? LevelTwoFlag : 0;
+        int flag = HasLevelTwoFields(settings) ? LevelTwoFlag : 0;
         to.WriteByte(checked((byte)((int)settings.SchemaValidation | ((int)settings.Partitioner << HalfByte) | flag)));
         if (flag != 0)
         {
-            to.WriteByte(checked((byte)settings.SchemaSubject.Strategy));
+            bool hasLogFields = TopicLogFields.AreSet(settings);
+            to.WriteByte(checked((byte)((int)settings.SchemaSubject.Strategy | (hasLogFields ? LogFieldsFlag : 0))));
             to.WriteText(settings.SchemaSubject.Name ?? string.Empty);
+            if (hasLogFields)
+            {
+                TopicLogFields.Write(to, settings);
+            }
         }
     }
 
-    /// <summary>Reads topic settings. The caller must check them with <see cref="TopicSettings.Validate"/>.</summary>
+    /// <summary>Reads topic settings. The caller must check them with <see cref="TopicSettings.ValidateStored"/>.</summary>
     /// <param name="version">
     /// The command or snapshot version. Version 1 predates replication, so a topic has and requires one replica. Version 2 predates leases.
     /// Version 3 predates timestamp limits, message ids, priority weights, tracing and schemas.
@@ -175,12 +186,22 @@ internal static class TopicFields
         return from.IsBroken ? [] : partitions;
     }
 
+    /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
+    private static bool HasLevelTwoFields(TopicSettings settings) =>
+        settings.SchemaSubject != SchemaSubject.Any || TopicLogFields.AreSet(settings);
+
     private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
     {
-        SubjectStrategy strategy = (SubjectStrategy)from.ReadByte();
+        byte packed = from.ReadByte();
+        SubjectStrategy strategy = (SubjectStrategy)(packed & ~LogFieldsFlag);
         string subject = from.ReadText(SubjectName.MaxLength);
         settings = settings with { SchemaSubject = new SchemaSubject(strategy, subject.Length == 0 ? null : subject) };
-        if (!NeedsLevelTwo(settings))
+        if ((packed & LogFieldsFlag) != 0)
+        {
+            settings = TopicLogFields.Read(ref from, settings);
+        }
+
+        if (!HasLevelTwoFields(settings))
         {
             from.Break(); // the defaults are always encoded without the flag
         }

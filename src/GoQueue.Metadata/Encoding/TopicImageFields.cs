@@ -79,7 +79,7 @@ internal static class TopicImageFields
     {
         Error? broken = TopicIds.Validate(topic.Id)
             ?? TopicName.ValidateQualified(topic.Name)
-            ?? topic.Settings.Validate()
+            ?? topic.Settings.ValidateStored()
             ?? PartitionLayout.Validate(topic.Partitions);
         if (broken is { } rule)
         {

@@ -96,9 +96,11 @@ public static class ImageDifference
             }
         );
 
-    /// <summary>Enum values and booleans are shown in lower case. Other values, such as subjects, are case-sensitive.</summary>
+    /// <summary>Enum values and booleans are shown in kebab case. Other values, such as subjects, are case-sensitive.</summary>
     private static string? SettingText(object? value) =>
-        value is Enum or bool ? value.ToString()?.ToLowerInvariant() : Convert.ToString(value, CultureInfo.InvariantCulture);
+        value is Enum or bool
+            ? JsonNamingPolicy.KebabCaseLower.ConvertName($"{value}")
+            : Convert.ToString(value, CultureInfo.InvariantCulture);
 
     private static string ShareOf(TopicImage topic, PartitionImage partition)
     {

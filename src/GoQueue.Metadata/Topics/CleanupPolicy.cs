@@ -8,4 +8,10 @@ public enum CleanupPolicy
 
     /// <summary>Removes records superseded by a later record with the same key.</summary>
     Compact = 1,
+
+    /// <summary>Applies both compaction and retention.</summary>
+    CompactDelete = 2,
+
+    /// <summary>Applies neither compaction nor retention.</summary>
+    None = 3,
 }

@@ -118,20 +118,62 @@ public sealed record TopicSettings
     /// <summary>Which messages are traced. Default: those that fail.</summary>
     public TraceSampling Tracing { get; init; } = TraceSampling.Failures;
 
+    /// <summary>How long a tombstone is kept after compaction first processes it, in ms; -1 for unlimited.</summary>
+    public long DeleteRetentionMillis { get; init; } = 24L * 60 * 60 * 1000;
+
+    /// <summary>Minimum age of a message before compaction processes it, in ms; -1 for unlimited.</summary>
+    public long MinCompactionLagMillis { get; init; }
+
+    /// <summary>Age of an uncompacted message that triggers compaction at any dirty ratio, in ms; -1 for unlimited.</summary>
+    public long MaxCompactionLagMillis { get; init; } = -1;
+
+    /// <summary>How far a producer's timestamp may be in the past, in ms; -1 for unlimited.</summary>
+    public long TimestampBeforeMaxMillis { get; init; } = -1;
+
+    /// <summary>How far a producer's timestamp may be in the future, in ms; -1 for unlimited.</summary>
+    public long TimestampAfterMaxMillis { get; init; } = -1;
+
+    /// <summary>Uncompacted fraction of the closed segments that triggers compaction, 0 to 1.</summary>
+    public double MinCleanableDirtyRatio { get; init; } = 0.5;
+
+    /// <summary>Kafka topic configs that are stored without effect.</summary>
+    public KafkaHints KafkaHints { get; init; }
+
+    /// <summary>Like <see cref="Validate"/>, with Kafka's wider bounds for retention, segments and the message size.</summary>
+    public Error? ValidateStored() => Validate(this);
+
     /// <summary>Returns null if all settings are in range, or else an error that lists every invalid setting.</summary>
-    public Error? Validate()
+    /// <param name="stored">
+    /// A value that is the same here only has to be within Kafka's bounds. A native client can therefore change the other settings of a
+    /// topic that a Kafka client configured.
+    /// </param>
+    public Error? Validate(TopicSettings? stored = null)
     {
         List<string> wrong = [];
-        Check(RetentionMillis is -1 or >= 1000, $"retention of {RetentionMillis} ms: use -1 or at least 1000");
-        Check(RetentionBytes is -1 or >= 1 << 20, $"retention of {RetentionBytes} bytes: use -1 or at least {1 << 20}");
-        Check(SegmentBytes is >= 1 << 20 and <= 1 << 30, $"segments of {SegmentBytes} bytes: use {1 << 20} to {1 << 30}");
-        Check(SegmentMillis >= 1000, $"segments of {SegmentMillis} ms: use at least 1000");
+        long minRetention = RetentionMillis == stored?.RetentionMillis ? 0 : 1000;
+        long minRetentionBytes = RetentionBytes == stored?.RetentionBytes ? 0 : 1 << 20;
+        long maxSegmentBytes = SegmentBytes == stored?.SegmentBytes ? int.MaxValue : 1 << 30;
+        long minSegmentMillis = SegmentMillis == stored?.SegmentMillis ? 1 : 1000;
+        long minMessageBytes = MaxMessageBytes == stored?.MaxMessageBytes ? 0 : 1 << 10;
         Check(
-            MaxMessageBytes is >= 1 << 10 and <= LargestMessageBytes,
-            $"messages of {MaxMessageBytes} bytes: use {1 << 10} to {LargestMessageBytes}"
+            RetentionMillis == -1 || RetentionMillis >= minRetention,
+            $"retention of {RetentionMillis} ms: use -1 or at least {minRetention}"
+        );
+        Check(
+            RetentionBytes == -1 || RetentionBytes >= minRetentionBytes,
+            $"retention of {RetentionBytes} bytes: use -1 or at least {minRetentionBytes}"
+        );
+        Check(
+            SegmentBytes >= 1 << 20 && SegmentBytes <= maxSegmentBytes,
+            $"segments of {SegmentBytes} bytes: use {1 << 20} to {maxSegmentBytes}"
+        );
+        Check(SegmentMillis >= minSegmentMillis, $"segments of {SegmentMillis} ms: use at least {minSegmentMillis}");
+        Check(
+            MaxMessageBytes >= minMessageBytes && MaxMessageBytes <= LargestMessageBytes,
+            $"messages of {MaxMessageBytes} bytes: use {minMessageBytes} to {LargestMessageBytes}"
         );
         Check(FlushIntervalMillis is >= 10 and <= 60_000, $"a flush interval of {FlushIntervalMillis} ms: use 10 to 60000");
-        Check(Enum.IsDefined(CleanupPolicy), $"cleanup policy {CleanupPolicy}: use delete or compact");
+        Check(Enum.IsDefined(CleanupPolicy), $"cleanup policy {CleanupPolicy}: use delete, compact, compact-delete or none");
         Check(Enum.IsDefined(FlushMode), $"flush mode {FlushMode}: use flush, interval or none");
         Check(
             ReplicationFactor is >= 1 and <= MaxReplicationFactor,
@@ -166,7 +208,21 @@ public sealed record TopicSettings
         Check(SchemaSubject.IsValid, $"schema subject {SchemaSubject}: {SchemaSubject.Expected}");
         Check(Enum.IsDefined(Partitioner), $"partitioner {Partitioner}: use ranges or murmur2");
         Check(Tracing.IsValid, $"tracing of {Tracing}: {TraceSampling.Expected}");
-        Check(MaxMessageBytes <= SegmentBytes, $"messages of {MaxMessageBytes} bytes do not fit into segments of {SegmentBytes}");
+        Check(
+            MaxMessageBytes <= SegmentBytes || (MaxMessageBytes, SegmentBytes) == (stored?.MaxMessageBytes, stored?.SegmentBytes),
+            $"messages of {MaxMessageBytes} bytes do not fit into segments of {SegmentBytes}"
+        );
+        Check(DeleteRetentionMillis >= -1, $"tombstone retention of {DeleteRetentionMillis} ms: use -1 or at least 0");
+        Check(MinCompactionLagMillis >= -1, $"a minimum compaction lag of {MinCompactionLagMillis} ms: use -1 or at least 0");
+        Check(MaxCompactionLagMillis is -1 or >= 1, $"a maximum compaction lag of {MaxCompactionLagMillis} ms: use -1 or at least 1");
+        Check(
+            MaxCompactionLagMillis < 0 || (MinCompactionLagMillis != -1 && MinCompactionLagMillis <= MaxCompactionLagMillis),
+            $"the minimum compaction lag exceeds the maximum of {MaxCompactionLagMillis} ms"
+        );
+        Check(TimestampBeforeMaxMillis >= -1, $"a limit of {TimestampBeforeMaxMillis} ms for past timestamps: use -1 or at least 0");
+        Check(TimestampAfterMaxMillis >= -1, $"a limit of {TimestampAfterMaxMillis} ms for future timestamps: use -1 or at least 0");
+        Check(MinCleanableDirtyRatio is >= 0 and <= 1, $"a dirty ratio of {MinCleanableDirtyRatio}: use 0 to 1");
+        Check(KafkaHints.IsValid, $"the Kafka tuning hints exceed {KafkaHints.MaxLength} characters");
         return wrong.Count == 0 ? null : new Error(ErrorCode.InvalidConfiguration, string.Join("; ", wrong));
 
         void Check(bool fine, string otherwise)

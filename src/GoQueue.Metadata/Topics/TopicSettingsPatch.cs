@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Metadata.Topics;
 
 /// <summary>A partial <see cref="TopicSettings"/>: null means unchanged (alter) or the default (create).</summary>
@@ -60,6 +62,32 @@ public sealed record TopicSettingsPatch
 
     public TraceSampling? Tracing { get; init; }
 
+    public long? DeleteRetentionMillis { get; init; }
+
+    public long? MinCompactionLagMillis { get; init; }
+
+    public long? MaxCompactionLagMillis { get; init; }
+
+    public long? TimestampBeforeMaxMillis { get; init; }
+
+    public long? TimestampAfterMaxMillis { get; init; }
+
+    public double? MinCleanableDirtyRatio { get; init; }
+
+    /// <summary>Replaces all hints.</summary>
+    public KafkaHints? KafkaHints { get; init; }
+
+    /// <summary>Sets single hints to canonical values, in order. Concurrent changes to other hints are preserved.</summary>
+    public IReadOnlyList<(KafkaHint Hint, string Value)> HintChanges { get; init; } = [];
+
+    /// <summary>Whether the values only have to be within Kafka's bounds, which are wider than those of the native interfaces.</summary>
+    public bool UsesKafkaBounds { get; init; }
+
+    /// <summary>Validates the settings that result from this patch.</summary>
+    /// <param name="current">The settings before the change; null for a new topic.</param>
+    public Error? Validate(TopicSettings result, TopicSettings? current = null) =>
+        UsesKafkaBounds ? result.ValidateStored() : result.Validate(current);
+
     public TopicSettings ApplyTo(TopicSettings settings) => Below is null ? Change(settings) : Change(Below.ApplyTo(settings));
 
     private TopicSettings Change(TopicSettings settings) =>
@@ -91,5 +119,14 @@ public sealed record TopicSettingsPatch
             SchemaSubject = SchemaSubject ?? settings.SchemaSubject,
             Partitioner = Partitioner ?? settings.Partitioner,
             Tracing = Tracing ?? settings.Tracing,
+            DeleteRetentionMillis = DeleteRetentionMillis ?? settings.DeleteRetentionMillis,
+            MinCompactionLagMillis = MinCompactionLagMillis ?? settings.MinCompactionLagMillis,
+            MaxCompactionLagMillis = MaxCompactionLagMillis ?? settings.MaxCompactionLagMillis,
+            TimestampBeforeMaxMillis = TimestampBeforeMaxMillis ?? settings.TimestampBeforeMaxMillis,
+            TimestampAfterMaxMillis = TimestampAfterMaxMillis ?? settings.TimestampAfterMaxMillis,
+            MinCleanableDirtyRatio = MinCleanableDirtyRatio ?? settings.MinCleanableDirtyRatio,
+            KafkaHints = HintChanges.Aggregate(KafkaHints ?? settings.KafkaHints, static (hints, change) =>
+                hints.With(change.Hint, change.Value)
+            ),
         };
 }

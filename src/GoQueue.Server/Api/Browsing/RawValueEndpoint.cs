@@ -38,7 +38,7 @@ internal sealed class RawValueEndpoint(RestContext rest)
             return;
         }
 
-        bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
+        bool isCompacted = target.Topic.Settings.CleanupPolicy.Compacts();
         if (
             !StoredRecord.TrySelect(
                 read,

@@ -42,7 +42,7 @@ internal sealed class TopicBrowser(IPartitionRoutes partitions, TimeProvider tim
         }
 
         long before = walks.Sum(static walk => walk.Left);
-        MessageScan scan = new(query.Filter, serializer, UnixMillis.From(time), topic.Settings.CleanupPolicy == CleanupPolicy.Compact);
+        MessageScan scan = new(query.Filter, serializer, UnixMillis.From(time), topic.Settings.CleanupPolicy.Compacts());
         List<FoundMessage> page = await CollectAsync(scan, walks, query, end.Token);
         cancellationToken.ThrowIfCancellationRequested();
         bool isOver = walks.All(static walk => walk is { Left: 0, Failure: null });

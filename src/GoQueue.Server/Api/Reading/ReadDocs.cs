@@ -94,7 +94,7 @@ internal static class ReadDocs
     public static readonly EndpointDoc DeleteMessages = new(
         "Delete messages",
         "Permanently deletes all messages before an offset of a partition, for all consumers. Pending delayed messages and "
-            + "committed offsets are kept. Returns the new log start offset. Not supported for compacted topics.",
+            + "committed offsets are kept. Returns the new log start offset. Not supported with cleanupPolicy compact.",
         "Topics",
         [
             new(200, typeof(V1.DeleteMessagesResponse), """{"logStartOffset":41}"""),

@@ -10,6 +10,8 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
 {
     private static readonly Dictionary<Type, SettingTextFormat> Parsed = new()
     {
+        [typeof(CleanupPolicy)] = OfCleanupPolicy(),
+        [typeof(KafkaHints)] = OfParser<KafkaHints>(KafkaHints.TryParse, KafkaHints.Expected),
         [typeof(LaneWeights)] = OfParser<LaneWeights>(LaneWeights.TryParse, LaneWeights.Expected),
         [typeof(SchemaSubject)] = OfParser<SchemaSubject>(SchemaSubject.TryParse, SchemaSubject.Expected),
         [typeof(TraceSampling)] = OfParser<TraceSampling>(TraceSampling.TryParse, TraceSampling.Expected),
@@ -17,7 +19,18 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
 
     private delegate bool TryParse<T>(string text, out T value);
 
-    public static SettingTextFormat Of(Type type) => type.IsEnum ? OfEnum([.. Enum.GetValues(type).Cast<object>()]) : Parsed[type];
+    public static SettingTextFormat Of(Type type) => Parsed.GetValueOrDefault(type) ?? OfEnum([.. Enum.GetValues(type).Cast<object>()]);
+
+    /// <summary>Also accepts Kafka's list syntax.</summary>
+    private static SettingTextFormat OfCleanupPolicy()
+    {
+        SettingTextFormat names = OfEnum([.. Enum.GetValues<CleanupPolicy>().Cast<object>()]);
+        return names with
+        {
+            Parse = text =>
+                text.Contains(',', StringComparison.Ordinal) ? CleanupPolicies.ParseList(text.ToLowerInvariant()) : names.Parse(text),
+        };
+    }
 
     private static SettingTextFormat OfEnum(object[] values) =>
         new(

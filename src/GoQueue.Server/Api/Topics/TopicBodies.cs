@@ -22,7 +22,10 @@ internal record TopicSettingsBody
     [Description("A segment is rolled at this age, in milliseconds. Default 7 days.")]
     public long? SegmentMs { get; init; }
 
-    [Description("delete (old segments are deleted) or compact (the latest message of each key is retained). Default delete.")]
+    [Description(
+        "delete (old segments are deleted), compact (the latest message of each key is retained), compact-delete (both) or none. "
+            + "Default delete."
+    )]
     public string? CleanupPolicy { get; init; }
 
     [Description("Maximum size of a record batch in bytes; 1024 to 67108864. Default 1048576.")]
@@ -130,6 +133,29 @@ internal record TopicSettingsBody
             + "traces), or flagged+1%. Default failures."
     )]
     public string? Tracing { get; init; }
+
+    [Description("How long a tombstone is kept after compaction first processes it, in milliseconds; -1 for no limit. Default 1 day.")]
+    public long? DeleteRetentionMs { get; init; }
+
+    [Description("Minimum age of a message before compaction processes it, in milliseconds; -1 for no limit. Default 0.")]
+    public long? MinCompactionLagMs { get; init; }
+
+    [Description(
+        "Age of an uncompacted message that triggers compaction at any dirty ratio, in milliseconds; -1 for no limit. Default -1."
+    )]
+    public long? MaxCompactionLagMs { get; init; }
+
+    [Description("How far a producer's timestamp may be in the past, in milliseconds; -1 for no limit. Default -1.")]
+    public long? TimestampBeforeMaxMs { get; init; }
+
+    [Description("How far a producer's timestamp may be in the future, in milliseconds; -1 for no limit. Default -1.")]
+    public long? TimestampAfterMaxMs { get; init; }
+
+    [Description("Uncompacted fraction of the closed segments that triggers compaction, 0 to 1. Default 0.5.")]
+    public double? MinCleanableDirtyRatio { get; init; }
+
+    [Description("Kafka topic configs that are stored without effect: none, or NAME=VALUE pairs separated by semicolons. Default none.")]
+    public string? KafkaHints { get; init; }
 }
 
 /// <summary>Body of POST /v1/topics. Settings can be in <c>settings</c> or at the top level.</summary>

@@ -25,7 +25,7 @@ internal sealed class TopicService(
         CancellationToken cancellationToken
     )
     {
-        TopicSettingsPatch settings = TopicMapping.ToPatch(request.Settings).OrThrowRpc();
+        TopicSettingsPatch settings = TopicMapping.ToPatch(request.Settings).OrThrowRpc() with { UsesKafkaBounds = request.KafkaBounds };
         int? count = request.Partitions == 0 ? null : request.Partitions;
         return new V1.CreateTopicResponse { Topic = Topic(await CreateAsync(request.Name, count, settings, http, cancellationToken)) };
     }

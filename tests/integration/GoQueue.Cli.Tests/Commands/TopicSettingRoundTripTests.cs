@@ -48,6 +48,14 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
         new("schemaValidation", "enforce", "--schema-validation=Enforce", "confluent.value.schema.validation", "true"),
         new("partitioner", "murmur2", "--partitioner=Murmur2"),
         new("tracing", "flagged+1%", "--tracing=Flagged+1%"),
+        new("cleanupPolicy", "compact-delete", "--cleanup-policy=Compact,Delete", "cleanup.policy", "compact,delete"),
+        new("deleteRetentionMs", 0, "--delete-retention=0", "delete.retention.ms"),
+        new("minCompactionLagMs", 1000, "--min-compaction-lag=1s", "min.compaction.lag.ms"),
+        new("maxCompactionLagMs", 2000, "--max-compaction-lag=2s", "max.compaction.lag.ms"),
+        new("timestampBeforeMaxMs", 3000, "--timestamp-before-max=3s", "message.timestamp.before.max.ms"),
+        new("timestampAfterMaxMs", 4000, "--timestamp-after-max=4s", "message.timestamp.after.max.ms"),
+        new("minCleanableDirtyRatio", 0.1, "--min-cleanable-dirty-ratio=0.1", "min.cleanable.dirty.ratio"),
+        new("kafkaHints", "compression.type=lz4", "--kafka-hints=Compression.Type = LZ4;", "compression.type", "lz4"),
     ];
 
     private readonly HttpClient http = new() { BaseAddress = new Uri($"http://{broker.Http}/v1/topics/") };

@@ -39,7 +39,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
 
         JsonElement settings = JsonDocument.Parse(created.Output).RootElement.GetProperty("settings");
         Assert.Equal(
-            """{"retentionMs":172800000,"retentionBytes":1073741824,"segmentBytes":2097152,"segmentMs":60000,"cleanupPolicy":"compact","maxMessageBytes":65536,"flushMode":"interval","flushIntervalMs":200,"replicationFactor":1,"minInSyncReplicas":1,"uncleanLeaderElection":false,"maxAttempts":3,"visibilityMs":30000,"retryBackoffMs":1000,"retryBackoffType":"exponential","deadLetter":true,"deadLetterExpired":false,"timestampType":"create","timestampDifferenceMs":-1,"deduplicationWindowMs":600000,"priorityWeights":"50/25/15/7/3","priorityUnit":"bytes","schemaValidation":"off","schemaSubject":"any","partitioner":"ranges","tracing":"failures"}""",
+            """{"retentionMs":172800000,"retentionBytes":1073741824,"segmentBytes":2097152,"segmentMs":60000,"cleanupPolicy":"compact","maxMessageBytes":65536,"flushMode":"interval","flushIntervalMs":200,"replicationFactor":1,"minInSyncReplicas":1,"uncleanLeaderElection":false,"maxAttempts":3,"visibilityMs":30000,"retryBackoffMs":1000,"retryBackoffType":"exponential","deadLetter":true,"deadLetterExpired":false,"timestampType":"create","timestampDifferenceMs":-1,"deduplicationWindowMs":600000,"priorityWeights":"50/25/15/7/3","priorityUnit":"bytes","schemaValidation":"off","schemaSubject":"any","partitioner":"ranges","tracing":"failures","deleteRetentionMs":86400000,"minCompactionLagMs":0,"maxCompactionLagMs":-1,"timestampBeforeMaxMs":-1,"timestampAfterMaxMs":-1,"minCleanableDirtyRatio":0.5,"kafkaHints":"none"}""",
             JsonSerializer.Serialize(settings)
         );
 

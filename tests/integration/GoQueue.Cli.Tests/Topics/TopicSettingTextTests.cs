@@ -53,8 +53,10 @@ public sealed class TopicSettingTextTests
     [InlineData("retentionMs=-5", "'-5'")]
     [InlineData("segmentMs=-1", "'-1'")]
     [InlineData("cleanupPolicy=1", "'1'")]
-    [InlineData("cleanupPolicy=delete,compact", "'delete,compact'")]
+    [InlineData("cleanupPolicy=delete,archive", "'delete,archive'")]
     [InlineData("schemaSubject=", "is empty")]
+    [InlineData("kafkaHints=", "is empty")]
+    [InlineData("min.cleanable.dirty.ratio=0,5", "'0,5'")]
     [InlineData("flushMode=sometimes", "'sometimes'")]
     [InlineData("retentionHours=NaN", "'NaN'")]
     [InlineData("retentionMs=99999999999999999999", "'99999999999999999999'")]
@@ -79,7 +81,7 @@ public sealed class TopicSettingTextTests
         };
 
         Assert.Equal(
-            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null}""",
+            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null,"deleteRetentionMs":null,"minCompactionLagMs":null,"maxCompactionLagMs":null,"timestampBeforeMaxMs":null,"timestampAfterMaxMs":null,"minCleanableDirtyRatio":null,"kafkaHints":null}""",
             TopicSettingText.ToJson(settings).ToJsonString()
         );
     }

@@ -43,6 +43,13 @@ public sealed class GrpcServicesTests
             Partitioner = Partitioner.Murmur2,
             Tracing = "flagged+1%",
             SchemaSubject = "subject:Orders",
+            DeleteRetentionMs = 1,
+            MinCompactionLagMs = 2,
+            MaxCompactionLagMs = 3,
+            TimestampBeforeMaxMs = 4,
+            TimestampAfterMaxMs = 5,
+            MinCleanableDirtyRatio = 0.25,
+            KafkaHints = "preallocate=true",
         };
         Topic made = (
             await host.Client.UnaryAsync<CreateTopicResponse>(

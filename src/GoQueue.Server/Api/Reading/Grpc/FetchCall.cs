@@ -33,7 +33,7 @@ internal sealed class FetchCall(
     private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
     private readonly LeaderEpoch? asked = request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null;
     private readonly int? valueLimit = request.HasValueLimit ? Math.Max(0, request.ValueLimit) : null;
-    private readonly bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
+    private readonly bool isCompacted = target.Topic.Settings.CleanupPolicy.Compacts();
     private Offset next;
     private LeaderEpoch last = LeaderEpoch.None; // epoch of the record before `next`
     private int count;

@@ -103,7 +103,7 @@ internal sealed class SubscribeCall(
                     request.MaxMessages,
                     maxBytes,
                     time,
-                    target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact
+                    target.Topic.Settings.CleanupPolicy.Compacts()
                 );
         await PumpAsync(partition, first, writer, cancellationToken);
     }

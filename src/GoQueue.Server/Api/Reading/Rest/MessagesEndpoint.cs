@@ -110,7 +110,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         using Utf8JsonWriter json = new(context.Response.BodyWriter, JsonReply.WriterOptions);
         TopicPartition partition = target.Partition;
-        bool isCompacted = target.Topic.Settings.CleanupPolicy == CleanupPolicy.Compact;
+        bool isCompacted = target.Topic.Settings.CleanupPolicy.Compacts();
         MessageWriter messages = new(
             json,
             partition.Partition.Value,

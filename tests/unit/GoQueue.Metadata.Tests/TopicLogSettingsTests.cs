@@ -1,0 +1,67 @@
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+using static GoQueue.Metadata.Tests.Sample;
+
+namespace GoQueue.Metadata.Tests;
+
+public sealed class TopicLogSettingsTests
+{
+    [Fact]
+    public void Each_setting_needs_format_level_2_and_survives_commands_and_snapshots()
+    {
+        Assert.True(KafkaHints.TryParse("flush.ms=1", out KafkaHints hints));
+        TopicSettings[] samples =
+        [
+            new() { CleanupPolicy = CleanupPolicy.CompactDelete },
+            new() { CleanupPolicy = CleanupPolicy.None },
+            new() { DeleteRetentionMillis = 0 },
+            new() { MinCompactionLagMillis = 1 },
+            new() { MaxCompactionLagMillis = 1 },
+            new() { TimestampBeforeMaxMillis = 0 },
+            new() { TimestampAfterMaxMillis = 0 },
+            new() { MinCleanableDirtyRatio = 0.1 },
+            new() { KafkaHints = hints },
+            new() { RetentionMillis = 0 },
+            new() { SegmentMillis = 1 },
+            new() { SegmentBytes = 1 << 20, MaxMessageBytes = 2 << 20 },
+        ];
+
+        Assert.All(samples, static settings =>
+        {
+            MetadataCommand create = MetadataCommandCodec.Decode(Encoded(Create(1) with { Settings = settings })).Value;
+            Assert.Equal(FormatLevel.Two, CommandLevel.Of(create));
+            Assert.Equal(settings, Assert.Single(MetadataState.ReadSnapshot(StateAfter(create).Snapshot()).Value.Image.Topics).Settings);
+        });
+    }
+
+    [Fact]
+    public void The_encoding_matches_the_documented_layout()
+    {
+        TopicSettings settings = new()
+        {
+            DeleteRetentionMillis = 1,
+            MinCompactionLagMillis = 2,
+            MaxCompactionLagMillis = 3,
+            TimestampBeforeMaxMillis = 4,
+            TimestampAfterMaxMillis = 5,
+        };
+
+        Assert.EndsWith(
+            $"808000000000{1:X16}{2:X16}{3:X16}{4:X16}{5:X16}3FE0000000000000000000046E6F6E65",
+            Convert.ToHexString(Encoded(new AlterTopicCommand(Id(1), settings, 1))),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(" None ", "none")]
+    [InlineData("Preallocate = TRUE; flush.ms=+07;", "flush.ms=7;preallocate=true")]
+    [InlineData("compression.type=producer", "none")]
+    [InlineData("flush.ms=1;flush.ms=2", null)]
+    [InlineData("retention.ms=1000", null)]
+    [InlineData("flush.ms", null)]
+    [InlineData("", null)]
+    public void Hints_are_parsed_to_their_canonical_form_or_rejected(string text, string? expected) =>
+        Assert.Equal(expected, KafkaHints.TryParse(text, out KafkaHints hints) ? hints.ToString() : null);
+}
