@@ -6,7 +6,15 @@ export interface TopicSettings {
   replicationFactor?: number;
   minInSyncReplicas?: number;
   /** `compact` keeps the newest message of each key. */
-  cleanupPolicy?: 'delete' | 'compact';
+  cleanupPolicy?: 'delete' | 'compact' | 'compact-delete' | 'none';
+  /** How long a tombstone is kept after compaction first processes it, in ms. -1 means no limit. */
+  deleteRetentionMs?: number;
+  /** Minimum age of a message before compaction processes it, in ms. -1 means no limit. */
+  minCompactionLagMs?: number;
+  /** Age of an uncompacted message that triggers compaction at any dirty ratio, in ms. -1 means no limit. */
+  maxCompactionLagMs?: number;
+  /** Uncompacted fraction of the closed segments that triggers compaction, 0 to 1. */
+  minCleanableDirtyRatio?: number;
   /** The number of failed deliveries to a group before a message is dead-lettered. */
   maxAttempts?: number;
   /** The redelivery delay after a message's first failure, in ms. */
@@ -69,7 +77,7 @@ export class Admin {
     const { partitions = 0, cleanupPolicy, schemaValidation, ...plain } = options;
     const settings = {
       ...plain,
-      ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase()}` } : {}),
+      ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase().replace('-', '_')}` } : {}),
       ...(schemaValidation ? { schemaValidation: `SCHEMA_VALIDATION_${schemaValidation.toUpperCase()}` } : {}),
     };
     const request = { name, partitions, settings };

@@ -85,7 +85,7 @@ function ChangeSettings({ topic, close }: { topic: Topic; close: () => void }) {
   const [isShown, show] = useState(false);
   const changes = Object.entries(values).filter(([name, value]) => value !== String(based.settings[name]));
   // What is no number goes as it was written: the node says what is wrong with it.
-  const typed = (name: string, value: string) => (typeof based.settings[name] === 'number' && value.trim() !== '' && Number.isSafeInteger(Number(value)) ? Number(value) : typeof based.settings[name] === 'boolean' && /^(true|false)$/.test(value) ? value === 'true' : value);
+  const typed = (name: string, value: string) => (typeof based.settings[name] === 'number' && value.trim() !== '' && Math.abs(Number(value)) <= Number.MAX_SAFE_INTEGER ? Number(value) : typeof based.settings[name] === 'boolean' && /^(true|false)$/.test(value) ? value === 'true' : value);
   const names = namesOf(based);
   const title = `Settings of ${based.name}`;
   return isShown ? (

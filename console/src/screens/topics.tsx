@@ -89,7 +89,7 @@ const columns = (rates: Map<string, number>) => [
   { name: 'Retention', cell: (topic: TopicStats) => keptFor(topic), isExtra: true },
 ];
 
-export const keptFor = (topic: TopicStats): string => (topic.cleanupPolicy === 'compact' ? 'Compacted' : duration(topic.retentionMs));
+export const keptFor = (topic: TopicStats): string => (topic.cleanupPolicy === 'compact' ? 'Compacted' : topic.cleanupPolicy === 'compact-delete' ? `Compacted, ${duration(topic.retentionMs)}` : duration(topic.cleanupPolicy === 'none' ? -1 : topic.retentionMs));
 
 export function TopicState({ topic }: { topic: TopicStats }) {
   const [mood, text]: [Mood, string] =
