@@ -19,6 +19,11 @@ public static class CommandLevel
             return later.Level;
         }
 
+        if (command is RebalanceGroupCommand rebalance && rebalance.Joined.Any(static member => member.Profile is not null))
+        {
+            return FormatLevel.Two;
+        }
+
         if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 })
         {
             return FormatLevel.Two;

@@ -63,7 +63,7 @@ internal static class GroupFields
             to.WriteGuid(member.JoinId.Value);
             to.WriteName(member.InstanceId ?? string.Empty);
             to.WriteName(member.ClientHost);
-            to.WriteInt32((int)member.SessionTimeout.TotalMilliseconds);
+            to.WriteMemberSession(member);
             to.WriteInt32(placeOf[i]);
             if (withEpochs)
             {
@@ -84,7 +84,7 @@ internal static class GroupFields
             JoinId joinId = new(from.ReadGuid());
             string instance = from.ReadName(GroupName.MaxLength);
             string host = from.ReadName(MemberImage.MaxHostLength);
-            int timeoutMillis = from.ReadInt32();
+            (TimeSpan timeout, MemberProfile? profile) = from.ReadMemberSession();
             int place = from.ReadInt32();
             int epoch = withEpochs ? from.ReadInt32() : 0;
             if (from.IsBroken || place < 0 || place > mentioned || place >= subscriptions.Length)
@@ -100,7 +100,8 @@ internal static class GroupFields
                 JoinId = joinId,
                 InstanceId = instance.Length > 0 ? instance : null,
                 ClientHost = host,
-                SessionTimeout = TimeSpan.FromMilliseconds(timeoutMillis),
+                SessionTimeout = timeout,
+                Profile = profile,
                 Topics = subscriptions[place],
                 Epoch = epoch,
             };

@@ -34,11 +34,14 @@ public sealed record MemberImage
     /// <summary>The member is evicted after this long without a heartbeat. Whole milliseconds.</summary>
     public required TimeSpan SessionTimeout { get; init; }
 
+    /// <summary>Null for a member of a native interface, and for a member that joined below format level 2.</summary>
+    public MemberProfile? Profile { get; init; }
+
     /// <summary>The group epoch at which the member joined.</summary>
     public int Epoch { get; init; }
 
     /// <summary>True if another member, not the group's assignor, assigns this member's partitions.</summary>
-    public bool IsAssignedByMembers => Topics.Count == 0;
+    public bool IsAssignedByMembers => Topics.Count == 0 && Profile is not { IsAssignedByBroker: true };
 
     /// <summary>Returns the members' distinct subscription lists. Most members share a list.</summary>
     public static IEnumerable<IReadOnlyList<string>> SubscriptionsOf(IEnumerable<MemberImage> members) =>
@@ -78,7 +81,7 @@ public sealed record MemberImage
             && SessionTimeout <= MaxSessionTimeout
             && SessionTimeout.Ticks % TimeSpan.TicksPerMillisecond == 0;
         return fits
-            ? null
+            ? Profile?.Validate()
             : new Error(
                 ErrorCode.InvalidArgument,
                 $"a member needs a session timeout of {MinSessionTimeout.TotalSeconds} s to {MaxSessionTimeout.TotalMinutes} min and an "

@@ -1,0 +1,67 @@
+using System.Buffers;
+using GoQueue.Core.Fields;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Metadata.Encoding;
+
+/// <summary>
+/// Encodes a member's session timeout and profile in commands, snapshots and coordinator calls
+/// (docs/internals/formats/metadata-commands.md). A member without a profile has the encoding of format level 1.
+/// </summary>
+public static class MemberSessionFields
+{
+    /// <summary>A flag in the session timeout, far above the longest valid timeout.</summary>
+    private const int HasProfile = 1 << 30;
+
+    public static void WriteMemberSession(this IBufferWriter<byte> to, MemberImage member)
+    {
+        to.WriteInt32((int)member.SessionTimeout.TotalMilliseconds | (member.Profile is null ? 0 : HasProfile));
+        if (member.Profile is { } profile)
+        {
+            to.WriteText(profile.ClientId);
+            to.WriteText(profile.ProtocolType);
+            WriteTexts(to, profile.Protocols);
+            to.WriteInt32(profile.RebalanceTimeoutMillis);
+            to.WriteBoolean(profile.AllowsTakeover);
+            to.WriteBoolean(profile.IsAssignedByBroker);
+        }
+    }
+
+    /// <summary>The caller must check the result with <see cref="MemberImage.Validate"/>.</summary>
+    public static (TimeSpan Timeout, MemberProfile? Profile) ReadMemberSession(this ref FieldReader from)
+    {
+        int field = from.ReadInt32();
+        return (TimeSpan.FromMilliseconds(field & ~HasProfile), (field & HasProfile) == 0 ? null : ReadProfile(ref from));
+    }
+
+    private static MemberProfile ReadProfile(ref FieldReader from) =>
+        new()
+        {
+            ClientId = from.ReadText(MemberProfile.MaxTextLength),
+            ProtocolType = from.ReadText(MemberProfile.MaxTextLength),
+            Protocols = ReadTexts(ref from, MemberProfile.MaxProtocols),
+            RebalanceTimeoutMillis = from.ReadInt32(),
+            AllowsTakeover = from.ReadBoolean(),
+            IsAssignedByBroker = from.ReadBoolean(),
+        };
+
+    private static void WriteTexts(IBufferWriter<byte> to, IReadOnlyList<string> texts)
+    {
+        to.WriteInt32(texts.Count);
+        foreach (string text in texts)
+        {
+            to.WriteText(text);
+        }
+    }
+
+    private static string[] ReadTexts(ref FieldReader from, int maxCount)
+    {
+        string[] texts = new string[from.ReadCount(itemSize: 4, maxCount)];
+        for (int i = 0; i < texts.Length; i++)
+        {
+            texts[i] = from.ReadText(MemberProfile.MaxTextLength);
+        }
+
+        return texts;
+    }
+}
