@@ -113,18 +113,18 @@ internal sealed partial class GroupRequests
         return changes.ConvertAll(one => one.Change).ToArray();
     }
 
-    public async ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken)
-    {
-        if (!(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error))
-        {
-            return error;
-        }
+    public async ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken) =>
+        !(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error)
+            ? error
+            : membership.Describe(image) with
+            {
+                Partitions = await PartitionsOfAsync(image, cancellationToken),
+            };
 
-        return membership.Describe(image) with
-        {
-            Partitions = await PartitionsOfAsync(image, cancellationToken),
-        };
-    }
+    public async ValueTask<Result<GroupDescription>> DescribeMembersAsync(string group, CancellationToken cancellationToken) =>
+        (await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error)
+            ? membership.Describe(image)
+            : error;
 
     public async ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(
         string group,

@@ -13,6 +13,7 @@ namespace GoQueue.Broker.Groups;
 /// <code>
 /// session   transition
 /// Alive     session or revocation timeout -> removed by the next proposal; Leave by a static member -> Away
+/// Alive     a join with its instance id, if both members allow a takeover -> the successor inherits its partitions
 /// Away      a join with its instance id -> the successor inherits its partitions; session timeout -> removed
 /// </code>
 /// </remarks>
@@ -229,10 +230,13 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         foreach (MemberImage member in Image.Members)
         {
             Session session = sessions[member.Id.Number];
+            TimeSpan rebalanceTimeout = member.Profile is { RebalanceTimeoutMillis: > 0 and int millis }
+                ? TimeSpan.FromMilliseconds(millis)
+                : options.RebalanceTimeout;
             string? reason =
                 time - session.LastHeartbeat >= member.SessionTimeout ? $"sent no heartbeat for {member.SessionTimeout.TotalSeconds:0.#} s"
-                : session.RevokedAt != 0 && time - session.RevokedSince >= options.RebalanceTimeout
-                    ? $"did not release its revoked partitions within {options.RebalanceTimeout.TotalSeconds:0.#} s"
+                : session.RevokedAt != 0 && time - session.RevokedSince >= rebalanceTimeout
+                    ? $"did not release its revoked partitions within {rebalanceTimeout.TotalSeconds:0.#} s"
                 : null;
             if (reason is not null && leaving.TryAdd(member.Id.Number, reason))
             {
@@ -288,10 +292,16 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
             bytes +=
                 64 + join.Member.ClientHost.Length + (join.Member.InstanceId?.Length ?? 0) + join.Member.Topics.Sum(topic => topic.Length);
+            bytes += join.Member.Profile?.MaxEncodedBytes ?? 0;
             bool isFull = taken.Count > 0 && (bytes > MaxJoinBytes || taken.Count == RebalanceGroupCommand.MaxItems);
             MemberImage? before =
                 join.Member.InstanceId is { } instance && Image.TryGetInstance(instance, out MemberImage? former) ? former : null;
-            bool isTaken = before is not null && before != same && !left.ContainsKey(before.Id.Number) && !IsGone(before, time);
+            bool isTaken =
+                before is not null
+                && before != same
+                && !left.ContainsKey(before.Id.Number)
+                && !IsGone(before, time)
+                && !CanTakeOver(join.Member, before);
             if (isFull || isTaken || (join.Member.InstanceId is { } own && !instances.Add(own)))
             {
                 IsDue |= isFull; // the remaining joins go in the next proposal
@@ -382,6 +392,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
                 + "stop its members first, or use another group name"
         );
 
+    private static bool CanTakeOver(MemberImage joining, MemberImage current) =>
+        joining.Profile is { AllowsTakeover: true } && current.Profile is { AllowsTakeover: true };
+
     /// <summary>Returns whether a static member may be replaced by a new member with the same instance id.</summary>
     private bool IsGone(MemberImage member, TimeSpan time) =>
         sessions.TryGetValue(member.Id.Number, out Session? session)
@@ -398,6 +411,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             join.Member.InstanceId is { } instance
             && Image.TryGetInstance(instance, out MemberImage? other)
             && other.JoinId != join.Member.JoinId
+            && !CanTakeOver(join.Member, other)
                 ? other
                 : null;
         return join.Cancelled.IsCancellationRequested || time - join.Arrived >= options.CoordinatorWait

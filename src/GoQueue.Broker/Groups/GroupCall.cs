@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
@@ -56,7 +57,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
                 to.WriteGuid(join.Member.JoinId.Value);
                 to.WriteName(join.Member.InstanceId ?? string.Empty);
                 to.WriteName(join.Member.ClientHost);
-                to.WriteInt32((int)join.Member.SessionTimeout.TotalMilliseconds);
+                to.WriteMemberSession(join.Member);
                 to.WriteInt32(join.Member.Topics.Count);
                 foreach (string topic in join.Member.Topics)
                 {
@@ -115,7 +116,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         JoinId joinId = new(from.ReadGuid());
         string instance = from.ReadName(GroupName.MaxLength);
         string host = from.ReadName(MemberImage.MaxHostLength);
-        TimeSpan timeout = TimeSpan.FromMilliseconds(from.ReadInt32());
+        (TimeSpan timeout, MemberProfile? profile) = from.ReadMemberSession();
         string[] topics = new string[from.ReadCount(itemSize: 2, MemberImage.MaxTopics)];
         for (int i = 0; i < topics.Length; i++)
         {
@@ -129,6 +130,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
             InstanceId = instance.Length > 0 ? instance : null,
             ClientHost = host,
             SessionTimeout = timeout,
+            Profile = profile,
             Topics = topics,
         };
         if (member.Validate() is not null)

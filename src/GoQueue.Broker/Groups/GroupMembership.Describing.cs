@@ -38,6 +38,7 @@ public sealed partial class GroupMembership
         )
         {
             Client = client,
+            Profile = member.Profile,
         };
     }
 

@@ -23,8 +23,8 @@ public sealed partial class GroupMembership
         if (
             !(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
             || !(
-                await calls.SendAsync(
-                    group,
+                await SendAsync(
+                    known,
                     new GroupCall.Round(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, step),
                     cancellationToken
                 )

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
@@ -93,7 +94,8 @@ public sealed partial class GroupMembership
             );
         }
 
-        if (request.Topics.Count == 0 != request.IsAssignedByMembers)
+        MemberProfile? profile = metadata.Image.Level >= FormatLevel.Two ? request.Profile : null;
+        if ((request.Topics.Count == 0 && profile is not { IsAssignedByBroker: true }) != request.IsAssignedByMembers)
         {
             return new Error(
                 ErrorCode.InvalidArgument,
@@ -106,6 +108,7 @@ public sealed partial class GroupMembership
             Id = default,
             JoinId = request.JoinId is { } chosen ? JoinId.Of(chosen) : new JoinId(environment.NewId()),
             InstanceId = request.InstanceId,
+            Profile = profile,
             ClientHost = MemberOrigin.Join(request.ClientHost, request.Client),
             Topics = [.. request.Topics.Distinct().Order(StringComparer.Ordinal)],
             SessionTimeout = TimeSpan.FromMilliseconds(Math.Floor((request.SessionTimeout ?? options.SessionTimeout).TotalMilliseconds)),
@@ -114,7 +117,7 @@ public sealed partial class GroupMembership
             (
                 member.Validate()
                 ?? member.Topics.Select(metadata.Image.ValidateTopicPattern).FirstOrDefault(static wrong => wrong is not null)
-                ?? await FindUnknownTopicAsync(member.Topics, cancellationToken)
+                ?? (request.AllowsUnknownTopics ? null : await FindUnknownTopicAsync(member.Topics, cancellationToken))
             ) is
             { } refused
         )
@@ -176,7 +179,7 @@ public sealed partial class GroupMembership
             ? []
             : [.. group.PartitionsOf(number).Revoked.Where(partition => Array.BinarySearch(owned, partition) < 0)];
         GroupCall.Heartbeat beat = new(group.Id, metadata.Image.Version, number, request.Epoch, released);
-        if (!(await calls.SendAsync(group.Name, beat, cancellationToken)).TryGet(out GroupCallResponse response, out error))
+        if (!(await SendAsync(known, beat, cancellationToken)).TryGet(out GroupCallResponse response, out error))
         {
             return error;
         }
@@ -433,6 +436,17 @@ public sealed partial class GroupMembership
                 ? "uses key ordering, but the request specifies none; the ordering is fixed when a group is created"
             : null;
         return wrong is null ? null : new Error(ErrorCode.GroupTypeMismatch, $"group {group.Name} {wrong}");
+    }
+
+    /// <summary>
+    /// Sends a member's request to the coordinator. If a takeover may have fenced the member, the local metadata shows the successor
+    /// before this returns. Otherwise the caller could mistake the takeover for an eviction, rejoin, and fence the successor.
+    /// </summary>
+    private async ValueTask<Result<GroupCallResponse>> SendAsync(GroupMember sender, GroupCall call, CancellationToken cancellationToken)
+    {
+        Result<GroupCallResponse> response = await calls.SendAsync(sender.Group.Name, call, cancellationToken);
+        bool mayBeReplaced = response.Error.Code == ErrorCode.FencedMember && sender.Member.Profile is { AllowsTakeover: true };
+        return mayBeReplaced && await environment.CatchUpAsync(cancellationToken) is { } unavailable ? unavailable : response;
     }
 
     /// <summary>Returns a heartbeat interval short enough for the session to survive one lost heartbeat.</summary>

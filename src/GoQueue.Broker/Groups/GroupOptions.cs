@@ -15,7 +15,8 @@ public sealed record GroupOptions
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// A member that does not release revoked partitions within this time is evicted. Default 60 s, enough to finish a batch and commit.
+    /// A member that does not release revoked partitions within this time is evicted, unless it requested its own timeout.
+    /// Default 60 s, enough to finish a batch and commit.
     /// </summary>
     public TimeSpan RebalanceTimeout { get; set; } = TimeSpan.FromMinutes(1);
 

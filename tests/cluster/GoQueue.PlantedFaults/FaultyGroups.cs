@@ -176,6 +176,9 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) =>
         groups.ListAsync(cancellationToken);
 
+    public ValueTask<Result<GroupDescription>> DescribeMembersAsync(string group, CancellationToken cancellationToken) =>
+        groups.DescribeMembersAsync(group, cancellationToken);
+
     public ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(
         string? topic,
         string? group,

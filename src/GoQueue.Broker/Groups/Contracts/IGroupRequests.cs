@@ -51,6 +51,9 @@ public interface IGroupRequests
     /// <summary>Errors: UnknownGroup.</summary>
     ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken);
 
+    /// <summary>Describes a group without its offsets, so no partition leader is queried. Errors: UnknownGroup.</summary>
+    ValueTask<Result<GroupDescription>> DescribeMembersAsync(string group, CancellationToken cancellationToken);
+
     /// <summary>
     /// Returns the committed offsets in request order, with None where the group has none. Errors: UnknownGroup, and those of the partition
     /// leaders.

@@ -2,7 +2,7 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
-/// <param name="Topics">At least one topic, unless the group uses client-side assignment.</param>
+/// <param name="Topics">At least one topic, unless the group uses client-side assignment or the profile allows none.</param>
 /// <param name="Type">Exclusive or shared. Must match an existing group.</param>
 /// <param name="SessionTimeout">Time without a heartbeat after which the member is evicted, from 1 s to 30 min. Null means 30 s.</param>
 /// <param name="InstanceId">The id of a static member, which keeps its partitions if it rejoins in time; otherwise null.</param>
@@ -30,6 +30,12 @@ public sealed record JoinRequest(
     /// <see cref="IGroupRequests.StepAsync"/>. All members of a group must agree.
     /// </summary>
     public bool IsAssignedByMembers { get; init; }
+
+    /// <summary>Whether the subscription may name topics that do not exist yet. They are assigned once they are created.</summary>
+    public bool AllowsUnknownTopics { get; init; }
+
+    /// <summary>The member's optional attributes. Ignored below format level 2, because older nodes cannot read them.</summary>
+    public MemberProfile? Profile { get; init; }
 
     /// <summary>The assignor to use if this request creates the group.</summary>
     public Assignor Assignor { get; init; } = Assignor.Sticky;

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
@@ -13,4 +14,7 @@ public sealed record MemberDescription(
 {
     /// <summary>The client name and version reported on join, or null.</summary>
     public string? Client { get; init; }
+
+    /// <inheritdoc cref="MemberImage.Profile"/>
+    public MemberProfile? Profile { get; init; }
 }

@@ -36,6 +36,27 @@ internal sealed class GroupCallTarget : IFuzzTarget
                 [new(new TopicId(new Guid(8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1)), new PartitionIndex(4))]
             ).Encode()
         ),
+        Bytes(
+            new GroupCall.Join(
+                Group,
+                7,
+                new MemberImage
+                {
+                    Id = new MemberId(Group, 0),
+                    JoinId = JoinId.Of("b"),
+                    ClientHost = "h",
+                    SessionTimeout = TimeSpan.FromSeconds(45),
+                    Topics = ["a"],
+                    Profile = new()
+                    {
+                        ClientId = "c",
+                        ProtocolType = "consumer",
+                        Protocols = ["range"],
+                        RebalanceTimeoutMillis = 300_000,
+                    },
+                }
+            ).Encode()
+        ),
         Bytes(new GroupCall.Leave(Group, 7, 3).Encode()),
         Bytes(
             new GroupCall.Round(

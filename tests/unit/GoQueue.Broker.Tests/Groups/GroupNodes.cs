@@ -25,10 +25,15 @@ internal sealed class GroupNodes : IDisposable
     private readonly GroupOptions options;
     private int ids;
 
-    public GroupNodes(int count, GroupOptions? options = null)
+    public GroupNodes(int count, GroupOptions? options = null, byte? level = null)
     {
         this.options = options ?? new GroupOptions();
         Metadata.Lead(Node(1));
+        if (level is { } initial)
+        {
+            Decide(new FormClusterCommand("test") { Level = initial });
+        }
+
         for (int i = 1; i <= count; i++)
         {
             Start(i);
