@@ -51,6 +51,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
                 Client = client.Software,
                 JoinId = member.Length > 0 ? member : null,
                 IsAssignedByMembers = true,
+                Profile = MemberProfiles.Of(request, client.ClientId),
             };
             (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
                 ? (KafkaError.None, joined.Member)
@@ -67,7 +68,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             error == KafkaError.None ? await RunStepAsync(group, member, offer, gone) : (error, null);
         if (response is null)
         {
-            request.Write(to, error, -1, member);
+            request.Write(to, error.OrFencedInstance(broker.Image, group, member, request.InstanceId), -1, member);
             return;
         }
 
@@ -105,7 +106,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         );
         new SyncGroupResponse
         {
-            Error = error,
+            Error = error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId),
             ProtocolType = request.ProtocolType,
             Protocol = request.Protocol,
             Partitions = response?.Parts is [{ } own] ? own.Data : [],

@@ -7,8 +7,8 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Kafka.Groups;
 
 /// <summary>
-/// Describes groups to tools that use the new consumer protocol. Members of both protocols can share a group, so the group is reported as
-/// using the new protocol.
+/// Describes groups to tools that use the new consumer protocol. A group whose members all use the classic protocol is reported as
+/// not found, which makes tools fall back to DescribeGroups.
 /// </summary>
 internal sealed partial class ConsumerGroupDescribeRequest
 {
@@ -18,27 +18,28 @@ internal sealed partial class ConsumerGroupDescribeRequest
         for (int i = 0; i < groups.Length; i++)
         {
             (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
-            groups[i] = known is not { Type: GroupType.Exclusive }
-                ? new ConsumerGroupDescribeResponse.Group
-                {
-                    Name = Groups[i],
-                    Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error,
-                    Why = known is null ? null : $"{Groups[i]} is a share group",
-                }
-                : new ConsumerGroupDescribeResponse.Group
-                {
-                    Name = Groups[i],
-                    State = known.State switch
+            groups[i] =
+                known is not { Type: GroupType.Exclusive } || (known.Members.Count > 0 && known.Members.All(MemberProfiles.IsClassic))
+                    ? new ConsumerGroupDescribeResponse.Group
                     {
-                        GroupState.Empty => "Empty",
-                        GroupState.Rebalancing => "Reconciling",
-                        _ => "Stable",
-                    },
-                    Epoch = known.Epoch,
-                    AssignmentEpoch = known.Epoch,
-                    Assignor = known.Assignor.ToString().ToLowerInvariant(),
-                    Members = [.. known.Members.Select(member => Show(member, names))],
-                };
+                        Name = Groups[i],
+                        Error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error,
+                        Why = known is null ? null : $"{Groups[i]} is a {(known.Type == GroupType.Shared ? "share" : "classic")} group",
+                    }
+                    : new ConsumerGroupDescribeResponse.Group
+                    {
+                        Name = Groups[i],
+                        State = known.State switch
+                        {
+                            GroupState.Empty => "Empty",
+                            GroupState.Rebalancing => "Reconciling",
+                            _ => "Stable",
+                        },
+                        Epoch = known.Epoch,
+                        AssignmentEpoch = known.Epoch,
+                        Assignor = known.Assignor.ToString().ToLowerInvariant(),
+                        Members = [.. known.Members.Select(member => Show(member, names))],
+                    };
         }
 
         new ConsumerGroupDescribeResponse { Groups = groups }.Write(to);
@@ -61,7 +62,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
             Id = member.Member,
             InstanceId = member.InstanceId,
             Epoch = member.Epoch,
-            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
+            ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,
             Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = assigned,

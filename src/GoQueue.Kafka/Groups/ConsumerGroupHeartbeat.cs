@@ -11,12 +11,16 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
+        HeartbeatSession session,
         CancellationToken gone
     )
     {
-        MemberHeartbeat beat = new(Group, MemberId, Epoch, InstanceId, Topics)
+        // In version 0 the broker generates the member ID. From version 1 the client does (KIP-1082).
+        string member = to.Version == 0 && Epoch == 0 && MemberId.Length == 0 ? Guid.NewGuid().ToString() : MemberId;
+        MemberHeartbeat beat = new(Group, member, Epoch, InstanceId, Topics)
         {
             HasPattern = Pattern is { Length: > 0 },
+            RebalanceMillis = RebalanceMillis,
             Assignor = Subscription.AssignorOf(Assignor),
             Owned = Owned is null
                 ? null
@@ -27,12 +31,13 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
                     ),
                 ],
         };
-        MemberHeartbeatResult result = await beat.ProcessAsync(broker, names, client, gone);
+        MemberHeartbeatResult result = await (beat with { Owned = session.OwnedBy(beat) }).ProcessAsync(broker, names, client, gone);
+        session.Record(beat, result);
         new ConsumerGroupHeartbeatResponse
         {
             Error = result.Error,
             Why = names.ToExternalText(result.ErrorMessage),
-            MemberId = MemberId,
+            MemberId = member,
             Epoch = result.Epoch,
             IntervalMillis = MemberHeartbeat.IntervalMillis,
             Assigned = result.Assigned is null

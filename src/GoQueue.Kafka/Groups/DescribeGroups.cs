@@ -23,8 +23,10 @@ internal sealed partial class DescribeGroupsRequest
                 Why = error == KafkaError.GroupIdNotFound ? $"group {Groups[i]} does not exist" : null,
                 Name = Groups[i],
                 State = known is null ? "Dead" : ListGroupsRequest.StateOf(known.State),
-                ProtocolType = known is null ? string.Empty : Subscription.ProtocolType,
-                Protocol = known?.Assignor.ToString().ToLowerInvariant() ?? string.Empty,
+                ProtocolType = known is null
+                    ? string.Empty
+                    : MemberProfiles.ProtocolTypeOf(known.Members is [{ } oldest, ..] ? oldest.Profile : null),
+                Protocol = known is null ? string.Empty : MemberProfiles.ProtocolOf(known),
                 Members = [.. known?.Members.Select(member => Show(member, names)) ?? []],
             };
         }
@@ -48,21 +50,27 @@ internal sealed partial class DescribeGroupsRequest
             return (error, null);
         }
 
-        return (await broker.Groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? known, out Error refused)
+        return (await broker.Groups.DescribeMembersAsync(group, gone)).TryGet(out GroupDescription? known, out Error refused)
             ? (KafkaError.None, known)
             : (refused.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : refused.Code.ToGroupError(), null);
     }
 
-    private static DescribeGroupsResponse.Member Show(MemberDescription member, ClientNames names) =>
-        new()
+    private static DescribeGroupsResponse.Member Show(MemberDescription member, ClientNames names)
+    {
+        // Tools parse both byte fields according to the protocol type.
+        bool isConsumer = MemberProfiles.ProtocolTypeOf(member.Profile) == Subscription.ProtocolType;
+        return new()
         {
             Id = member.Member,
             InstanceId = member.InstanceId,
-            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
+            ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,
-            Subscription = ResponseWriter.Pack(
-                new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }
-            ),
-            Assignment = Assignment.Write(names, member.Assignment),
+            Subscription = !isConsumer
+                ? []
+                : ResponseWriter.Pack(
+                    new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }
+                ),
+            Assignment = !isConsumer ? [] : Assignment.Write(names, member.Assignment),
         };
+    }
 }

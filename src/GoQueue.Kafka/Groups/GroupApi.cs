@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata;
@@ -67,21 +68,12 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         Subscription? subscription = request.ReadSubscription();
         error = error == KafkaError.None && subscription is null ? KafkaError.InconsistentGroupProtocol : error;
 
-        List<TopicImage> topics = [];
-        foreach (string name in error == KafkaError.None ? subscription!.Value.Topics : [])
-        {
-            KafkaError rejection = names.Find(name, AccessActions.Consume, out TopicImage? topic);
-            error = rejection == KafkaError.TopicAuthorizationFailed ? rejection : error;
-            if (topic is not null)
-            {
-                topics.Add(topic);
-            }
-        }
-
-        if (error == KafkaError.None && topics.Count == 0)
+        string[] subscribed = [];
+        error = error == KafkaError.None ? names.Subscribe(subscription!.Value.Topics, out subscribed) : error;
+        if (error == KafkaError.None && subscribed.Length == 0 && broker.Image.Level < FormatLevel.Two)
         {
             await WaitForChangeAsync(broker.Image, MaxJoinWait, gone);
-            error = KafkaError.RebalanceInProgress; // the client rejoins; a topic may exist by then
+            error = KafkaError.RebalanceInProgress; // an empty subscription cannot be stored yet, so the client retries
         }
 
         if (error != KafkaError.None)
@@ -90,7 +82,6 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             return;
         }
 
-        string[] subscribed = [.. topics.Select(static topic => topic.Name).Distinct().Order(StringComparer.Ordinal)];
         string member = request.MemberId;
         string? joinId = member.Length > 0 ? member : null;
         if (member.StartsWith(PendingMemberPrefix, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
@@ -120,6 +111,8 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             {
                 Client = client.Software,
                 JoinId = joinId,
+                AllowsUnknownTopics = true,
+                Profile = MemberProfiles.Of(request, client.ClientId) with { IsAssignedByBroker = true },
                 Assignor = Subscription.AssignorOf(request.Offers[0].Name),
             };
             (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
@@ -128,7 +121,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }
 
         int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, gone) : -1;
-        request.Write(to, error, generation, member);
+        request.Write(to, error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId), generation, member);
     }
 
     public async ValueTask SyncAsync(SyncGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
@@ -147,7 +140,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                 : image.PartitionsOf(member.Id.Number).Assigned.Where(partition => image.OwnerOf(partition).Epoch <= request.Generation);
         new SyncGroupResponse
         {
-            Error = error,
+            Error = error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId),
             ProtocolType = request.ProtocolType,
             Protocol = request.Protocol,
             Partitions = error == KafkaError.None ? Assignment.Write(names, assigned) : [],
@@ -169,7 +162,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             error = isTold ? KafkaError.None : KafkaError.RebalanceInProgress;
         }
 
-        new HeartbeatResponse { Error = error }.Write(to);
+        new HeartbeatResponse { Error = error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId) }.Write(to);
     }
 
     public async ValueTask LeaveAsync(LeaveGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
@@ -189,7 +182,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             {
                 Id = member.Id,
                 InstanceId = member.InstanceId,
-                Error = outcome,
+                Error = outcome.OrFencedInstance(broker.Image, group, member.Id, member.InstanceId),
             };
         }
 

@@ -1,5 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
@@ -15,4 +17,18 @@ internal static class GroupErrors
             ErrorCode.PermissionDenied or ErrorCode.Unauthenticated => KafkaError.GroupAuthorizationFailed,
             _ => ErrorCodes.IsRetriable(code) ? KafkaError.NotCoordinator : code.ToKafka(),
         };
+
+    /// <summary>
+    /// Returns FENCED_INSTANCE_ID instead of an eviction error if another member now has the instance ID (KIP-345). A client that is only
+    /// evicted would join again and replace its successor.
+    /// </summary>
+    public static KafkaError OrFencedInstance(this KafkaError error, MetadataImage image, string group, string member, string? instance) =>
+        error is KafkaError.UnknownMemberId or KafkaError.IllegalGeneration
+        && member.Length > 0
+        && instance is not null
+        && image.TryGetGroup(group, out GroupImage? known)
+        && known.TryGetInstance(instance, out _)
+        && !known.FindMember(member).IsOk
+            ? KafkaError.FencedInstanceId
+            : error;
 }

@@ -31,7 +31,11 @@ internal sealed partial class ListGroupsRequest
                 .. mine.Select(group => new ListGroupsResponse.Group
                 {
                     Name = names.ToExternal(group.Group),
-                    ProtocolType = Subscription.ProtocolType,
+                    ProtocolType = MemberProfiles.ProtocolTypeOf(
+                        broker.Image.TryGetGroup(group.Group, out GroupImage? image) && image.Members is [{ } oldest, ..]
+                            ? oldest.Profile
+                            : null
+                    ),
                     State = StateOf(group.State),
                     Type = TypeOf(group),
                 }),

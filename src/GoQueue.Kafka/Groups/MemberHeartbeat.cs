@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
@@ -21,6 +21,9 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     public GroupType Type { get; init; } = GroupType.Exclusive;
 
     public bool HasPattern { get; init; }
+
+    /// <summary>The member's rebalance timeout; not positive if unchanged.</summary>
+    public int RebalanceMillis { get; init; }
 
     /// <summary>The assignor to use if this heartbeat creates the group.</summary>
     public Assignor Assignor { get; init; } = Assignor.Sticky;
@@ -55,6 +58,16 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         CancellationToken gone
     )
     {
+        if (MemberId.Length is 0 or > JoinId.MaxLength)
+        {
+            return new MemberHeartbeatResult(
+                KafkaError.InvalidRequest,
+                $"the member ID must have 1 to {JoinId.MaxLength} characters",
+                0,
+                null
+            );
+        }
+
         if (Epoch < 0)
         {
             Error left = await broker.Groups.LeaveAsync(group, MemberId, gone);
@@ -62,56 +75,66 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         }
 
         string[]? wanted = null;
-        if (Topics is not null)
+        if (Topics is not null && names.Subscribe(Topics, out wanted) is not KafkaError.None and var denied)
         {
-            List<string> there = [];
-            foreach (string name in Topics)
-            {
-                if (names.Find(name, AccessActions.Consume, out TopicImage? topic) == KafkaError.TopicAuthorizationFailed)
-                {
-                    return new MemberHeartbeatResult(KafkaError.TopicAuthorizationFailed, null, 0, null);
-                }
-
-                there.Add(topic?.Name ?? string.Empty);
-            }
-
-            wanted = [.. there.Where(static name => name.Length > 0).Distinct().Order(StringComparer.Ordinal)];
+            return new MemberHeartbeatResult(denied, null, 0, null);
         }
 
+        MemberImage? known = null;
         if (Epoch > 0)
         {
             Result<HeartbeatResult> beat = await BeatAsync(Epoch, Owned);
             if (!beat.TryGet(out HeartbeatResult? news, out Error lost))
             {
                 return new MemberHeartbeatResult(
-                    IsEvicted(lost) ? KafkaError.UnknownMemberId : lost.Code.ToGroupError(),
+                    IsEvicted(lost)
+                        ? KafkaError.UnknownMemberId.OrFencedInstance(broker.Image, group, MemberId, InstanceId)
+                        : lost.Code.ToGroupError(),
                     lost.Detail,
                     0,
                     null
                 );
             }
 
-            if (wanted is null || !TryFind(out _, out MemberImage? known) || known.Topics.SequenceEqual(wanted))
+            if (wanted is null || !TryFind(out _, out known) || known.Topics.SequenceEqual(wanted))
             {
                 return new MemberHeartbeatResult(KafkaError.None, null, news.Epoch, news.Assignment);
             }
         }
 
-        if (wanted is not { Length: > 0 })
+        if (wanted is null)
         {
-            // the client retries shortly
-            return new MemberHeartbeatResult(KafkaError.CoordinatorNotAvailable, "none of these topics exists yet", 0, null);
+            return new MemberHeartbeatResult(KafkaError.InvalidRequest, "the first heartbeat must contain a subscription", 0, null);
         }
 
-        JoinRequest join = new(group, wanted, Type, Session, InstanceId, client.Address)
+        if (wanted.Length == 0 && broker.Image.Level < FormatLevel.Two)
+        {
+            // the client retries shortly
+            return new MemberHeartbeatResult(KafkaError.CoordinatorNotAvailable, "an empty subscription requires format level 2", 0, null);
+        }
+
+        JoinRequest join = new(group, wanted, Type, Session, InstanceId ?? known?.InstanceId, client.Address)
         {
             Client = client.Software,
             JoinId = MemberId,
             Assignor = Assignor,
+            AllowsUnknownTopics = true,
+            Profile = new MemberProfile
+            {
+                ClientId = MemberProfiles.Truncate(client.ClientId),
+                IsAssignedByBroker = true,
+
+                // The coordinator's timer starts up to one interval before the member learns of a revocation.
+                RebalanceTimeoutMillis =
+                    RebalanceMillis > 0
+                        ? int.CreateSaturating((long)RebalanceMillis + IntervalMillis)
+                        : known?.Profile?.RebalanceTimeoutMillis ?? 0,
+            },
         };
         if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
         {
-            return new MemberHeartbeatResult(error.Code.ToGroupError(), error.Detail, 0, null);
+            KafkaError rejection = error.Code == ErrorCode.DuplicateInstance ? KafkaError.UnreleasedInstanceId : error.Code.ToGroupError();
+            return new MemberHeartbeatResult(rejection, error.Detail, 0, null);
         }
 
         if (TryFind(out GroupImage? now, out MemberImage? self) && now.PartitionsOf(self.Id.Number).Revoked.Count > 0)

@@ -70,6 +70,7 @@ internal enum KafkaError : short
     UnstableOffsetCommit = 88,
     UnknownTopicId = 100,
     TransactionalIdNotFound = 105,
+    UnreleasedInstanceId = 111,
     TransactionAbortable = 120,
     InvalidRecordState = 121,
     ShareSessionNotFound = 122,

@@ -41,6 +41,29 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) =>
         name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
 
+    /// <summary>Authorizes a subscription. The topics need not exist. Names that no topic can have are omitted.</summary>
+    /// <param name="topics">The distinct internal names, in ordinal order.</param>
+    public KafkaError Subscribe(IEnumerable<string> names, out string[] topics)
+    {
+        topics = [];
+        SortedSet<string> valid = new(StringComparer.Ordinal);
+        foreach (string inner in names.Select(client.ToInternal))
+        {
+            if (client.Authorize(AccessActions.Consume, ResourceKind.Topic, inner) is not null)
+            {
+                return KafkaError.TopicAuthorizationFailed;
+            }
+
+            if (broker.Image.ValidateTopicName(inner) is null)
+            {
+                valid.Add(inner);
+            }
+        }
+
+        topics = [.. valid];
+        return KafkaError.None;
+    }
+
     /// <summary>Returns all topics visible to the client.</summary>
     public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.IsVisible(ResourceKind.Topic, topic.Name));
 

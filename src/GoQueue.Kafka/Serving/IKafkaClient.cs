@@ -10,6 +10,9 @@ public interface IKafkaClient
     /// <summary>The client's address, for display.</summary>
     string Address { get; }
 
+    /// <summary>The client ID in the header of the current request; empty if absent.</summary>
+    string ClientId { get; }
+
     /// <summary>The client library's name and version, for display. Empty until the client reports them (KIP-511).</summary>
     string Software { get; set; }
 

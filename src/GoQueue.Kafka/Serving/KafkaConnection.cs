@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Threading.Channels;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Shares;
@@ -29,6 +30,7 @@ internal sealed class KafkaConnection(
     private readonly ClientNames names = new(listener.Broker, client);
     private readonly KeptTransactions transactions = new(listener.Broker.Transactions);
     private readonly ShareSession shares = new(listener.Broker.Groups);
+    private readonly HeartbeatSession heartbeats = new();
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
     private readonly SaslSession logins = new(client);
     private readonly CancellationTokenSource ended = new();
@@ -197,7 +199,7 @@ internal sealed class KafkaConnection(
             await (
                 frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest
                     ? logins.HandleAsync(frame.Request, writer, gone)
-                    : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, ahead, gone)
+                    : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, heartbeats, ahead, gone)
             );
         }
         catch (Exception failure) when (failure is not (OperationCanceledException or IOException))

@@ -36,6 +36,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
         IKafkaClient client,
         KeptTransactions transactions,
         ShareSession shares,
+        HeartbeatSession heartbeats,
         ReadAhead ahead,
         CancellationToken gone
     )
@@ -78,7 +79,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case HeartbeatRequest beat:
                 return new GroupApi(broker, time).HeartbeatAsync(beat, to, names, gone);
             case ConsumerGroupHeartbeatRequest beat:
-                return beat.HandleAsync(to, broker, names, client, gone);
+                return beat.HandleAsync(to, broker, names, client, heartbeats, gone);
             case ConsumerGroupDescribeRequest describe:
                 return describe.HandleAsync(to, broker, names, gone);
             case ShareGroupHeartbeatRequest beat:

@@ -42,7 +42,7 @@ internal sealed partial class ShareGroupDescribeRequest
         {
             Id = member.Member,
             Epoch = member.Epoch,
-            ClientId = member.InstanceId ?? member.Member, // the real client ID is not stored
+            ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,
             Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = new ShareGroupDescribeResponse.Assignment

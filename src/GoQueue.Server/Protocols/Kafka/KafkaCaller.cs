@@ -68,6 +68,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string Address => connection.RemoteEndPoint?.ToString() ?? "a client";
 
+    public string ClientId => clientId ?? string.Empty;
+
     public string Software { get; set; } = string.Empty;
 
     public bool MustLogIn => authorizer.IsOn && !isAuthenticated;

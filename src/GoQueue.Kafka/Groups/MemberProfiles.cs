@@ -1,0 +1,53 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Kafka.Groups;
+
+/// <summary>Converts between member profiles and the fields of Kafka's join and describe requests.</summary>
+internal static class MemberProfiles
+{
+    /// <summary>Returns the profile of a member that uses the classic protocol.</summary>
+    public static MemberProfile Of(JoinGroupRequest request, string clientId) =>
+        new()
+        {
+            ClientId = Truncate(clientId),
+            ProtocolType = Truncate(request.ProtocolType),
+            Protocols = [.. request.Offers.Take(MemberProfile.MaxProtocols).Select(static offer => Truncate(offer.Name))],
+            RebalanceTimeoutMillis = Math.Max(request.RebalanceMillis, request.SessionMillis), // version 0 has only a session timeout
+            AllowsTakeover = request.InstanceId is not null,
+        };
+
+    /// <summary>Shortens a display text to the stored length without splitting a surrogate pair.</summary>
+    public static string Truncate(string text)
+    {
+        const int Limit = MemberProfile.MaxTextLength;
+        return text.Length <= Limit ? text : text[..(char.IsLowSurrogate(text[Limit]) ? Limit - 1 : Limit)];
+    }
+
+    /// <summary>Returns the client ID or, for a member without a profile, another name that identifies the member.</summary>
+    public static string ClientIdOf(MemberDescription member) => member.Profile?.ClientId ?? member.InstanceId ?? member.Member;
+
+    public static bool IsClassic(MemberDescription member) => member.Profile is { Protocols.Count: > 0 };
+
+    /// <summary>Returns a group's protocol type, which all members share, from the profile of the oldest member.</summary>
+    public static string ProtocolTypeOf(MemberProfile? oldest) =>
+        oldest is { ProtocolType.Length: > 0 } ? oldest.ProtocolType : Subscription.ProtocolType;
+
+    /// <summary>
+    /// Returns the protocol that most members prefer among those that all support. Without such a protocol, returns the broker's assignor.
+    /// </summary>
+    public static string ProtocolOf(GroupDescription group)
+    {
+        if (group.Members.Count == 0)
+        {
+            return string.Empty;
+        }
+
+        IReadOnlyList<string>[] offers = [.. group.Members.Select(static member => member.Profile?.Protocols ?? [])];
+        HashSet<string> common = [.. offers[0]];
+        Array.ForEach(offers, common.IntersectWith);
+        return common.Count == 0
+            ? group.Assignor.ToString().ToLowerInvariant()
+            : offers.CountBy(offer => offer.First(common.Contains)).MaxBy(static votes => votes.Value).Key;
+    }
+}

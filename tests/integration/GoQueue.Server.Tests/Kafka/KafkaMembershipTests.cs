@@ -1,0 +1,119 @@
+using GoQueue.Kafka.Groups;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Metadata.Groups;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using static GoQueue.Server.Tests.Kafka.KafkaGroupRequests;
+
+namespace GoQueue.Server.Tests.Kafka;
+
+public sealed class KafkaMembershipTests
+{
+    [Fact]
+    public async Task A_classic_member_receives_a_topic_that_is_created_later()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.CreateTopicAsync("other", partitions: 1);
+        JoinGroupResponse empty = await client.JoinAsync([]);
+        JoinGroupResponse joined = await client.JoinAsync(["late", "*"], empty.MemberId); // the native wildcard is not a topic name
+        Assert.Equal((KafkaError.None, KafkaError.None), (empty.Error, joined.Error));
+
+        await node.CreateTopicAsync("late", partitions: 2);
+
+        await Eventually.TrueAsync(
+            async () => (await client.HeartbeatAsync(joined)).Error == KafkaError.RebalanceInProgress,
+            "a rebalance starts"
+        );
+        SyncGroupResponse synced = await client.SyncAsync(await client.JoinAsync(["late", "*"], joined.MemberId));
+        Assert.Equal(ResponseWriter.Pack(new Assignment { Topics = [new() { Name = "late", Partitions = [0, 1] }] }), synced.Partitions);
+        Assert.Equal(300_000, GroupOf(node).Members[0].Profile!.RebalanceTimeoutMillis);
+    }
+
+    [Fact]
+    public async Task A_version_0_member_gets_an_id_and_a_topic_that_is_created_later()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        Assert.Equal(KafkaError.InvalidRequest, (await client.SubscribeAsync(string.Empty, ["late"])).Error);
+        ConsumerGroupHeartbeatResponse joined = await client.SubscribeAsync(string.Empty, ["late"], version: 0);
+        Assert.Equal(KafkaError.None, joined.Error);
+
+        await node.CreateTopicAsync("late", partitions: 2);
+
+        await Eventually.TrueAsync(async () => (await client.HeartbeatAsync(joined)).CountPartitions() == 2, "the topic is assigned");
+        Assert.Equal("test", Assert.Single((await client.DescribeConsumerGroupAsync()).Members).ClientId);
+    }
+
+    [Fact]
+    public async Task A_revoked_partition_that_the_member_never_received_moves_without_a_timeout()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        ConsumerGroupHeartbeatResponse first = await client.SubscribeAsync("first", ["late"]);
+        await node.CreateTopicAsync("late", partitions: 2);
+        await Eventually.TrueAsync(() => GroupOf(node).Topics.Count == 1, "the topic is assigned");
+
+        ConsumerGroupHeartbeatResponse second = await other.SubscribeAsync("second", ["late"]);
+
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                (first, second) = (await client.HeartbeatAsync(first), await other.HeartbeatAsync(second));
+                return first.CountPartitions() == 1 && second.CountPartitions() == 1;
+            },
+            "each member has one partition"
+        );
+    }
+
+    [Theory]
+    [InlineData("consumer", "cooperative-sticky")]
+    [InlineData("connect", "sessioned")]
+    public async Task A_classic_group_is_described_as_its_member_joined(string type, string protocol)
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await client.SyncAsync(await client.JoinAsync(["orders"], type: type, protocol: protocol));
+
+        DescribeGroupsResponse described = await client.AskAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
+            ApiKey.DescribeGroups,
+            5,
+            new() { Groups = [Group] }
+        );
+        ListGroupsResponse listed = await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, 5, new());
+
+        DescribeGroupsResponse.Group group = described.Groups[0];
+        Assert.Equal((type, protocol, "test"), (group.ProtocolType, group.Protocol, Assert.Single(group.Members).ClientId));
+        Assert.Equal(type, Assert.Single(listed.Groups).ProtocolType);
+        Assert.Equal(KafkaError.GroupIdNotFound, (await client.DescribeConsumerGroupAsync()).Error);
+    }
+
+    [Theory]
+    [InlineData("range")]
+    [InlineData("custom")]
+    public async Task A_new_static_member_fences_the_running_one(string protocol)
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        using KafkaWire successor = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.CreateTopicAsync("orders", partitions: 2);
+        JoinGroupResponse old = await client.JoinAsync(["orders"], protocol: protocol);
+        byte[] assignment = (await client.SyncAsync(old)).Partitions;
+
+        Task<JoinGroupResponse> joining = successor.JoinAsync(["orders"], protocol: protocol);
+
+        KafkaError error = KafkaError.None;
+        await Eventually.TrueAsync(async () => (error = (await client.HeartbeatAsync(old)).Error) != KafkaError.None, "a heartbeat fails");
+        Assert.Equal(KafkaError.FencedInstanceId, error);
+        Assert.Equal(KafkaError.FencedInstanceId, (await client.SyncAsync(old)).Error);
+        Assert.Equal(KafkaError.FencedInstanceId, (await client.JoinAsync(["orders"], old.MemberId, protocol: protocol)).Error);
+        SyncGroupResponse synced = await successor.SyncAsync(await joining);
+        Assert.Equal(KafkaError.None, synced.Error);
+        Assert.Equal(assignment, synced.Partitions);
+    }
+
+    private static GroupImage GroupOf(TestNode node) => node.Host.Services.GetRequiredService<BrokerPorts>().Image.FindGroup(Group).Value;
+}
