@@ -268,6 +268,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         IsDue = false;
         Dictionary<int, string> left = leaving.Where(each => Image.TryGetMember(each.Key, out _)).ToDictionary();
         Dictionary<int, int> successors = [];
+        Dictionary<int, MemberImage> resubscribed = [];
         HashSet<string> instances = [];
         List<WaitingJoin> taken = [];
         List<WaitingJoin> staying = [];
@@ -283,7 +284,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             }
 
             bool isSame = Image.TryGetMember(join.Member.JoinId, out MemberImage? same);
-            if (isSame && !left.ContainsKey(same!.Id.Number) && same.Topics.SequenceEqual(join.Member.Topics))
+            if (isSame && !left.ContainsKey(same!.Id.Number) && same.HasSubscription(join.Member.Topics, join.Member.Profile))
             {
                 (sessions[same.Id.Number].LastHeartbeat, sessions[same.Id.Number].HasLeft) = (time, false);
                 CompleteJoin(join, new GroupCallResponse(same.Id.Number, Image.Version));
@@ -309,12 +310,13 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
                 continue;
             }
 
-            if (isSame)
+            // A subscription is immutable, so a change creates a new member. Kafka clients keep consuming meanwhile.
+            MemberImage member = join.Member with { Id = new MemberId(Image.Id, Image.NextMember + joined.Count) };
+            if (isSame && left.TryAdd(same!.Id.Number, "rejoined with different topics") && member.Profile is not null)
             {
-                left.TryAdd(same!.Id.Number, "rejoined with different topics"); // a member's subscription is immutable
+                resubscribed[same.Id.Number] = member;
             }
 
-            MemberImage member = join.Member with { Id = new MemberId(Image.Id, Image.NextMember + joined.Count) };
             if (before is not null)
             {
                 left[before.Id.Number] = "was replaced";
@@ -331,6 +333,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             Left = left,
             Joined = joined,
             Successors = successors,
+            Resubscribed = resubscribed,
             Released = new HashSet<TopicPartition>(released),
         };
         return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // a paused group's offsets may be being reset

@@ -64,7 +64,8 @@ internal sealed partial class ConsumerGroupDescribeRequest
             Epoch = member.Epoch,
             ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,
-            Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
+            Pattern = member.Profile is { TopicRegex.Length: > 0 } ? member.Profile.TopicRegex : null,
+            Topics = [.. MemberProfiles.NamedTopicsOf(member.Profile, member.Topics).Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = assigned,
             Target = assigned,
         };

@@ -19,7 +19,8 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
         string member = to.Version == 0 && Epoch == 0 && MemberId.Length == 0 ? Guid.NewGuid().ToString() : MemberId;
         MemberHeartbeat beat = new(Group, member, Epoch, InstanceId, Topics)
         {
-            HasPattern = Pattern is { Length: > 0 },
+            Pattern = Pattern,
+            TopicRegex = session.TopicRegex,
             RebalanceMillis = RebalanceMillis,
             Assignor = Subscription.AssignorOf(Assignor),
             Owned = Owned is null

@@ -12,6 +12,8 @@ internal sealed class HeartbeatSession
     private (string Group, string Member, int Epoch) lastResponse;
     private TopicPartition[]? possiblyOwned;
 
+    public TopicRegex TopicRegex { get; } = new();
+
     /// <summary>Returns the partitions that the member reports or, without a report, may own. Returns null if they are unknown.</summary>
     public TopicPartition[]? OwnedBy(MemberHeartbeat heartbeat) =>
         heartbeat.Epoch == 0

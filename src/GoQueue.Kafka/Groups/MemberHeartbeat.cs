@@ -20,7 +20,11 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 {
     public GroupType Type { get; init; } = GroupType.Exclusive;
 
-    public bool HasPattern { get; init; }
+    /// <summary>The subscribed regular expression; empty for none, null if unchanged.</summary>
+    public string? Pattern { get; init; }
+
+    /// <summary>Resolves the member's regular expression. Null in share groups, which have none.</summary>
+    public TopicRegex? TopicRegex { get; init; }
 
     /// <summary>The member's rebalance timeout; not positive if unchanged.</summary>
     public int RebalanceMillis { get; init; }
@@ -44,7 +48,6 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     )
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None && HasPattern ? KafkaError.InvalidRegularExpression : error;
         return error == KafkaError.None
             ? await ProcessAsync(group, broker, names, client, gone)
             : new MemberHeartbeatResult(error, null, 0, null);
@@ -60,12 +63,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     {
         if (MemberId.Length is 0 or > JoinId.MaxLength)
         {
-            return new MemberHeartbeatResult(
-                KafkaError.InvalidRequest,
-                $"the member ID must have 1 to {JoinId.MaxLength} characters",
-                0,
-                null
-            );
+            return Reject(KafkaError.InvalidRequest, $"the member ID must have 1 to {JoinId.MaxLength} characters");
         }
 
         if (Epoch < 0)
@@ -74,46 +72,68 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return new MemberHeartbeatResult(IsEvicted(left) ? KafkaError.None : left.Code.ToGroupError(), null, Epoch, null);
         }
 
-        string[]? wanted = null;
-        if (Topics is not null && names.Subscribe(Topics, out wanted) is not KafkaError.None and var denied)
-        {
-            return new MemberHeartbeatResult(denied, null, 0, null);
-        }
-
         MemberImage? known = null;
+        MemberHeartbeatResult unchanged = default;
         if (Epoch > 0)
         {
-            Result<HeartbeatResult> beat = await BeatAsync(Epoch, Owned);
-            if (!beat.TryGet(out HeartbeatResult? news, out Error lost))
+            if (!(await SendAsync(group, Epoch, Owned, broker, gone)).TryGet(out HeartbeatResult? current, out Error lost))
             {
-                return new MemberHeartbeatResult(
+                return Reject(
                     IsEvicted(lost)
                         ? KafkaError.UnknownMemberId.OrFencedInstance(broker.Image, group, MemberId, InstanceId)
                         : lost.Code.ToGroupError(),
-                    lost.Detail,
-                    0,
-                    null
+                    lost.Detail
                 );
             }
 
-            if (wanted is null || !TryFind(out _, out known) || known.Topics.SequenceEqual(wanted))
+            unchanged = new MemberHeartbeatResult(KafkaError.None, null, current.Epoch, current.Assignment);
+            if (!TryFind(group, broker, out _, out known))
             {
-                return new MemberHeartbeatResult(KafkaError.None, null, news.Epoch, news.Assignment);
+                return unchanged; // the next heartbeat reports the eviction
             }
         }
 
-        if (wanted is null)
+        return !TryBuildJoin(group, known, broker.Image, names, client, out JoinRequest? join, out MemberHeartbeatResult rejection)
+                ? rejection
+            : known is not null && known.HasSubscription(join.Topics, join.Profile) ? unchanged
+            : await JoinAsync(join, broker, gone);
+    }
+
+    /// <summary>Combines the fields of this heartbeat with the stored member, and resolves the subscription.</summary>
+    /// <param name="known">Null if the member is joining.</param>
+    private bool TryBuildJoin(
+        string group,
+        MemberImage? known,
+        MetadataImage image,
+        ClientNames names,
+        IKafkaClient client,
+        [NotNullWhen(true)] out JoinRequest? join,
+        out MemberHeartbeatResult rejection
+    )
+    {
+        (join, rejection) = (null, default);
+        if (names.Subscribe(Topics ?? [], out string[] sent) != KafkaError.None)
         {
-            return new MemberHeartbeatResult(KafkaError.InvalidRequest, "the first heartbeat must contain a subscription", 0, null);
+            rejection = Reject(KafkaError.TopicAuthorizationFailed, null);
+            return false;
         }
 
-        if (wanted.Length == 0 && broker.Image.Level < FormatLevel.Two)
+        IReadOnlyList<string> named =
+            Topics is null && known is not null ? MemberProfiles.NamedTopicsOf(known.Profile, known.Topics) : sent;
+        IReadOnlyList<string> topics = named;
+        string pattern = Pattern ?? known?.Profile?.TopicRegex ?? string.Empty;
+        if (pattern.Length > 0 && TopicRegex is not null)
         {
-            // the client retries shortly
-            return new MemberHeartbeatResult(KafkaError.CoordinatorNotAvailable, "an empty subscription requires format level 2", 0, null);
+            if (!TopicRegex.Resolve(pattern, image, names).TryGet(out string[]? matches, out Error invalid))
+            {
+                rejection = Reject(KafkaError.InvalidRegularExpression, invalid.Detail);
+                return false;
+            }
+
+            topics = [.. named.Union(matches).Order(StringComparer.Ordinal)];
         }
 
-        JoinRequest join = new(group, wanted, Type, Session, InstanceId ?? known?.InstanceId, client.Address)
+        join = new JoinRequest(group, topics, Type, Session, InstanceId ?? known?.InstanceId, client.Address)
         {
             Client = client.Software,
             JoinId = MemberId,
@@ -123,6 +143,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             {
                 ClientId = MemberProfiles.Truncate(client.ClientId),
                 IsAssignedByBroker = true,
+                TopicRegex = pattern,
+                NamedTopics = pattern.Length > 0 ? named : [],
 
                 // The coordinator's timer starts up to one interval before the member learns of a revocation.
                 RebalanceTimeoutMillis =
@@ -131,29 +153,66 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
                         : known?.Profile?.RebalanceTimeoutMillis ?? 0,
             },
         };
-        if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
+        return true;
+    }
+
+    /// <summary>Joins the group, or changes the subscription of a member.</summary>
+    private async ValueTask<MemberHeartbeatResult> JoinAsync(JoinRequest join, IKafkaBroker broker, CancellationToken gone)
+    {
+        if (Epoch == 0 && Topics is null && Pattern is null)
         {
-            KafkaError rejection = error.Code == ErrorCode.DuplicateInstance ? KafkaError.UnreleasedInstanceId : error.Code.ToGroupError();
-            return new MemberHeartbeatResult(rejection, error.Detail, 0, null);
+            return Reject(KafkaError.InvalidRequest, "the first heartbeat must contain a subscription");
         }
 
-        if (TryFind(out GroupImage? now, out MemberImage? self) && now.PartitionsOf(self.Id.Number).Revoked.Count > 0)
+        if (join.Topics.Count == 0 && broker.Image.Level < FormatLevel.Two)
+        {
+            return Reject(KafkaError.CoordinatorNotAvailable, "an empty subscription requires format level 2"); // the client retries
+        }
+
+        if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
+        {
+            KafkaError code = error.Code switch
+            {
+                ErrorCode.DuplicateInstance => KafkaError.UnreleasedInstanceId,
+                ErrorCode.InvalidArgument => KafkaError.InvalidRequest,
+                _ => error.Code.ToGroupError(),
+            };
+            return Reject(code, error.Detail);
+        }
+
+        if (
+            Epoch == 0
+            && TryFind(join.Group, broker, out GroupImage? now, out MemberImage? self)
+            && now.PartitionsOf(self.Id.Number).Revoked.Count > 0
+        )
         {
             // Release revocations that an existing member never received: a joining member owns no partitions.
-            await BeatAsync(joined.Epoch, joined.Assignment);
+            await SendAsync(join.Group, joined.Epoch, joined.Assignment, broker, gone);
         }
 
         return new MemberHeartbeatResult(KafkaError.None, null, joined.Epoch, joined.Assignment);
-
-        ValueTask<Result<HeartbeatResult>> BeatAsync(int epoch, IReadOnlyList<TopicPartition>? owned) =>
-            broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
-
-        bool TryFind([NotNullWhen(true)] out GroupImage? image, [NotNullWhen(true)] out MemberImage? member)
-        {
-            member = null;
-            return broker.Image.TryGetGroup(group, out image) && image.FindMember(MemberId).TryGet(out member, out _);
-        }
     }
+
+    private ValueTask<Result<HeartbeatResult>> SendAsync(
+        string group,
+        int epoch,
+        IReadOnlyList<TopicPartition>? owned,
+        IKafkaBroker broker,
+        CancellationToken gone
+    ) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
+
+    private bool TryFind(
+        string group,
+        IKafkaBroker broker,
+        [NotNullWhen(true)] out GroupImage? image,
+        [NotNullWhen(true)] out MemberImage? member
+    )
+    {
+        member = null;
+        return broker.Image.TryGetGroup(group, out image) && image.FindMember(MemberId).TryGet(out member, out _);
+    }
+
+    private static MemberHeartbeatResult Reject(KafkaError error, string? message) => new(error, message, 0, null);
 
     private static bool IsEvicted(Error error) => error.Code is ErrorCode.FencedMember or ErrorCode.UnknownMember or ErrorCode.UnknownGroup;
 }

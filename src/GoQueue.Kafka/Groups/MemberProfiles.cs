@@ -27,6 +27,10 @@ internal static class MemberProfiles
     /// <summary>Returns the client ID or, for a member without a profile, another name that identifies the member.</summary>
     public static string ClientIdOf(MemberDescription member) => member.Profile?.ClientId ?? member.InstanceId ?? member.Member;
 
+    /// <summary>Returns the topics that a member subscribes to by name, without those that only its regular expression selects.</summary>
+    public static IReadOnlyList<string> NamedTopicsOf(MemberProfile? profile, IReadOnlyList<string> topics) =>
+        profile is { TopicRegex.Length: > 0 } ? profile.NamedTopics : topics;
+
     public static bool IsClassic(MemberDescription member) => member.Profile is { Protocols.Count: > 0 };
 
     /// <summary>Returns a group's protocol type, which all members share, from the profile of the oldest member.</summary>

@@ -24,6 +24,8 @@ public static class MemberSessionFields
             to.WriteInt32(profile.RebalanceTimeoutMillis);
             to.WriteBoolean(profile.AllowsTakeover);
             to.WriteBoolean(profile.IsAssignedByBroker);
+            to.WriteText(profile.TopicRegex);
+            WriteTexts(to, profile.NamedTopics);
         }
     }
 
@@ -43,6 +45,8 @@ public static class MemberSessionFields
             RebalanceTimeoutMillis = from.ReadInt32(),
             AllowsTakeover = from.ReadBoolean(),
             IsAssignedByBroker = from.ReadBoolean(),
+            TopicRegex = from.ReadText(MemberProfile.MaxTextLength),
+            NamedTopics = ReadTexts(ref from, MemberImage.MaxTopics),
         };
 
     private static void WriteTexts(IBufferWriter<byte> to, IReadOnlyList<string> texts)

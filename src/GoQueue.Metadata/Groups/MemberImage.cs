@@ -47,6 +47,12 @@ public sealed record MemberImage
     public static IEnumerable<IReadOnlyList<string>> SubscriptionsOf(IEnumerable<MemberImage> members) =>
         members.Select(static member => member.Topics).Distinct(ReferenceEqualityComparer.Instance).Cast<IReadOnlyList<string>>();
 
+    /// <summary>Returns whether the member subscribes to exactly these topics, with the same regular expression as the profile.</summary>
+    public bool HasSubscription(IReadOnlyList<string> topics, MemberProfile? profile) =>
+        Topics.SequenceEqual(topics)
+        && (Profile?.TopicRegex ?? string.Empty) == (profile?.TopicRegex ?? string.Empty)
+        && (Profile?.NamedTopics ?? []).SequenceEqual(profile?.NamedTopics ?? []);
+
     /// <summary>Validates all fields except the id and epoch. Returns null if they are valid, or else the error.</summary>
     public Error? Validate()
     {

@@ -26,18 +26,30 @@ public sealed record MemberProfile
     /// <summary>The broker assigns the member's partitions even if the subscription is empty.</summary>
     public bool IsAssignedByBroker { get; init; }
 
+    /// <summary>
+    /// The subscribed regular expression; empty for none. The listener resolves it into <see cref="MemberImage.Topics"/>, because the
+    /// result depends on the client's permissions.
+    /// </summary>
+    public string TopicRegex { get; init; } = string.Empty;
+
+    /// <summary>The topics that are subscribed by name in addition to <see cref="TopicRegex"/>. Empty without an expression.</summary>
+    public IReadOnlyList<string> NamedTopics { get; init; } = [];
+
     /// <summary>An upper bound of the encoded size. A text takes a 4-byte length and up to 3 bytes per character.</summary>
     public int MaxEncodedBytes => 16 + Texts.Sum(static text => 4 + (3 * text.Length));
 
-    private IEnumerable<string> Texts => [ClientId, ProtocolType, .. Protocols];
+    private IEnumerable<string> Texts => [ClientId, ProtocolType, TopicRegex, .. Protocols, .. NamedTopics];
 
     /// <summary>Returns null if the profile is valid, or else the error.</summary>
     public Error? Validate() =>
-        RebalanceTimeoutMillis >= 0 && Protocols.Count <= MaxProtocols && Texts.All(static text => text.Length <= MaxTextLength)
+        RebalanceTimeoutMillis >= 0
+        && Protocols.Count <= MaxProtocols
+        && NamedTopics.Count <= MemberImage.MaxTopics
+        && Texts.All(static text => text.Length <= MaxTextLength)
             ? null
             : new Error(
                 ErrorCode.InvalidArgument,
-                $"a member is limited to {MaxProtocols} protocols and {MaxTextLength} characters per name, and its rebalance timeout "
-                    + "must not be negative"
+                $"a member is limited to {MaxProtocols} protocols, {MemberImage.MaxTopics} topics and {MaxTextLength} characters per "
+                    + "name, and its rebalance timeout must not be negative"
             );
 }

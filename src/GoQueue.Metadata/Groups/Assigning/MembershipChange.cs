@@ -16,6 +16,12 @@ public sealed record MembershipChange
     /// <summary>Maps the old number of each returning static member to its new number, which inherits the partitions.</summary>
     public IReadOnlyDictionary<int, int> Successors { get; init; } = new Dictionary<int, int>();
 
+    /// <summary>
+    /// Maps the old number of each member that keeps consuming while it changes its subscription to the new member. Partitions of topics
+    /// that remain subscribed stay with that member until a later rebalance revokes them.
+    /// </summary>
+    public IReadOnlyDictionary<int, MemberImage> Resubscribed { get; init; } = new Dictionary<int, MemberImage>();
+
     /// <summary>Revoked partitions that their owners have released.</summary>
     public IReadOnlySet<TopicPartition> Released { get; init; } = new HashSet<TopicPartition>();
 

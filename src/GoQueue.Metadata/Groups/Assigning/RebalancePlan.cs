@@ -107,7 +107,8 @@ public sealed class RebalancePlan
     private Holding HoldingOf(TopicPartition partition, Dictionary<int, int> places)
     {
         PartitionOwner owner = group.OwnerOf(partition);
-        int member = change.Successors.GetValueOrDefault(owner.Member, owner.Member);
+        int member = change.Resubscribed.GetValueOrDefault(owner.Member)?.Id.Number
+            ?? change.Successors.GetValueOrDefault(owner.Member, owner.Member);
         bool isFree = change.Released.Contains(partition) || !places.ContainsKey(member);
         return isFree ? new Holding(Subscriptions.Unassigned, IsLeaving: false) : new Holding(places[member], owner.IsRevoked);
     }
@@ -122,6 +123,15 @@ public sealed class RebalancePlan
             bool isFree = owner.IsUnassigned || change.Left.ContainsKey(owner.Member) || change.Released.Contains(partition);
             if (isFree)
             {
+                if (
+                    change.Resubscribed.TryGetValue(owner.Member, out MemberImage? same)
+                    && !change.Released.Contains(partition)
+                    && TopicPattern.Selects(same.Topics, topic.Name)
+                )
+                {
+                    wanted = same.Id.Number;
+                }
+
                 wanted = group.IsPaused ? 0 : wanted; // A paused group's offsets may be in the middle of a reset.
                 if (wanted != 0 || (change.Released.Contains(partition) && !change.Left.ContainsKey(owner.Member)))
                 {

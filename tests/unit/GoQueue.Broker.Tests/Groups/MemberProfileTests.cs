@@ -21,6 +21,8 @@ public sealed class MemberProfileTests : IDisposable
         Protocols = ["p"],
         RebalanceTimeoutMillis = 20_000,
         AllowsTakeover = true,
+        TopicRegex = "r",
+        NamedTopics = ["a"],
     };
 
     private readonly GroupNodes nodes = new(3, new GroupOptions { RebalanceTimeout = TimeSpan.FromSeconds(2) });
@@ -49,7 +51,7 @@ public sealed class MemberProfileTests : IDisposable
         nodes.Metadata.State.WriteSnapshot(snapshot);
 
         Assert.Equal(
-            "400493e0" + "00000002c3a9" + "0000000163" + "000000010000000170" + "00004e20" + "0100",
+            "400493e0" + "00000002c3a9" + "0000000163" + "000000010000000170" + "00004e20" + "0100" + "0000000172" + "000000010000000161",
             Convert.ToHexStringLower(session.WrittenSpan)
         );
         RebalanceGroupCommand decoded = Assert.IsType<RebalanceGroupCommand>(MetadataCommandCodec.Decode(command.WrittenSpan).Value);
@@ -93,6 +95,19 @@ public sealed class MemberProfileTests : IDisposable
 
         Assert.Equal(ErrorCode.DuplicateInstance, Join(Request with { InstanceId = "pod" }).Error.Code);
         Assert.Empty(native.Fenced);
+    }
+
+    [Fact]
+    public void A_subscription_change_moves_no_partition_that_the_member_has_not_released()
+    {
+        GroupNodes.Ok(Join(Request with { JoinId = "first" }));
+        GroupNodes.Ok(Join(Request));
+        nodes.Create("b", 2);
+
+        GroupNodes.Ok(Join(Request with { JoinId = "first", Topics = ["a", "b"] }));
+
+        nodes.Until(() => nodes.Group(Group).PartitionsOf(3).Revoked.Count == 2, 3000, "both partitions of the first topic are revoked");
+        Assert.Empty(nodes.Group(Group).PartitionsOf(2).Assigned);
     }
 
     private Result<Membership> Join(JoinRequest request) =>
