@@ -1,6 +1,7 @@
 using System.Text.Json;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
+using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Transactions;
 using GoQueue.Metadata.Transactions;
@@ -182,6 +183,21 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
             Reply.Denied,
             (await (describe with { Method = "/goqueue.v1.Transactions/Cancel" }).SendAsync(Node, cluster.Outsider)).Error
         );
+    }
+
+    [Fact]
+    public async Task A_Kafka_subscription_selects_no_topic_of_another_tenant()
+    {
+        await using Scene acme = await cluster.AcmeScene().WithAsync("topic");
+        using KafkaWire beta = await KafkaCall.ConnectAsync(Node, cluster.BetaAdmin);
+        using KafkaWire outsider = await KafkaCall.ConnectAsync(Node, cluster.Outsider);
+        string[] topics = [acme["topic"], acme.Qualified("topic")];
+        string pattern = $".*{acme["topic"]}";
+
+        Assert.Equal(0, (await beta.SubscribeAsync("one", topics, pattern)).CountPartitions());
+        Assert.Equal(0, (await outsider.SubscribeAsync("one", null, pattern)).CountPartitions());
+        Assert.Equal(KafkaError.TopicAuthorizationFailed, (await outsider.SubscribeAsync("two", topics)).Error);
+        Assert.Equal(KafkaError.TopicAuthorizationFailed, (await outsider.JoinAsync(topics)).Error);
     }
 
     [Fact]

@@ -18,14 +18,15 @@ internal static class KafkaCalls
     public static readonly Call[] All =
     [
         Api<JoinGroupRequest, JoinGroupResponse>(Consumers, s => new()
-            {
-                Group = s("newGroup"),
-                MemberId = "",
-                InstanceId = "one",
-                SessionMillis = 600_000,
-                ProtocolType = "consumer",
-                Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [s("topic")] }) }],
-            }).Scoped(),
+                {
+                    Group = s("newGroup"),
+                    MemberId = "",
+                    InstanceId = "one",
+                    SessionMillis = 600_000,
+                    ProtocolType = "consumer",
+                    Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [s("topic")] }) }],
+                })
+            .Scoped(),
         Api<ApiVersionsRequest, ApiVersionsResponse>(Public, _ => new() { Software = "test", SoftwareVersion = "1" }),
         Api<SaslHandshakeRequest, SaslHandshakeResponse>(Public, _ => new() { Mechanism = "PLAIN" }),
         Api<SaslAuthenticateRequest, SaslAuthenticateResponse>(Authenticated, _ => new()),
@@ -121,11 +122,12 @@ internal static class KafkaCalls
             new() { Group = s("memberGroup"), Members = [new() { Id = s("member") }] }
         ),
         Api<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(Consumers, s => new()
-            {
-                Group = s("newGroup"),
-                MemberId = "kafka-member",
-                Topics = [s("topic")],
-            }).Scoped(),
+                {
+                    Group = s("newGroup"),
+                    MemberId = "kafka-member",
+                    Topics = [s("topic")],
+                })
+            .Scoped(),
         Api<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(GroupReaders, s => new() { Groups = [s("memberGroup")] }).Read(),
         Api<DescribeGroupsRequest, DescribeGroupsResponse>(GroupReaders, s => new() { Groups = [s("memberGroup")] }).Read(),
         Api<ListGroupsRequest, ListGroupsResponse>(Authenticated, _ => new()).Read().With("group"),
@@ -140,11 +142,12 @@ internal static class KafkaCalls
             new() { Group = s("idleGroup"), Topics = [new() { Name = s("topic"), Partitions = [new() { Index = 0 }] }] }
         ),
         Api<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(Consumers, s => new()
-            {
-                Group = s("group"),
-                MemberId = "kafka-member",
-                Topics = [s("topic")],
-            }).Scoped(),
+                {
+                    Group = s("group"),
+                    MemberId = "kafka-member",
+                    Topics = [s("topic")],
+                })
+            .Scoped(),
         Api<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(GroupReaders, s => new() { Groups = [s("group")] }).Read(),
         new("ShareFetch", Consumers, s => ShareFetch(s("newGroup"), s("topicId"))),
         new("ShareAcknowledge", Consumers, s =>
