@@ -29,7 +29,7 @@ export async function access(kit) {
     const row = guest.locator('tbody tr', { hasText: '=cleo <b>' });
     await row.getByRole('button', { name: 'Rotate' }).click();
     await guest.getByLabel(/^Keep the old key valid/).fill('0');
-    await guest.getByText('refused at once').waitFor();
+    await guest.getByText('expires immediately').waitFor();
     await button('Rotate key').click();
     const second = await taken();
     assert.deepEqual([await isKnown(first), await isKnown(second)], [false, true]);
