@@ -11,7 +11,7 @@ const { spawnSync } = require('node:child_process')
 const { encode } = require('./encode')
 const { decode, asKafkajsGroups } = require('./decode')
 
-const project = path.join(__dirname, '..', '..', 'GoQueue.Fuzz')
+const project = path.join(__dirname, '..', '..', 'fuzz', 'GoQueue.Fuzz')
 const seed = Number(process.env.SEED ?? Date.now() % 1000000)
 const scratch = fs.mkdtempSync(path.join(process.env.JUDGE_TMP ?? os.tmpdir(), 'kafka-batches-'))
 
