@@ -266,7 +266,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// <summary>
     /// Describes a group with no offset here, counting all messages as lag. The caller adjusts for groups that start at the latest offset.
     /// </summary>
-    private static async ValueTask<OperationReply> DescribeUnreadAsync(ILeaderPartition partition, CancellationToken cancellationToken)
+    private static async ValueTask<OperationReply> DescribeUnreadAsync(PartitionLoop partition, CancellationToken cancellationToken)
     {
         Offset start = partition.LogStart;
         Offset end = partition.StableEnd;

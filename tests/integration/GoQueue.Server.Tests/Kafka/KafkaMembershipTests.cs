@@ -103,7 +103,7 @@ public sealed class KafkaMembershipTests
         JoinGroupResponse old = await client.JoinAsync(["orders"], protocol: protocol);
         byte[] assignment = (await client.SyncAsync(old)).Partitions;
 
-        Task<JoinGroupResponse> joining = successor.JoinAsync(["orders"], protocol: protocol);
+        Task<JoinGroupResponse> joining = JoinSuccessorAsync();
 
         KafkaError error = KafkaError.None;
         await Eventually.TrueAsync(async () => (error = (await client.HeartbeatAsync(old)).Error) != KafkaError.None, "a heartbeat fails");
@@ -113,6 +113,8 @@ public sealed class KafkaMembershipTests
         SyncGroupResponse synced = await successor.SyncAsync(await joining);
         Assert.Equal(KafkaError.None, synced.Error);
         Assert.Equal(assignment, synced.Partitions);
+
+        async Task<JoinGroupResponse> JoinSuccessorAsync() => await successor.JoinAsync(["orders"], protocol: protocol);
     }
 
     private static GroupImage GroupOf(TestNode node) => node.Host.Services.GetRequiredService<BrokerPorts>().Image.FindGroup(Group).Value;
