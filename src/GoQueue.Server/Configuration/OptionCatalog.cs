@@ -483,6 +483,14 @@ internal static class OptionCatalog
             + "Raise it to saturate a fast disk and network."
     );
 
+    public static readonly Option<TimeSpan> LeaderBalanceInterval = OptionKinds.Duration(
+        "replication.leader-balance-interval",
+        "1m",
+        "0s",
+        "1d",
+        "Interval at which the controller moves leadership back to the preferred replicas. 0 disables automatic leader balancing."
+    );
+
     public static readonly Option<long> ReassignmentRate = OptionKinds
         .BytesOrNone(
             "replication.reassignment-rate",
@@ -719,6 +727,7 @@ internal static class OptionCatalog
         ReplicationMaxLag,
         ReplicationShipBehind,
         ReplicationMaxShipments,
+        LeaderBalanceInterval,
         ReassignmentRate,
         ReplicationStrayDelay,
         ForwardingMaxRequests,

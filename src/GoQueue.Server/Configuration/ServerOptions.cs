@@ -1,4 +1,5 @@
 using GoQueue.Broker;
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Replication;
@@ -30,6 +31,8 @@ internal sealed record ServerOptions
     public required GrpcLimits Grpc { get; init; }
 
     public required BrokerOptions Broker { get; init; }
+
+    public ControllerOptions Controller { get; init; } = new();
 
     public required BrokerThreads Threads { get; init; }
 
@@ -142,6 +145,7 @@ internal sealed record ServerOptions
                     ReassignmentBytesPerSecond = values.Get(OptionCatalog.ReassignmentRate),
                 },
             },
+            Controller = new ControllerOptions { PreferredLeaderInterval = values.Get(OptionCatalog.LeaderBalanceInterval) },
             Threads = new BrokerThreads
             {
                 Committers = BrokerThreads.ResolveCommitters(values.Get(OptionCatalog.StorageCommitterThreads)),

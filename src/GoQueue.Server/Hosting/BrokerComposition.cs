@@ -171,7 +171,7 @@ internal static class BrokerComposition
         ClusterMember member = ClusterMember.Start(
             options.NodeId,
             registration,
-            new ControllerOptions(),
+            options.Controller,
             environment,
             claim.Directory,
             cluster.Metadata,

@@ -5,7 +5,7 @@ import { createServer, request } from 'node:http';
 import { createInterface } from 'node:readline';
 
 export async function startCluster(bin, tmp) {
-  const settings = ['console.mode=write', 'console.port=0', `audit.file=${tmp}/audit.jsonl`].flatMap((one) => ['--set', one]);
+  const settings = ['console.mode=write', 'console.port=0', 'replication.leader-balance-interval=0', `audit.file=${tmp}/audit.jsonl`].flatMap((one) => ['--set', one]);
   const dev = spawn(`${bin}/goqueue`, ['dev', '--nodes', '3', '--data', `${tmp}/data`, '--restart-after', '1h', '--http-port', '0', '--grpc-port', '0', '--metrics-port', '0', '-o', 'json', '--', ...settings], { stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = new Promise((resolve) => dev.on('exit', resolve));
   const line = await Promise.race([new Promise((resolve) => createInterface(dev.stdout).once('line', resolve)), ended.then(() => Promise.reject(new Error('the cluster did not start')))]);

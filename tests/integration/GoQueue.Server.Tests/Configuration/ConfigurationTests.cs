@@ -291,6 +291,13 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Fact]
+    public void Leaders_are_balanced_every_minute_unless_that_is_disabled()
+    {
+        Assert.Equal(TimeSpan.FromMinutes(1), Load([]).Options!.Controller.PreferredLeaderInterval);
+        Assert.Equal(TimeSpan.Zero, Load(["--set", "replication.leader-balance-interval=0"]).Options!.Controller.PreferredLeaderInterval);
+    }
+
+    [Fact]
     public void Help_names_every_option() =>
         Assert.All(OptionCatalog.All, option => Assert.Contains(option.Key, HelpText.Render(), StringComparison.Ordinal));
 
