@@ -21,6 +21,7 @@ namespace GoQueue.Server.Hosting;
 /// </summary>
 internal sealed class ServerHost : IAsyncDisposable
 {
+    private const double HandOverShare = 0.6;
     private const double DrainShare = 0.75;
     private const double LateShare = 0.8;
     private static readonly TimeSpan ShortestDrain = TimeSpan.FromMilliseconds(250);
@@ -104,7 +105,7 @@ internal sealed class ServerHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Shuts the node down. Transfers leadership while still serving (at most half of the timeout, see <see cref="BrokerComposition"/>),
+    /// Shuts the node down. Transfers leadership while still serving (for at most 60% of the timeout),
     /// drains until three quarters of the timeout, aborts remaining requests, then closes the broker. Fsyncs are never interrupted. Work
     /// that only speeds up the next startup is skipped if time runs out.
     /// </summary>
@@ -114,7 +115,15 @@ internal sealed class ServerHost : IAsyncDisposable
         state.BeganHandingOver(options.ShutdownTimeout * LateShare);
         if (broker?.HandOverAsync is { } handOver)
         {
-            await handOver();
+            try
+            {
+                await handOver().WaitAsync(options.ShutdownTimeout * HandOverShare, time);
+            }
+            catch (TimeoutException)
+            {
+                // The successor may be shutting down too. The remaining time is needed to close the logs.
+                Observability.Log.StopStepAbandoned(log, "the leadership transfer");
+            }
         }
 
         state.BeganDraining();
