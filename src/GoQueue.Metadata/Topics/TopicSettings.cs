@@ -155,81 +155,100 @@ public sealed record TopicSettings
         long maxSegmentBytes = SegmentBytes == stored?.SegmentBytes ? int.MaxValue : 1 << 30;
         long minSegmentMillis = SegmentMillis == stored?.SegmentMillis ? 1 : 1000;
         long minMessageBytes = MaxMessageBytes == stored?.MaxMessageBytes ? 0 : 1 << 10;
-        Check(
-            RetentionMillis == -1 || RetentionMillis >= minRetention,
-            $"retention of {RetentionMillis} ms: use -1 or at least {minRetention}"
+        Report(
+            RetentionMillis == -1 || RetentionMillis >= minRetention
+                ? null
+                : $"retention of {RetentionMillis} ms: use -1 or at least {minRetention}"
         );
-        Check(
-            RetentionBytes == -1 || RetentionBytes >= minRetentionBytes,
-            $"retention of {RetentionBytes} bytes: use -1 or at least {minRetentionBytes}"
+        Report(
+            RetentionBytes == -1 || RetentionBytes >= minRetentionBytes
+                ? null
+                : $"retention of {RetentionBytes} bytes: use -1 or at least {minRetentionBytes}"
         );
-        Check(
-            SegmentBytes >= 1 << 20 && SegmentBytes <= maxSegmentBytes,
-            $"segments of {SegmentBytes} bytes: use {1 << 20} to {maxSegmentBytes}"
+        Report(
+            SegmentBytes >= 1 << 20 && SegmentBytes <= maxSegmentBytes
+                ? null
+                : $"segments of {SegmentBytes} bytes: use {1 << 20} to {maxSegmentBytes}"
         );
-        Check(SegmentMillis >= minSegmentMillis, $"segments of {SegmentMillis} ms: use at least {minSegmentMillis}");
-        Check(
-            MaxMessageBytes >= minMessageBytes && MaxMessageBytes <= LargestMessageBytes,
-            $"messages of {MaxMessageBytes} bytes: use {minMessageBytes} to {LargestMessageBytes}"
+        Report(SegmentMillis >= minSegmentMillis ? null : $"segments of {SegmentMillis} ms: use at least {minSegmentMillis}");
+        Report(
+            MaxMessageBytes >= minMessageBytes && MaxMessageBytes <= LargestMessageBytes
+                ? null
+                : $"messages of {MaxMessageBytes} bytes: use {minMessageBytes} to {LargestMessageBytes}"
         );
-        Check(FlushIntervalMillis is >= 10 and <= 60_000, $"a flush interval of {FlushIntervalMillis} ms: use 10 to 60000");
-        Check(Enum.IsDefined(CleanupPolicy), $"cleanup policy {CleanupPolicy}: use delete, compact, compact-delete or none");
-        Check(Enum.IsDefined(FlushMode), $"flush mode {FlushMode}: use flush, interval or none");
-        Check(
-            ReplicationFactor is >= 1 and <= MaxReplicationFactor,
-            $"a replication factor of {ReplicationFactor}: use 1 to {MaxReplicationFactor}"
+        Report(FlushIntervalMillis is >= 10 and <= 60_000 ? null : $"a flush interval of {FlushIntervalMillis} ms: use 10 to 60000");
+        Report(Enum.IsDefined(CleanupPolicy) ? null : $"cleanup policy {CleanupPolicy}: use delete, compact, compact-delete or none");
+        Report(Enum.IsDefined(FlushMode) ? null : $"flush mode {FlushMode}: use flush, interval or none");
+        Report(
+            ReplicationFactor is >= 1 and <= MaxReplicationFactor
+                ? null
+                : $"a replication factor of {ReplicationFactor}: use 1 to {MaxReplicationFactor}"
         );
-        Check(
-            MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor,
-            $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}"
+        Report(
+            MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor
+                ? null
+                : $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}"
         );
-        Check(MaxAttempts is >= 1 and <= 1000, $"a maximum of {MaxAttempts} attempts: use 1 to 1000");
-        Check(
-            VisibilityMillis is >= 1 and <= LongestLeaseMillis,
-            $"a visibility timeout of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}"
+        Report(MaxAttempts is >= 1 and <= 1000 ? null : $"a maximum of {MaxAttempts} attempts: use 1 to 1000");
+        Report(
+            VisibilityMillis is >= 1 and <= LongestLeaseMillis
+                ? null
+                : $"a visibility timeout of {VisibilityMillis} ms: use 1 to {LongestLeaseMillis}"
         );
-        Check(
-            RetryBackoffMillis is >= 0 and <= LongestLeaseMillis,
-            $"a retry backoff of {RetryBackoffMillis} ms: use 0 to {LongestLeaseMillis}"
+        Report(
+            RetryBackoffMillis is >= 0 and <= LongestLeaseMillis
+                ? null
+                : $"a retry backoff of {RetryBackoffMillis} ms: use 0 to {LongestLeaseMillis}"
         );
-        Check(Enum.IsDefined(RetryBackoffType), $"retry backoff type {RetryBackoffType}: use exponential or linear");
-        Check(Enum.IsDefined(TimestampType), $"timestamp type {TimestampType}: use create or append");
-        Check(
-            TimestampDifferenceMillis is -1 or >= 1000,
-            $"a timestamp difference of {TimestampDifferenceMillis} ms: use -1 or at least 1000"
+        Report(Enum.IsDefined(RetryBackoffType) ? null : $"retry backoff type {RetryBackoffType}: use exponential or linear");
+        Report(Enum.IsDefined(TimestampType) ? null : $"timestamp type {TimestampType}: use create or append");
+        Report(
+            TimestampDifferenceMillis is -1 or >= 1000
+                ? null
+                : $"a timestamp difference of {TimestampDifferenceMillis} ms: use -1 or at least 1000"
         );
-        Check(
-            DeduplicationWindowMillis is 0 or (>= 1000 and <= LongestDeduplicationMillis),
-            $"a deduplication window of {DeduplicationWindowMillis} ms: use 1000 (1s) to {LongestDeduplicationMillis} (30d), or 0 for none"
+        Report(
+            DeduplicationWindowMillis is 0 or (>= 1000 and <= LongestDeduplicationMillis)
+                ? null
+                : $"a deduplication window of {DeduplicationWindowMillis} ms: use 1000 (1s) to {LongestDeduplicationMillis} (30d), or 0 for none"
         );
-        Check(PriorityWeights.IsValid, $"priority weights {PriorityWeights}: {LaneWeights.Expected}");
-        Check(Enum.IsDefined(PriorityUnit), $"priority unit {PriorityUnit}: use bytes or messages");
-        Check(Enum.IsDefined(SchemaValidation), $"schema validation {SchemaValidation}: use off, warn or enforce");
-        Check(SchemaSubject.IsValid, $"schema subject {SchemaSubject}: {SchemaSubject.Expected}");
-        Check(Enum.IsDefined(Partitioner), $"partitioner {Partitioner}: use ranges or murmur2");
-        Check(Tracing.IsValid, $"tracing of {Tracing}: {TraceSampling.Expected}");
-        Check(
-            MaxMessageBytes <= SegmentBytes || (MaxMessageBytes, SegmentBytes) == (stored?.MaxMessageBytes, stored?.SegmentBytes),
-            $"messages of {MaxMessageBytes} bytes do not fit into segments of {SegmentBytes}"
+        Report(PriorityWeights.IsValid ? null : $"priority weights {PriorityWeights}: {LaneWeights.Expected}");
+        Report(Enum.IsDefined(PriorityUnit) ? null : $"priority unit {PriorityUnit}: use bytes or messages");
+        Report(Enum.IsDefined(SchemaValidation) ? null : $"schema validation {SchemaValidation}: use off, warn or enforce");
+        Report(SchemaSubject.IsValid ? null : $"schema subject {SchemaSubject}: {SchemaSubject.Expected}");
+        Report(Enum.IsDefined(Partitioner) ? null : $"partitioner {Partitioner}: use ranges or murmur2");
+        Report(Tracing.IsValid ? null : $"tracing of {Tracing}: {TraceSampling.Expected}");
+        Report(
+            MaxMessageBytes <= SegmentBytes || (MaxMessageBytes, SegmentBytes) == (stored?.MaxMessageBytes, stored?.SegmentBytes)
+                ? null
+                : $"messages of {MaxMessageBytes} bytes do not fit into segments of {SegmentBytes}"
         );
-        Check(DeleteRetentionMillis >= -1, $"tombstone retention of {DeleteRetentionMillis} ms: use -1 or at least 0");
-        Check(MinCompactionLagMillis >= -1, $"a minimum compaction lag of {MinCompactionLagMillis} ms: use -1 or at least 0");
-        Check(MaxCompactionLagMillis is -1 or >= 1, $"a maximum compaction lag of {MaxCompactionLagMillis} ms: use -1 or at least 1");
-        Check(
-            MaxCompactionLagMillis < 0 || (MinCompactionLagMillis != -1 && MinCompactionLagMillis <= MaxCompactionLagMillis),
-            $"the minimum compaction lag exceeds the maximum of {MaxCompactionLagMillis} ms"
+        Report(DeleteRetentionMillis >= -1 ? null : $"tombstone retention of {DeleteRetentionMillis} ms: use -1 or at least 0");
+        Report(MinCompactionLagMillis >= -1 ? null : $"a minimum compaction lag of {MinCompactionLagMillis} ms: use -1 or at least 0");
+        Report(
+            MaxCompactionLagMillis is -1 or >= 1 ? null : $"a maximum compaction lag of {MaxCompactionLagMillis} ms: use -1 or at least 1"
         );
-        Check(TimestampBeforeMaxMillis >= -1, $"a limit of {TimestampBeforeMaxMillis} ms for past timestamps: use -1 or at least 0");
-        Check(TimestampAfterMaxMillis >= -1, $"a limit of {TimestampAfterMaxMillis} ms for future timestamps: use -1 or at least 0");
-        Check(MinCleanableDirtyRatio is >= 0 and <= 1, $"a dirty ratio of {MinCleanableDirtyRatio}: use 0 to 1");
-        Check(KafkaHints.IsValid, $"the Kafka tuning hints exceed {KafkaHints.MaxLength} characters");
+        Report(
+            MaxCompactionLagMillis < 0 || (MinCompactionLagMillis != -1 && MinCompactionLagMillis <= MaxCompactionLagMillis)
+                ? null
+                : $"the minimum compaction lag exceeds the maximum of {MaxCompactionLagMillis} ms"
+        );
+        Report(
+            TimestampBeforeMaxMillis >= -1 ? null : $"a limit of {TimestampBeforeMaxMillis} ms for past timestamps: use -1 or at least 0"
+        );
+        Report(
+            TimestampAfterMaxMillis >= -1 ? null : $"a limit of {TimestampAfterMaxMillis} ms for future timestamps: use -1 or at least 0"
+        );
+        Report(MinCleanableDirtyRatio is >= 0 and <= 1 ? null : $"a dirty ratio of {MinCleanableDirtyRatio}: use 0 to 1");
+        Report(KafkaHints.IsValid ? null : $"the Kafka tuning hints exceed {KafkaHints.MaxLength} characters");
         return wrong.Count == 0 ? null : new Error(ErrorCode.InvalidConfiguration, string.Join("; ", wrong));
 
-        void Check(bool fine, string otherwise)
+        // Callers pass null for a valid value, so that valid settings format no messages.
+        void Report(string? problem)
         {
-            if (!fine)
+            if (problem is not null)
             {
-                wrong.Add(otherwise);
+                wrong.Add(problem);
             }
         }
     }
