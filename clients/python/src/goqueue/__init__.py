@@ -1,0 +1,36 @@
+"""Python client for the GoQueue.Raft message broker."""
+
+from ._async_client import AsyncClient, AsyncTransaction
+from ._client import Client, Transaction
+from ._errors import BatchError, GoQueueError, InvalidPayload, Reject, Retry
+from ._messages import DeadLetter, LeasedMessage, Message, OutgoingMessage, Priority, PublishResult
+from ._operations.dead_letters import RedriveResult
+from ._operations.groups import GroupPartition
+from ._operations.schedules import Schedule
+from ._operations.topics import Topic
+from ._sync_worker import Worker
+from ._worker import AsyncWorker
+
+__all__ = [
+    "AsyncClient",
+    "AsyncTransaction",
+    "AsyncWorker",
+    "BatchError",
+    "Client",
+    "DeadLetter",
+    "GoQueueError",
+    "GroupPartition",
+    "InvalidPayload",
+    "LeasedMessage",
+    "Message",
+    "OutgoingMessage",
+    "Priority",
+    "PublishResult",
+    "RedriveResult",
+    "Reject",
+    "Retry",
+    "Schedule",
+    "Topic",
+    "Transaction",
+    "Worker",
+]

@@ -1,0 +1,87 @@
+"""The asyncio API."""
+
+import asyncio
+import ssl
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from weakref import WeakValueDictionary
+
+from ._messages import Message
+from ._operations import dead_letters, groups, publishing, schedules, topics, transactions
+from ._operations.reading import PartitionReader, Start
+from ._session import ApiKey, Session
+from ._time import Duration
+from ._transport import AsyncTransport, async_method
+from ._worker import AsyncWorker, WorkerOptions, worker_method
+
+
+class AsyncTransaction:
+    """Publishes and acknowledges messages atomically."""
+
+    def __init__(self, transport: AsyncTransport, scope: transactions.OpenTransaction) -> None:
+        self._transport = transport
+        self._scope = scope
+
+    publish = async_method(publishing.publish)
+    ack = async_method(transactions.ack)
+
+
+class AsyncClient:
+    """A client of one cluster, for use in one event loop. It has the same arguments and methods as Client."""
+
+    def __init__(
+        self,
+        url: str | Sequence[str] = "http://localhost:8080",
+        *,
+        api_key: ApiKey = None,
+        tls: ssl.SSLContext | None = None,
+        timeout: Duration = 60,
+    ) -> None:
+        self._scope = Session(url, api_key, tls, timeout)
+        self._transport = AsyncTransport(self._scope)
+        self._transaction_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+
+    create_topic = async_method(topics.create_topic)
+    get_topic = async_method(topics.get_topic)
+    delete_topic = async_method(topics.delete_topic)
+    publish = async_method(publishing.publish)
+    publish_batch = async_method(publishing.publish_batch)
+    cancel_delayed = async_method(schedules.cancel_delayed)
+    upsert_schedule = async_method(schedules.upsert_schedule)
+    list_schedules = async_method(schedules.list_schedules)
+    delete_schedule = async_method(schedules.delete_schedule)
+    declare_group = async_method(groups.declare_group)
+    describe_group = async_method(groups.describe_group)
+    delete_group = async_method(groups.delete_group)
+    peek_dead_letters = async_method(dead_letters.peek_dead_letters)
+    redrive = async_method(dead_letters.redrive)
+    discard_dead_letters = async_method(dead_letters.discard_dead_letters)
+    worker = worker_method(AsyncWorker, WorkerOptions)
+
+    async def read(self, topic: str, partition: int, *, start: Start = "earliest", follow: bool = False) -> AsyncIterator[Message]:
+        """Reads a partition from an offset or a time, without a group. With follow, waits for new messages at the end."""
+        reader = PartitionReader(self._scope, topic, partition, start, follow)
+        while not reader.finished:
+            for message in await self._transport.run(reader.next_page()):
+                yield message
+
+    @asynccontextmanager
+    async def transaction(self, transactional_id: str, *, timeout: Duration = 60) -> AsyncIterator[AsyncTransaction]:
+        """Commits when the block ends, and aborts if it raises an exception. Transactions with the same id run sequentially."""
+        async with self._transaction_locks.setdefault(transactional_id, asyncio.Lock()):
+            scope = await self._transport.run(transactions.begin(self._scope, transactional_id, timeout))
+            try:
+                yield AsyncTransaction(self._transport, scope)
+            except BaseException:
+                await self._transport.run(transactions.abort(scope))
+                raise
+            await self._transport.run(transactions.commit(scope))
+
+    async def close(self) -> None:
+        await self._transport.http.aclose()
+
+    async def __aenter__(self) -> "AsyncClient":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()

@@ -1,0 +1,173 @@
+"""Messages and their REST representation."""
+
+import base64
+import dataclasses
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, Literal
+
+from ._errors import InvalidPayload
+from ._time import Duration, millis, to_datetime, unix_millis
+
+Priority = Literal["critical", "high", "normal", "low", "background"]
+Headers = Mapping[str, str | bytes | None]
+
+
+@dataclass(frozen=True)
+class OutgoingMessage:
+    """A message to publish. Bytes are stored unchanged, a string as UTF-8, None as a tombstone, and any other value as JSON."""
+
+    value: object
+    key: str | bytes | None = None
+    headers: Headers | None = None
+    priority: Priority | None = None
+    delay: Duration | None = None
+    deliver_at: datetime | None = None
+    message_id: str | None = None
+    schedule_key: str | None = None
+    fairness_key: str | None = None
+    partition: int | None = None
+
+
+@dataclass(frozen=True)
+class PublishResult:
+    """The location of a stored message. If `duplicate` is true, it is that of an earlier message with the same id."""
+
+    topic: str
+    partition: int
+    offset: int
+    duplicate: bool
+
+
+@dataclass
+class Message:
+    """A message as the broker stores it."""
+
+    topic: str
+    partition: int
+    offset: int
+    timestamp: datetime
+    key: bytes | None
+    value: bytes | None
+    headers: list[tuple[str, bytes | None]]
+    priority: Priority
+
+    @property
+    def text(self) -> str:
+        """The value as UTF-8 text; empty for a tombstone."""
+        try:
+            return (self.value or b"").decode()
+        except UnicodeDecodeError as error:
+            raise InvalidPayload(f"the value is not valid UTF-8: {error}") from error
+
+    def json(self) -> Any:
+        """Parses the value as JSON. Returns None for a tombstone."""
+        try:
+            return None if self.value is None else json.loads(self.value)
+        except (ValueError, RecursionError) as error:
+            raise InvalidPayload(f"the value is not valid JSON: {error}") from error
+
+    def header(self, name: str) -> str | None:
+        """Returns the last header with this name as text."""
+        value = dict(self.headers).get(name)
+        return None if value is None else value.decode(errors="replace")
+
+    def __str__(self) -> str:
+        return f"{self.topic}/{self.partition}/{self.offset}"
+
+
+@dataclass
+class LeasedMessage(Message):
+    """A message that a worker is processing."""
+
+    group: str
+    attempt: int
+    """1 for the first delivery."""
+    receipt: str = field(repr=False)
+    in_transaction: bool = False
+    """Whether a committing transaction has taken over the lease."""
+    settled: bool = False
+    """Whether a committed transaction has acknowledged the message."""
+    cancelled: bool = False
+    """Whether the worker has lost the lease or stopped waiting for the handler. A long synchronous handler should then return."""
+
+
+@dataclass
+class DeadLetter(Message):
+    """A message in a dead-letter topic."""
+
+    @property
+    def reason(self) -> str:
+        return self.header("goqueue-dlq-reason") or ""
+
+    @property
+    def group(self) -> str:
+        """The group in which the message failed."""
+        return self.header("goqueue-dlq-group") or ""
+
+    @property
+    def attempts(self) -> int:
+        return int(self.header("goqueue-dlq-attempts") or 0)
+
+
+def encode(message: OutgoingMessage) -> dict[str, Any]:
+    value = message.value
+    if value is not None and not isinstance(value, (str, bytes, bytearray, memoryview)):
+        value = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_dataclass_fields)
+    optional = {
+        **_encode_bytes("key", message.key),
+        "headers": {name: {"$base64": _base64(one)} if isinstance(one, bytes) else one for name, one in (message.headers or {}).items()},
+        "priority": message.priority,
+        "delayMs": millis("delay", message.delay),
+        "deliverAt": unix_millis("deliver_at", message.deliver_at),
+        "messageId": message.message_id,
+        "scheduleKey": message.schedule_key,
+        "fairnessKey": message.fairness_key,
+        "partition": message.partition,
+    }
+    return _encode_bytes("value", value) | {name: one for name, one in optional.items() if one is not None}
+
+
+def decode(topic: str, wire: dict[str, Any]) -> dict[str, Any]:
+    """Returns the constructor arguments of Message."""
+    return {
+        "topic": topic,
+        "partition": wire["partition"],
+        "offset": wire["offset"],
+        "timestamp": to_datetime(wire["timestamp"]),
+        "key": _decode_bytes(wire, "key"),
+        "value": _decode_bytes(wire, "value"),
+        "headers": [
+            (name, _decode_value(one))
+            for name, values in wire["headers"].items()
+            for one in (values if isinstance(values, list) else [values])
+        ],
+        "priority": wire["priority"],
+    }
+
+
+def _dataclass_fields(value: object) -> dict[str, Any]:
+    if dataclasses.is_dataclass(value):
+        return {one.name: getattr(value, one.name) for one in dataclasses.fields(value)}
+    raise TypeError(f"a {type(value).__name__} cannot be serialized as JSON")
+
+
+def _base64(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+def _encode_bytes(name: str, value: object) -> dict[str, Any]:
+    return {f"{name}Base64": _base64(bytes(value))} if isinstance(value, (bytes, bytearray, memoryview)) else {name: value}
+
+
+def _decode_bytes(wire: dict[str, Any], name: str) -> bytes | None:
+    encoded = wire.get(f"{name}Base64")
+    return _decode_value(wire.get(name)) if encoded is None else base64.b64decode(encoded)
+
+
+def _decode_value(value: str | dict[str, str] | None) -> bytes | None:
+    if isinstance(value, dict):
+        return base64.b64decode(value["$base64"])
+    return None if value is None else value.encode()

@@ -1,0 +1,58 @@
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Literal
+
+from .._errors import GoQueueError
+from .._session import Operation, Session, fields, path
+from .._time import Duration, millis, unix_millis
+
+
+@dataclass(frozen=True)
+class GroupPartition:
+    topic: str
+    partition: int
+    committed: int | None
+    """All messages below this offset are processed. None if the group has not read the partition."""
+    lag: int
+    in_flight: int
+
+
+def declare_group(
+    session: Session,
+    group: str,
+    topics: str | Sequence[str],
+    *,
+    start: Literal["earliest", "latest"] | datetime | None = None,
+    keep_key_order: bool = False,
+    visibility: Duration | None = None,
+    max_attempts: int | None = None,
+    retry_schedule: Sequence[Duration] = (),
+    dead_letter_topic: str | None = None,
+    durable_leases: bool = False,
+) -> Operation[None]:
+    """Creates a shared group, or replaces its settings. An omitted setting follows the topic. `start` applies only to a new group."""
+    settings = fields(
+        topics=[topics] if isinstance(topics, str) else list(topics),
+        visibility_ms=millis("visibility", visibility),
+        max_attempts=max_attempts,
+        retry_schedule_ms=[millis("retry_schedule", delay) for delay in retry_schedule],
+        dead_letter_topic=dead_letter_topic,
+        durable_leases=durable_leases,
+    )
+    position = fields(start_time_ms=unix_millis("start", start)) if isinstance(start, datetime) else fields(start=start)
+    yield from session.call("PUT", path("groups", group), position | fields(order="key" if keep_key_order else None, settings=settings))
+
+
+def describe_group(session: Session, group: str) -> Operation[list[GroupPartition]]:
+    """Returns the group's committed offset and lag in each partition."""
+    partitions = (yield from session.call("GET", path("groups", group)))["partitions"]
+    for one in partitions:
+        if one.get("error"):
+            raise GoQueueError("NOT_LEADER", f"partition {one['topic']}/{one['partition']} is unavailable: {one['error']}", retriable=True)
+    return [GroupPartition(one["topic"], one["partition"], one.get("committed"), one["lag"], one["inFlight"]) for one in partitions]
+
+
+def delete_group(session: Session, group: str) -> Operation[None]:
+    """Deletes a group with its settings and committed offsets."""
+    yield from session.call("DELETE", path("groups", group), idempotent=False)

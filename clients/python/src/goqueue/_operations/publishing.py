@@ -1,0 +1,82 @@
+import time
+import uuid
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Any
+
+from .._errors import BatchError, GoQueueError, parse_error
+from .._messages import Headers, OutgoingMessage, Priority, PublishResult, encode
+from .._session import Operation, Session, path
+from .._time import Duration
+from .transactions import OpenTransaction
+
+
+def publish(
+    scope: Session | OpenTransaction,
+    topic: str,
+    value: object,
+    *,
+    key: str | bytes | None = None,
+    headers: Headers | None = None,
+    priority: Priority | None = None,
+    delay: Duration | None = None,
+    deliver_at: datetime | None = None,
+    message_id: str | None = None,
+    schedule_key: str | None = None,
+    fairness_key: str | None = None,
+    partition: int | None = None,
+) -> Operation[PublishResult]:
+    """Publishes a message, and returns when all in-sync replicas have stored it.
+
+    Bytes are stored unchanged, a string as UTF-8, None as a tombstone, and any other value as JSON.
+    Without a message_id, the client generates an id that deduplicates only its own retries.
+    """
+    body = _with_id(OutgoingMessage(value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition))
+    if isinstance(scope, OpenTransaction):
+        return _result(topic, (yield from scope.call("publish", body | {"topic": topic})))
+    return _result(topic, (yield from scope.call("POST", path("topics", topic, "publish"), body)))
+
+
+def publish_batch(session: Session, topic: str, messages: Iterable[OutgoingMessage]) -> Operation[list[PublishResult]]:
+    """Publishes messages in one request. Raises BatchError if the broker stores only some of them."""
+    pending = dict(enumerate(_with_id(message) for message in messages))
+    results: dict[int, PublishResult | GoQueueError] = {}
+    deadline = time.monotonic() + session.timeout
+    while pending:
+        try:
+            response = yield from session.call("POST", path("topics", topic, "batch"), {"messages": list(pending.values())})
+        except GoQueueError as error:
+            if not results:
+                raise
+            _record(results, dict.fromkeys(pending, error))
+            break
+        outcomes = (parse_error(one["error"]) if one.get("error") else _result(topic, one) for one in response["results"])
+        _record(results, dict(zip(pending, outcomes, strict=True)))
+        pending = {index: body for index, body in pending.items() if isinstance(one := results[index], GoQueueError) and one.retriable}
+        if not pending or time.monotonic() >= deadline:
+            break
+        yield 0.1
+
+    errors = [one for one in results.values() if isinstance(one, GoQueueError)]
+    if errors:
+        failure = BatchError(errors[0].code, f"{len(errors)} of {len(results)} messages failed: {errors[0].detail}", outcome_unknown=True)
+        failure.results = list(results.values())
+        raise failure
+    return [one for one in results.values() if isinstance(one, PublishResult)]
+
+
+def _record(results: dict[int, PublishResult | GoQueueError], outcomes: dict[int, PublishResult | GoQueueError]) -> None:
+    """A failed retry does not make the outcome of an earlier attempt known."""
+    for index, outcome in outcomes.items():
+        earlier = results.get(index)
+        if isinstance(outcome, GoQueueError) and isinstance(earlier, GoQueueError):
+            outcome.outcome_unknown |= earlier.outcome_unknown
+        results[index] = outcome
+
+
+def _with_id(message: OutgoingMessage) -> dict[str, Any]:
+    return {"messageId": uuid.uuid4().hex} | encode(message)
+
+
+def _result(topic: str, wire: dict[str, Any]) -> PublishResult:
+    return PublishResult(topic, wire["partition"], wire["offset"], bool(wire.get("duplicate")))

@@ -1,0 +1,162 @@
+"""Requests, failover and retries, without I/O.
+
+An operation is a generator. It yields an HTTP request and receives the response or the transport error, or it yields a number of
+seconds to sleep. The synchronous and the asyncio client run the same operations.
+"""
+
+import json
+import logging
+import random
+import re
+import ssl
+import time
+from collections.abc import Callable, Generator, Sequence
+from typing import Any, TypeVar
+from urllib.parse import quote
+
+import httpx
+
+from ._errors import GoQueueError, parse_error
+from ._time import Duration, seconds
+
+T = TypeVar("T")
+Operation = Generator[httpx.Request | float, Any, T]
+ApiKey = str | Callable[[], str] | None
+
+log = logging.getLogger("goqueue")
+
+_CONNECT_SECONDS = 3.0
+_ATTEMPT_SECONDS = 15.0
+_MAX_BACKOFF_SECONDS = 2.0
+_NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
+
+
+def path(*segments: str | int) -> str:
+    for segment in segments:
+        if segment in ("", ".", ".."):
+            raise ValueError(f"{segment!r} is not a valid name")
+    return "/v1/" + "/".join(quote(str(segment), safe="") for segment in segments)
+
+
+def fields(**values: object) -> dict[str, Any]:
+    """Converts the names to camel case and omits None."""
+    return {re.sub("_(.)", lambda match: match[1].upper(), name): value for name, value in values.items() if value is not None}
+
+
+def ignoring(code: str, operation: Operation[T]) -> Operation[T | None]:
+    """Returns None if the operation fails with this error code."""
+    try:
+        return (yield from operation)
+    except GoQueueError as error:
+        if error.code != code:
+            raise
+        return None
+
+
+class Session:
+    """The addresses, credentials and timeout of one client."""
+
+    def __init__(self, url: str | Sequence[str], api_key: ApiKey, tls: ssl.SSLContext | None, timeout: Duration) -> None:
+        urls = url.split(",") if isinstance(url, str) else url
+        self._urls = [_parse_url(one.strip(), tls is not None) for one in urls if one.strip()]
+        if not self._urls:
+            raise ValueError("url is empty; expected an address such as http://localhost:8080")
+        self._api_key = _parse_key(api_key) if isinstance(api_key, str) else api_key
+        self.tls = tls
+        self.timeout = seconds("timeout", timeout)
+        if self.timeout == 0:
+            raise ValueError("timeout must be greater than 0")
+        self._current = 0
+        self._outage: str | None = None
+
+    def call(
+        self,
+        method: str,
+        route: str,
+        body: object = None,
+        *,
+        query: dict[str, Any] | None = None,
+        idempotent: bool = True,
+        wait: float = 0,
+        retry: bool = True,
+    ) -> Operation[Any]:
+        """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
+        content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
+        deadline = time.monotonic() + self.timeout + wait
+        backoff = 0.05
+        outcome_unknown = False
+        while True:
+            node = self._current
+            remaining = max(0.1, deadline - time.monotonic())
+            limit = min(remaining, _ATTEMPT_SECONDS + wait) if idempotent else remaining
+            response = yield self._request(method, self._urls[node] + route, query, content, limit)
+            try:
+                result = _parse_response(self._urls[node], response)
+            except GoQueueError as error:
+                error.outcome_unknown = outcome_unknown = outcome_unknown or error.outcome_unknown
+                if not error.retriable:
+                    raise
+                self._report_failure(node, error)
+                if not retry or (outcome_unknown and not idempotent) or time.monotonic() + backoff >= deadline:
+                    raise
+                yield backoff * random.uniform(0.5, 1)
+                backoff = min(backoff * 2, _MAX_BACKOFF_SECONDS)
+                continue
+            if self._outage is not None:
+                self._outage = None
+                log.info("The broker at %s accepts requests again", self._urls[node])
+            return result
+
+    def _report_failure(self, node: int, error: GoQueueError) -> None:
+        log.log(logging.DEBUG if self._outage == error.code else logging.WARNING, "A request failed with a transient error: %s", error)
+        self._outage = error.code
+        self._current = (node + 1) % len(self._urls)
+
+    def _request(self, method: str, url: str, query: dict[str, Any] | None, content: bytes | None, limit: float) -> httpx.Request:
+        headers = {"user-agent": "goqueue-python"}
+        if content is not None:
+            headers["content-type"] = "application/json"
+        if self._api_key is not None:
+            headers["authorization"] = "Bearer " + (self._api_key if isinstance(self._api_key, str) else _parse_key(self._api_key()))
+        timeout = httpx.Timeout(limit, connect=min(limit, _CONNECT_SECONDS))
+        return httpx.Request(method, url, params=query, content=content, headers=headers, extensions={"timeout": timeout.as_dict()})
+
+
+def _parse_url(text: str, has_tls: bool) -> str:
+    try:
+        url = httpx.URL(text if "://" in text else f"{'https' if has_tls else 'http'}://{text}")
+    except httpx.InvalidURL as error:
+        raise ValueError(f"url is invalid: {error}") from error
+    if url.userinfo:
+        raise ValueError("url must not contain credentials; use api_key")
+    if url.scheme not in ("http", "https") or not url.host or url.query or url.fragment:
+        raise ValueError(f"url {text!r} is invalid; expected an address such as http://localhost:8080")
+    if has_tls and url.scheme == "http":
+        raise ValueError(f"tls is set, but url {text!r} does not use https")
+    return str(url).rstrip("/")
+
+
+def _parse_key(text: str) -> str:
+    key = text.lstrip("\ufeff").strip()
+    if not re.fullmatch("[!-~]+", key):
+        raise ValueError("api_key is empty or contains invalid characters")
+    return key
+
+
+def _parse_response(url: str, response: httpx.Response | httpx.TransportError) -> Any:
+    if isinstance(response, httpx.TransportError):
+        detail = f"no response from {url}: {str(response) or type(response).__name__}"
+        retriable = "CERTIFICATE_VERIFY_FAILED" not in detail
+        raise GoQueueError("UNREACHABLE", detail, retriable, not isinstance(response, _NEVER_SENT)) from response
+    try:
+        body = response.json() if response.content else None
+    except ValueError:
+        pass
+    else:
+        if response.is_success:
+            return body
+        if isinstance(body, dict) and "code" in body:
+            raise parse_error(body)
+    from_proxy = response.status_code in (429, 502, 503, 504)
+    detail = f"{url} returned HTTP {response.status_code} without a broker response; check that it is the broker's REST address"
+    raise GoQueueError("UNREACHABLE", detail, from_proxy, from_proxy)

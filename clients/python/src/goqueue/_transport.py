@@ -1,0 +1,81 @@
+"""Runs operations over httpx, and turns them into methods."""
+
+import asyncio
+import inspect
+import time
+from collections.abc import Callable, Coroutine
+from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+
+import httpx
+
+from ._session import Operation, Session, T
+
+P = ParamSpec("P")
+F = TypeVar("F", bound=Callable[..., Any])
+
+# Lease renewals must not wait for a free connection.
+_LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=100)
+
+
+class Transport:
+    def __init__(self, session: Session) -> None:
+        self.http = httpx.Client(verify=session.tls or True, limits=_LIMITS)
+
+    def run(self, operation: Operation[T]) -> T:
+        outcome: object = None
+        while True:
+            try:
+                step = operation.send(outcome)
+                if isinstance(step, httpx.Request):
+                    outcome = self.http.send(step)
+                else:
+                    time.sleep(step)
+            except httpx.TransportError as error:
+                outcome = error
+            except StopIteration as finished:
+                return cast(T, finished.value)
+
+
+class AsyncTransport:
+    def __init__(self, session: Session) -> None:
+        self.http = httpx.AsyncClient(verify=session.tls or True, limits=_LIMITS)
+
+    async def run(self, operation: Operation[T]) -> T:
+        outcome: object = None
+        while True:
+            try:
+                step = operation.send(outcome)
+                if isinstance(step, httpx.Request):
+                    outcome = await self.http.send(step)
+                else:
+                    await asyncio.sleep(step)
+            except httpx.TransportError as error:
+                outcome = error
+            except StopIteration as finished:
+                return cast(T, finished.value)
+
+
+def sync_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Callable[Concatenate[Any, P], T]:
+    """Returns a method that passes `self._scope` to the operation and runs it on `self._transport`."""
+
+    def method(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return cast(Transport, self._transport).run(operation(self._scope, *args, **kwargs))
+
+    return _documented(method, operation)
+
+
+def async_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
+    """The asyncio form of `sync_method`."""
+
+    async def method(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return await cast(AsyncTransport, self._transport).run(operation(self._scope, *args, **kwargs))
+
+    return _documented(method, operation)
+
+
+def _documented(method: F, operation: Callable[..., Any]) -> F:
+    signature = inspect.signature(operation)
+    method.__name__ = method.__qualname__ = operation.__name__
+    method.__doc__ = operation.__doc__
+    method.__dict__["__signature__"] = signature.replace(return_annotation=signature.return_annotation.__args__[-1])
+    return method

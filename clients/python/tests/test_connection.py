@@ -1,0 +1,88 @@
+import json
+import os
+import socket
+import ssl
+from pathlib import Path
+
+import httpx
+import pytest
+from goqueue import BatchError, Client, GoQueueError, OutgoingMessage
+from support import texts
+
+
+@pytest.fixture
+def closed_port():
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
+def change_next_response(monkeypatch, change):
+    def send(http, request):
+        monkeypatch.undo()
+        return change(http.send(request))
+
+    monkeypatch.setattr(httpx.Client, "send", send)
+
+
+def lose(_):
+    raise httpx.ReadError("connection reset")
+
+
+def fail_second_message(code, retriable):
+    error = {"error": {"code": code, "retriable": retriable}}
+    return lambda response: httpx.Response(207, json={"results": [response.json()["results"][0], error]})
+
+
+def test_fails_over_to_the_next_node(url, topic, closed_port, caplog):
+    with Client(f"{closed_port}, {url}/") as client:
+        assert client.publish(topic, "a").offset == 0
+    assert closed_port in caplog.text
+
+
+def test_unreachable_broker_has_a_known_outcome(closed_port):
+    with Client(closed_port, timeout=0.2) as client, pytest.raises(GoQueueError) as failure:
+        client.publish("orders", "a")
+    assert (failure.value.code, failure.value.outcome_unknown) == ("UNREACHABLE", False)
+
+
+def test_publish_is_stored_once_after_a_lost_response(client, topic, monkeypatch):
+    change_next_response(monkeypatch, lose)
+    client.publish(topic, "a")
+    assert texts(client, topic) == ["a"]
+
+
+def test_delete_is_not_retried_after_a_lost_response(client, topic, monkeypatch):
+    change_next_response(monkeypatch, lose)
+    with pytest.raises(GoQueueError, match="UNREACHABLE") as failure:
+        client.delete_topic(topic)
+    assert failure.value.outcome_unknown
+
+
+def test_partial_batch_is_retried_or_reported(client, topic, monkeypatch):
+    change_next_response(monkeypatch, fail_second_message("TIMEOUT", False))
+    assert [one.offset for one in client.publish_batch(topic, map(OutgoingMessage, "ab"))] == [0, 1]
+    change_next_response(monkeypatch, fail_second_message("STORAGE_FAILURE", False))
+    with pytest.raises(BatchError, match="1 of 2") as failure:
+        client.publish_batch(topic, map(OutgoingMessage, "cd"))
+    assert (failure.value.results[0].offset, failure.value.results[1].code) == (2, "STORAGE_FAILURE")
+
+
+@pytest.mark.parametrize("options", [{"url": ""}, {"url": "ftp://localhost"}, {"url": "localhost:x"}, {"api_key": "a\nb"}, {"timeout": 0}])
+def test_invalid_option_is_named(options):
+    with pytest.raises(ValueError, match=next(iter(options))):
+        Client(**options)
+
+
+def test_tls_and_api_keys(name, caplog):
+    ready = json.loads(Path(os.environ["GOQUEUE_SECURE_READY"]).read_text())
+    tls = ssl.create_default_context(cafile=ready["tlsCa"])
+    key = Path(ready["keyFile"]).read_text()
+    for api_key in (f"\ufeff{key}\r\n", lambda: key):
+        with Client(ready["http"], tls=tls, api_key=api_key) as client:
+            assert client.create_topic(name, exist_ok=True).name == name
+    with Client(ready["http"], tls=tls, api_key="gqk_wrong") as client, pytest.raises(GoQueueError, match="UNAUTHENTICATED"):
+        client.worker(name, group=name).run(print)
+    assert "UNAUTHENTICATED" in caplog.text
+    with Client(ready["http"], tls=ssl.create_default_context()) as client, pytest.raises(GoQueueError, match="CERTIFICATE_VERIFY_FAILED"):
+        client.get_topic(name)
