@@ -1,4 +1,6 @@
 import type { Connection } from './connection';
+import { ignoring } from './errors';
+import { groupDefinition, type GroupDeclaration } from './groups';
 
 export interface TopicSettings {
   /** How long messages are retained, in ms. -1 means no limit. */
@@ -84,6 +86,11 @@ export class Admin {
     return topicOf((await this.#connection.call<{ topic: WireTopic }>('GoQueue', 'CreateTopic', request, { isRepeatable: false })).topic);
   }
 
+  /** Creates a topic, or returns the existing topic unchanged. */
+  async createTopicIfNotExists(name: string, options: TopicSettings & { partitions?: number } = {}): Promise<Topic> {
+    return (await ignoring('TOPIC_ALREADY_EXISTS', this.createTopic(name, options))) ?? this.getTopic(name);
+  }
+
   async getTopic(name: string): Promise<Topic> {
     return topicOf((await this.#connection.call<{ topic: WireTopic }>('GoQueue', 'GetTopic', { name }, { isRepeatable: true })).topic);
   }
@@ -94,6 +101,11 @@ export class Admin {
 
   async deleteTopic(name: string): Promise<void> {
     await this.#connection.call('GoQueue', 'DeleteTopic', { name }, { isRepeatable: false });
+  }
+
+  /** Creates a shared group, or replaces its settings. An application can call this at startup. */
+  async declareGroup(group: string, declaration: GroupDeclaration): Promise<void> {
+    await this.#connection.call('Groups', 'Declare', { definition: groupDefinition(group, declaration) }, { isRepeatable: true });
   }
 
   async listGroups(): Promise<string[]> {

@@ -1,15 +1,19 @@
 import { Admin } from './admin';
 import { Connection } from './connection';
 import { Consumer, type ConsumerOptions } from './consumer';
+import { DeadLetters } from './dead-letters';
 import type { Message } from './messages';
 import type { ClientOptions } from './options';
 import { Producer, type ProducerOptions } from './producer';
 import { readPartition, type ReadOptions } from './reader';
+import { Schedules } from './schedules';
 import { Transaction } from './transaction';
 
 /** A client of one cluster. One client per process is enough. It connects on the first call. */
 export class GoQueue {
   readonly admin: Admin;
+  readonly schedules: Schedules;
+  readonly deadLetters: DeadLetters;
   readonly #connection: Connection;
   readonly #open: { close(): Promise<void> }[] = [];
   readonly #transactions = new Map<string, Promise<unknown>>();
@@ -18,6 +22,8 @@ export class GoQueue {
   constructor(options: string | ClientOptions) {
     this.#connection = new Connection(typeof options === 'string' ? { address: options } : options);
     this.admin = new Admin(this.#connection);
+    this.schedules = new Schedules(this.#connection);
+    this.deadLetters = new DeadLetters(this.#connection, this.admin);
   }
 
   producer(options: ProducerOptions = {}): Producer {

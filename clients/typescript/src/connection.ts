@@ -5,11 +5,11 @@ import * as loader from '@grpc/proto-loader';
 import { GoQueueError } from './errors';
 import type { ClientOptions } from './options';
 
-type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions';
+type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives';
 type Methods = grpc.ServiceDefinition;
 
 const definition = loader.loadSync(
-  ['goqueue', 'groups', 'delayed', 'transactions'].map((name) => `goqueue/v1/${name}.proto`),
+  ['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives'].map((name) => `goqueue/v1/${name}.proto`),
   { includeDirs: [join(__dirname, '..', 'proto')], longs: String, enums: String, defaults: true, oneofs: true },
 );
 
@@ -38,6 +38,7 @@ export class Connection {
   readonly #options: ClientOptions;
   readonly #requestTimeout: number;
   #current = 0;
+  #outage: string | undefined;
 
   constructor(options: ClientOptions) {
     const addresses = [options.address].flat().flatMap((one) => one.split(',')).map((one) => one.trim());
@@ -56,14 +57,23 @@ export class Connection {
     for (let wait = firstPause, failures = 1; ; wait = Math.min(wait * 2, longestPause), failures++) {
       options.signal?.throwIfAborted();
       try {
-        return await this.#once<T>(service, method, request, Math.max(1, end - Date.now()), options.signal);
+        const response = await this.#once<T>(service, method, request, Math.max(1, end - Date.now()), options.signal);
+        if (this.#outage) this.warn('the broker accepts requests again');
+        this.#outage = undefined;
+        return response;
       } catch (error) {
         const mayRepeat = error instanceof GoQueueError && error.isRetriable && (options.isRepeatable || !error.isOutcomeUnknown);
         if (!mayRepeat || Date.now() + wait >= end) throw error;
+        if (this.#outage !== error.code) this.warn(`retrying ${method} after a transient error: ${error.message}`);
+        this.#outage = error.code;
         if (error.code === 'UNREACHABLE' || error.code === 'SHUTTING_DOWN' || error.code === 'TIMEOUT') this.#current = (this.#current + 1) % this.#nodes.length;
         if (failures >= this.#nodes.length) await pause(wait * (0.5 + Math.random() / 2), undefined, options.signal ? { signal: options.signal } : {}).catch(() => options.signal?.throwIfAborted());
       }
     }
+  }
+
+  warn(text: string): void {
+    (this.#options.logger ?? console).warn(`goqueue: ${text}`);
   }
 
   close(): void {

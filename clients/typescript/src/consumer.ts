@@ -1,4 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
+import { GoQueueError } from './errors';
+import { declaredVisibility } from './groups';
+import { InvalidPayloadError } from './json';
 import { LeasedMessage, Leases, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
 
@@ -11,7 +15,7 @@ export interface ConsumerOptions {
   concurrency?: number;
   /** The maximum number of unsettled messages that this consumer holds. Default 1,000. */
   maxInFlight?: number;
-  /** The lease duration (visibility timeout) in ms. The consumer renews leases while its process is running. Default 30,000. */
+  /** The lease duration (visibility timeout) in ms. The consumer renews leases while its process is running. Default: the declared group's setting, or 30,000. */
   visibility?: number;
   /** How long the consumer keeps renewing the lease of a message, in ms. Default 30 minutes. */
   renewFor?: number;
@@ -23,6 +27,8 @@ export interface ConsumerOptions {
   stopTimeout?: number;
   /** Shown to operators. */
   name?: string;
+  /** Whether the consumer waits for a missing topic instead of failing with UNKNOWN_TOPIC. Default false. */
+  waitForTopics?: boolean;
 }
 
 export interface RunOptions {
@@ -46,13 +52,17 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #polledAt = 0;
   #freed: (() => void) | undefined;
   #isClosed = false;
+  #hasVisibility: boolean;
+  #awaitsTopic = false;
 
   /** @internal */
   constructor(connection: Connection, options: ConsumerOptions) {
     this.#connection = connection;
     this.#options = withDefaults<Required<ConsumerOptions>>(options, {
       group: '', topics: [], concurrency: 10, maxInFlight: 1000, visibility: 30_000, renewFor: 1_800_000, start: 'earliest', keepKeyOrder: false, stopTimeout: 30_000, name: '',
+      waitForTopics: false,
     });
+    this.#hasVisibility = options.visibility !== undefined;
     checkNumbers(this.#options, { concurrency: [1, 10_000], maxInFlight: [1, 100_000], visibility: [1000, 43_200_000], renewFor: [0, Infinity], stopTimeout: [0, Infinity] });
     if (!this.#options.group || this.#options.topics.length === 0) throw new TypeError('a consumer needs a group and topics');
     this.#ahead = this.#options.concurrency;
@@ -114,8 +124,11 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       await handler(message);
       if (!message.isSettled) await message.ack();
     } catch (error) {
-      onError?.(error, message);
-      if (!message.isSettled) await message.nack({ reason: String(error) }).catch(() => undefined); // then its lease runs out, and it comes again
+      const isInvalid = error instanceof InvalidPayloadError;
+      const reason = (error instanceof Error && !isInvalid ? error.stack : undefined) ?? String(error);
+      if (onError) onError(error, message);
+      else this.#connection.warn(`attempt ${message.attempt} of ${message.topic}/${message.partition}/${message.offset} failed: ${reason}`);
+      if (!message.isSettled) await (isInvalid ? message.reject(reason) : message.nack({ reason })).catch(() => undefined); // then its lease runs out, and it comes again
     }
   }
 
@@ -133,15 +146,27 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     }
 
     const request = {
-      group, topics: [topics].flat(), maxMessages: room, waitMs: 20_000, visibilityMs: visibility, consumer: name,
+      group, topics: [topics].flat(), maxMessages: room, waitMs: 20_000, visibilityMs: this.#leases.visibility, consumer: name,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
     };
     try {
+      if (!this.#hasVisibility) {
+        this.#leases.setVisibility((await declaredVisibility(this.#connection, group, this.#stopping.signal)) ?? visibility);
+        request.visibilityMs = this.#leases.visibility;
+        this.#hasVisibility = true;
+      }
+
       // Endless tries: a broker that is away comes back. What an answer that was lost had leased comes again when its lease is over.
       const { messages } = await this.#connection.call<{ messages: WireLeased[] }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#stopping.signal });
       this.#ready = messages.map((one) => this.#leases.add(one));
     } catch (error) {
+      if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
+        if (!this.#awaitsTopic) this.#connection.warn(`the consumer of group ${group} is waiting for its topic: ${error.message}`);
+        this.#awaitsTopic = true;
+        return sleep(500);
+      }
+
       if (!this.#stopping.signal.aborted && !(error as { isRetriable?: boolean }).isRetriable) throw error;
     }
   }

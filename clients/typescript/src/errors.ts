@@ -36,3 +36,11 @@ export class GoQueueError extends Error {
 export function errorOf(result: { error: string; detail: string }): GoQueueError | undefined {
   return result.error === 'ERROR_CODE_UNSPECIFIED' ? undefined : new GoQueueError(String(result.error).replace('ERROR_CODE_', ''), result.detail);
 }
+
+/** Resolves to undefined if the call fails with this error code. */
+export function ignoring<T>(code: ErrorCode, call: Promise<T>): Promise<T | undefined> {
+  return call.catch((error: unknown) => {
+    if (error instanceof GoQueueError && error.code === code) return undefined;
+    throw error;
+  });
+}

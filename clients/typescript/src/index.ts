@@ -8,3 +8,7 @@ export { Transaction } from './transaction';
 export { Admin, type GroupPartition, type Topic, type TopicSettings } from './admin';
 export type { ReadOptions } from './reader';
 export type { ClientOptions, TlsOptions } from './options';
+export { DeadLetters, type DeadLetter, type DeadLetterFilter, type RedriveOptions, type RedriveResult } from './dead-letters';
+export type { GroupDeclaration } from './groups';
+export { InvalidPayloadError, jsonType, type JsonType } from './json';
+export { Schedules, type Recurrence, type Schedule } from './schedules';

@@ -1,5 +1,5 @@
 import type { Connection } from './connection';
-import { errorOf, type GoQueueError } from './errors';
+import { errorOf, GoQueueError } from './errors';
 import { Message } from './messages';
 
 export interface WireLeased {
@@ -84,7 +84,7 @@ interface Held {
 /** What one consumer has leased: renews it, and settles it. */
 export class Leases {
   readonly #held = new Map<LeasedMessage, Held>();
-  readonly #timer: NodeJS.Timeout;
+  #timer: NodeJS.Timeout | undefined;
   #acks: { message: LeasedMessage; resolve: () => void; reject: (error: Error) => void }[] = [];
   #acking: Promise<void> | undefined;
   #renewing = false;
@@ -92,10 +92,16 @@ export class Leases {
   constructor(
     readonly connection: Connection,
     readonly group: string,
-    readonly visibility: number,
+    public visibility: number,
     readonly renewFor: number,
     readonly onFreed: () => void,
   ) {
+    this.setVisibility(visibility);
+  }
+
+  setVisibility(visibility: number): void {
+    this.visibility = visibility;
+    clearInterval(this.#timer);
     this.#timer = setInterval(() => void this.#renew(), visibility / 3);
     this.#timer.unref();
   }
@@ -191,6 +197,10 @@ export class Leases {
     this.#renewing = true;
     try {
       const now = Date.now();
+      for (const [message, held] of this.#held) {
+        if (now > held.until + 2 * this.visibility) this.#lose(message, new GoQueueError('LEASE_EXPIRED', 'it was not settled within renewFor'));
+      }
+
       const messages = [...this.#held].filter(([, held]) => held.until > now).map(([message]) => message);
       for (let i = 0; i < messages.length; i += 10_000) {
         const part = messages.slice(i, i + 10_000);
@@ -205,6 +215,7 @@ export class Leases {
   }
 
   #lose(message: LeasedMessage, why: GoQueueError): void {
+    if (this.has(message)) this.connection.warn(`the lease of ${message.topic}/${message.partition}/${message.offset} was lost: ${why.message}`);
     this.#held.get(message)?.lost.abort(why);
     this.forget(message);
   }

@@ -16,6 +16,8 @@ export interface ClientOptions {
   tls?: boolean | TlsOptions;
   /** The timeout of one call, in ms. Default 30,000. */
   requestTimeout?: number;
+  /** Receives outages, lost leases and the failures that no `onError` handles. Default: `console`. */
+  logger?: { warn(message: string): void };
 }
 
 /** A copy in which each option that is left out has its default. */
@@ -33,4 +35,10 @@ export function checkNumbers(options: object, bounds: Record<string, [least: num
     const value = (options as Record<string, unknown>)[name];
     if (typeof value !== 'number' || !(value >= least && value <= most)) throw new RangeError(`${name} is ${String(value)}; it must be a number from ${least} to ${most}`);
   }
+}
+
+/** Validates an optional integer field, because the Protobuf encoder silently truncates other values. */
+export function wholeNumber(name: string, value: number | undefined, max: number = Number.MAX_SAFE_INTEGER): number | undefined {
+  if (value === undefined || (Number.isInteger(value) && value >= 0 && value <= max)) return value;
+  throw new RangeError(`${name} is ${String(value)}; it must be a whole number from 0 to ${max}`);
 }

@@ -1,0 +1,54 @@
+import type { Connection } from './connection';
+import { ignoring } from './errors';
+import { wholeNumber } from './options';
+
+/** A shared group. An omitted setting follows the topic. */
+export interface GroupDeclaration {
+  /** Topic names or patterns. */
+  topics: string | string[];
+  /** The start position. It applies only to a new group. Default `earliest`. */
+  start?: 'earliest' | 'latest' | Date;
+  /** Whether later messages of a key wait while an earlier one is in flight. */
+  keepKeyOrder?: boolean;
+  /** The lease duration in ms. */
+  visibility?: number;
+  /** The number of failed deliveries before a message is dead-lettered. */
+  maxAttempts?: number;
+  /** The redelivery delays in ms after the first, second and later failures. */
+  retrySchedule?: number[];
+  /** The group's own dead-letter topic. Its name ends in `.dlq`. */
+  deadLetterTopic?: string;
+  /** Whether leases survive a leader failover. */
+  durableLeases?: boolean;
+}
+
+const maxInt32 = 2 ** 31 - 1;
+
+export function groupDefinition(group: string, declaration: GroupDeclaration): object {
+  const { topics, start = 'earliest', keepKeyOrder, visibility, maxAttempts, retrySchedule, deadLetterTopic, durableLeases } = declaration;
+  if (!(start instanceof Date) && !['earliest', 'latest'].includes(start)) {
+    throw new TypeError(`start is '${start}'; it must be 'earliest', 'latest' or a Date`);
+  }
+
+  return {
+    group,
+    ...(start instanceof Date ? { startTimeMs: wholeNumber('start', start.getTime()) } : { start: `GROUP_START_${start.toUpperCase()}` }),
+    order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
+    settings: {
+      topics: [topics].flat(),
+      visibilityMs: wholeNumber('visibility', visibility, maxInt32),
+      maxAttempts: wholeNumber('maxAttempts', maxAttempts, maxInt32),
+      retryScheduleMs: retrySchedule?.map((delay) => wholeNumber('retrySchedule', delay, maxInt32)),
+      deadLetterTopic,
+      durableLeases,
+    },
+  };
+}
+
+/** Returns the lease duration of a declared group in ms, if it has one and the client may describe the group. */
+export async function declaredVisibility(connection: Connection, group: string, signal: AbortSignal): Promise<number | undefined> {
+  type Description = { settings: { visibilityMs?: number | string } | null };
+  const call = connection.call<Description>('Groups', 'Describe', { group }, { isRepeatable: true, signal });
+  const description = await ignoring('PERMISSION_DENIED', ignoring('UNKNOWN_GROUP', call));
+  return Number(description?.settings?.visibilityMs) || undefined;
+}

@@ -1,0 +1,62 @@
+import type { Connection } from './connection';
+import { toWire, type OutgoingMessage } from './messages';
+import { wholeNumber } from './options';
+
+/** A cron expression with an IANA time zone (default UTC), or an interval in ms. No message is published before `startAt`. */
+export type Recurrence = ({ cron: string; timeZone?: string; every?: never } | { every: number; cron?: never }) & { startAt?: Date };
+
+export interface Schedule {
+  topic: string;
+  name: string;
+  recurrence: Recurrence;
+  nextRun: Date;
+}
+
+interface WireSchedule {
+  topic: string;
+  name: string;
+  rule: { everyMs: string; cron: string; timeZone: string; startAtMs: string };
+  nextRunMs: string;
+}
+
+/** Manages recurring schedules. A schedule publishes its message exactly once per occurrence. */
+export class Schedules {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Creates or replaces a schedule. Identical arguments change nothing, so an application can call this at startup. */
+  async upsert(topic: string, name: string, recurrence: Recurrence, message: OutgoingMessage): Promise<Schedule> {
+    const { every, startAt, ...cron } = recurrence;
+    const rule = { ...cron, everyMs: wholeNumber('every', every), startAtMs: wholeNumber('startAt', startAt?.getTime()) };
+    const request = { topic, name, rule, message: toWire(message, undefined) };
+    return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Upsert', request)).schedule);
+  }
+
+  /** Fails with UNKNOWN_SCHEDULE if the schedule does not exist. */
+  async get(topic: string, name: string): Promise<Schedule> {
+    return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Get', { topic, name })).schedule);
+  }
+
+  async list(topic: string): Promise<Schedule[]> {
+    return (await this.#call<{ schedules: WireSchedule[] }>('List', { topic })).schedules.map(scheduleOf);
+  }
+
+  /** Deletes a schedule. It publishes nothing after the promise resolves. */
+  async delete(topic: string, name: string): Promise<void> {
+    await this.#connection.call('Schedules', 'Delete', { topic, name }, { isRepeatable: false });
+  }
+
+  #call<T>(method: string, request: object): Promise<T> {
+    return this.#connection.call<T>('Schedules', method, request, { isRepeatable: true });
+  }
+}
+
+function scheduleOf({ topic, name, rule, nextRunMs }: WireSchedule): Schedule {
+  const start = rule.startAtMs === '0' ? {} : { startAt: new Date(Number(rule.startAtMs)) };
+  const repeat = rule.cron ? { cron: rule.cron, timeZone: rule.timeZone || 'UTC' } : { every: Number(rule.everyMs) };
+  return { topic, name, recurrence: { ...repeat, ...start }, nextRun: new Date(Number(nextRunMs)) };
+}
