@@ -94,6 +94,9 @@ internal sealed class DelayedDeliveryLoop(
         signal.Set();
     }
 
+    /// <summary>Suspends the partition's deliveries during a change that depends on which runs are pending.</summary>
+    public Task<T> WhileSuspendedAsync<T>(PartitionLoop partition, Func<Task<T>> change) => Of(partition).ExclusivelyAsync(change);
+
     /// <summary>Returns a partition's lateness histogram, or null if this node has delivered nothing for it.</summary>
     public LatenessHistogram? LatenessOf(PartitionLoop partition)
     {

@@ -27,6 +27,7 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
+    private readonly SemaphoreSlim writing = new(1, 1);
     private UnixMillis next = ScheduleView.Never; // next check; guarded by gate
     private LeaderEpoch leadership = LeaderEpoch.None; // as of the last check; used only by the scheduler loop
     private Task working = Task.CompletedTask;
@@ -46,6 +47,20 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
     public bool HasEnded => partition.HasEnded && working.IsCompleted;
 
     public bool IsIdle => !isWorking;
+
+    /// <summary>Runs a write while no other chunk of this partition is being delivered. Thread-safe.</summary>
+    public async Task<T> ExclusivelyAsync<T>(Func<Task<T>> write)
+    {
+        await writing.WaitAsync();
+        try
+        {
+            return await write();
+        }
+        finally
+        {
+            writing.Release();
+        }
+    }
 
     /// <summary>Returns when the next message is due, or null while a delivery is running or outstanding.</summary>
     public UnixMillis? NextDue(UnixMillis time)
@@ -234,10 +249,12 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
             visible = [.. VisibleBatches.Of(messages, written, isMarked: false), .. visible];
         }
 
-        Result<Offset> end = await partition.DeliverAsync(
-            chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible],
-            ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id),
-            epoch
+        Result<Offset> end = await ExclusivelyAsync(() =>
+            partition.DeliverAsync(
+                chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible],
+                ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id),
+                epoch
+            )
         );
         if (!end.TryGet(out Offset behind, out Error error))
         {

@@ -40,6 +40,11 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         operations.Add(OperationKind.CreateSchedule, call =>
             RecurringOperation.Read(call.Body) is { } operation ? recurring.CreateAsync(call.Partition, operation) : call.RejectAsync()
         );
+        operations.Add(OperationKind.UpsertSchedule, call =>
+            RecurringOperation.Read(call.Body) is { } operation
+                ? recurring.CreateAsync(call.Partition, operation with { Replaces = true })
+                : call.RejectAsync()
+        );
         operations.Add(OperationKind.ListSchedules, call =>
             RecurringQuery.Read(call.Body) is { } recurringQuery
                 ? recurring.ListAsync(call.Partition, recurringQuery.Name)

@@ -57,6 +57,9 @@ public enum OperationKind
     /// <summary>Returns the pending count, delivered count and lateness of delayed messages.</summary>
     DescribeDelays = 26,
 
+    /// <summary>Creates a recurring schedule, or replaces the one with the same name.</summary>
+    UpsertSchedule = 27,
+
     /// <summary>Writes the marker that commits or aborts a transaction in the partition.</summary>
     EndTransaction = 30,
 

@@ -16,6 +16,21 @@ namespace GoQueue.Cli.Schedules;
 /// <summary><c>goqueue schedule</c>.</summary>
 internal static class ScheduleCommands
 {
+    private static readonly CommandText CreateText = new(
+        "The command is idempotent for identical arguments. If daylight saving time skips a scheduled time, the message is "
+            + "published when the clocks go forward. If a scheduled time occurs twice, the message is published once.",
+        (
+            "goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'",
+            "publish every weekday at 09:00 Berlin time"
+        ),
+        ("goqueue schedule create reports pulse --every 10m -m ping", "publish every ten minutes")
+    );
+
+    private static readonly CommandText UpsertText = new(
+        "Replaces the timing and message if the schedule exists. An unchanged timing keeps the next run time.",
+        ("goqueue schedule upsert reports pulse --every 5m -m ping", "publish every five minutes from now on")
+    );
+
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(
@@ -26,13 +41,14 @@ internal static class ScheduleCommands
                     + "fails."
             )
         );
-        AddCreate(tree, group);
+        AddStore(tree, group, replaces: false);
+        AddStore(tree, group, replaces: true);
         AddList(tree, group);
         AddNext(tree, group);
         AddCancel(tree, group);
     }
 
-    private static void AddCreate(CommandTree tree, Command group)
+    private static void AddStore(CommandTree tree, Command group, bool replaces)
     {
         Argument<string> topic = tree.ExistingTopic();
         Argument<string> name = Name();
@@ -54,41 +70,37 @@ internal static class ScheduleCommands
             0,
             int.MaxValue
         );
-        Command command = new("create", "Create a recurring schedule.") { topic, name, message, key, headers, priority, partition };
+        Command command = new(
+            replaces ? "upsert" : "create",
+            replaces ? "Create or replace a recurring schedule." : "Create a recurring schedule."
+        )
+        {
+            topic,
+            name,
+            message,
+            key,
+            headers,
+            priority,
+            partition,
+        };
         rule.AddTo(command);
-        tree.Add(
-            group,
-            command,
-            new CommandText(
-                "The command is idempotent for identical arguments. If daylight saving time skips a scheduled time, the message is "
-                    + "published when the clocks go forward. If a scheduled time occurs twice, the message is published once.",
-                (
-                    "goqueue schedule create reports daily --cron '0 9 * * MON-FRI' --time-zone Europe/Berlin -m 'make the report'",
-                    "publish every weekday at 09:00 Berlin time"
-                ),
-                ("goqueue schedule create reports pulse --every 10m -m ping", "publish every ten minutes")
-            ),
-            session =>
-                session.WithClientAsync(async client =>
+        tree.Add(group, command, replaces ? UpsertText : CreateText, session => session.WithClientAsync(async client =>
+            {
+                ProducerMessage content = ProducerMessage.OfText(session.Get(key), session.Get(message)) with
                 {
-                    ProducerMessage content = ProducerMessage.OfText(session.Get(key), session.Get(message)) with
-                    {
-                        Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
-                        Priority = session.Get(priority) ?? PriorityLane.Normal,
-                        Partition = (int?)session.Get(partition),
-                    };
-                    ScheduleDescription made = await client.Schedules.CreateAsync(
-                        session.Get(topic),
-                        session.Get(name),
-                        rule.Read(session),
-                        content,
-                        session.Cancel
-                    );
-                    Write(session, [made], Document(made));
-                    session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
-                    return ExitCode.Ok;
-                })
-        );
+                    Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
+                    Priority = session.Get(priority) ?? PriorityLane.Normal,
+                    Partition = (int?)session.Get(partition),
+                };
+                ScheduleDescription made = await (
+                    replaces
+                        ? client.Schedules.UpsertAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel)
+                        : client.Schedules.CreateAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel)
+                );
+                Write(session, [made], Document(made));
+                session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
+                return ExitCode.Ok;
+            }));
     }
 
     private static void AddList(CommandTree tree, Command group)

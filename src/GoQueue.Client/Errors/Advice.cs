@@ -68,7 +68,7 @@ internal static class Advice
             ErrorCode.UnknownReceipt => "Settle each message once, with the receipt of its latest delivery.",
             ErrorCode.AlreadyDelivered => "The message can no longer be changed; it is already available to consumers.",
             ErrorCode.UnknownSchedule => "Check the spelling against the topic's list of schedules.",
-            ErrorCode.ScheduleAlreadyExists => "Delete the schedule first, or choose another name.",
+            ErrorCode.ScheduleAlreadyExists => "Upsert the schedule to change it, or choose another name.",
             ErrorCode.TooManySchedules => "Delete unused schedules, or publish individual delayed messages.",
             ErrorCode.UnknownSubject or ErrorCode.UnknownSchemaVersion or ErrorCode.UnknownSchema =>
                 "Check the spelling, which is case-sensitive, or register the schema first.",

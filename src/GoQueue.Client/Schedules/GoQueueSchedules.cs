@@ -54,6 +54,41 @@ public sealed class GoQueueSchedules
         );
     }
 
+    /// <summary>
+    /// Creates a schedule, or replaces the rule and message of the schedule with this name. An unchanged rule keeps the next run time.
+    /// Use this method at application startup.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">A name that is unique in the topic: 1 to 249 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="rule">The interval or cron expression.</param>
+    /// <param name="message">The message to publish at each occurrence.</param>
+    /// <param name="cancellationToken">Cancels the wait. The schedule may still be stored.</param>
+    public async Task<ScheduleDescription> UpsertAsync(
+        string topic,
+        string name,
+        ScheduleRule rule,
+        ProducerMessage message,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(rule);
+        SchedulesUpsertRequest request = new()
+        {
+            Topic = topic,
+            Name = name,
+            Rule = rule.ToWire(),
+            Message = WireMessage.Of(message),
+        };
+        if (message.Partition is { } partition)
+        {
+            request.Partition = partition;
+        }
+
+        return ScheduleDescription.Of(
+            (await CallAsync("Upsert", request, SchedulesUpsertResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule
+        );
+    }
+
     /// <summary>Lists the schedules of a topic, ordered by name, without their messages.</summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -72,14 +72,32 @@ public static class ScheduleRecords
         StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
-    public static SharedBuffer Created(string name, ReadOnlySpan<byte> rule, UnixMillis dueAt, ReadOnlySpan<byte> batch, UnixMillis now)
+    /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically.</param>
+    public static SharedBuffer Created(
+        string name,
+        ReadOnlySpan<byte> rule,
+        UnixMillis dueAt,
+        ReadOnlySpan<byte> batch,
+        UnixMillis now,
+        Offset? replaced = null
+    )
     {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
         ArrayBufferWriter<byte> value = new(64 + name.Length + rule.Length + batch.Length);
         value.WriteName(name);
         value.WriteBlob(rule);
         value.WriteInt64(dueAt.Value);
         value.WriteBlob(batch);
-        return StateRecord.Write(StateRecordTypes.ScheduleCreated, now, value.WrittenSpan);
+        builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleCreated), value.WrittenSpan, int.MaxValue);
+        if (replaced is { } id)
+        {
+            value.ResetWrittenCount();
+            value.WriteInt64(id.Value);
+            builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleDeleted), value.WrittenSpan, int.MaxValue);
+        }
+
+        return builder.Build();
     }
 
     /// <summary>Builds the next-run records of the schedules whose runs are being delivered.</summary>

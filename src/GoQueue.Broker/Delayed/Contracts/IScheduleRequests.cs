@@ -26,6 +26,17 @@ public interface IScheduleRequests
         CancellationToken cancellationToken
     );
 
+    /// <summary>Like <see cref="CreateAsync"/>, but replaces a different schedule with the same name.</summary>
+    /// <param name="partition">Null keeps an existing schedule in its partition unless the message key changes.</param>
+    ValueTask<Result<ScheduleDescription>> UpsertAsync(
+        TopicImage topic,
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? partition,
+        ReadOnlyMemory<byte> batch,
+        CancellationToken cancellationToken
+    );
+
     /// <summary>Lists a topic's schedules by name, without their messages.</summary>
     ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken);
 

@@ -7,11 +7,14 @@ using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Operations;
 
-/// <summary>A request to create a recurring schedule.</summary>
+/// <summary>A request to create or replace a recurring schedule.</summary>
 internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOnlyMemory<byte> Batch)
 {
     /// <summary>The creator's name in UTF-8; empty if unknown.</summary>
     public ReadOnlyMemory<byte> Producer { get; init; }
+
+    /// <summary>Whether a different schedule with the same name is replaced. Encoded in the operation kind.</summary>
+    public bool Replaces { get; init; }
 
     /// <summary>Encodes the request as an idempotent operation.</summary>
     public PartitionOperation ToOperation()
@@ -21,7 +24,10 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
         to.WriteBlob(ScheduleRules.Write(Rule));
         to.WriteBlob(Batch.Span);
         to.WriteBlob(Producer.Span);
-        return new PartitionOperation(OperationKind.CreateSchedule, to.WrittenMemory) { IsIdempotent = true };
+        return new PartitionOperation(Replaces ? OperationKind.UpsertSchedule : OperationKind.CreateSchedule, to.WrittenMemory)
+        {
+            IsIdempotent = true,
+        };
     }
 
     public static RecurringOperation? Read(ReadOnlySpan<byte> body)

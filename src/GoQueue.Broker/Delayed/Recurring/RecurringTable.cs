@@ -19,10 +19,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
     public static Error Exists(string name) =>
-        new(
-            ErrorCode.ScheduleAlreadyExists,
-            $"a different schedule named '{name}' already exists: delete it first, or choose another name"
-        );
+        new(ErrorCode.ScheduleAlreadyExists, $"a different schedule named '{name}' already exists: upsert it, or choose another name");
 
     public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOperation operation)
     {
@@ -104,13 +101,14 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         byte[] rule = ScheduleRules.Write(operation.Rule);
         if (Array.Find(known, schedule => schedule.Name == operation.Name) is { } same)
         {
-            return await CommittedAsync(
-                partition,
-                leadership,
-                same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span)
-                    ? RecurringQuery.Reply([same], hasMessages: true)
-                    : OperationReply.Refused(Exists(operation.Name))
-            );
+            if (same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span))
+            {
+                return await CommittedAsync(partition, leadership, RecurringQuery.Reply([same], hasMessages: true));
+            }
+
+            return operation.Replaces
+                ? await loop.WhileSuspendedAsync(partition, () => ReplaceAsync(partition, leadership, operation, same.Id))
+                : await CommittedAsync(partition, leadership, OperationReply.Refused(Exists(operation.Name)));
         }
 
         if (known.Length >= SchedulePart.MaxRecurring)
@@ -121,10 +119,54 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             );
         }
 
-        UnixMillis first = Recurrence.Of(operation.Rule, out _).Next(now)!.Value;
+        return await StoreAsync(partition, leadership, operation, Recurrence.Of(operation.Rule, out _).Next(now)!.Value, replaced: null);
+    }
+
+    /// <summary>
+    /// The new schedule inherits the pending run if that run is already due or the timing is unchanged. Deliveries must be suspended;
+    /// otherwise both schedules could publish the run.
+    /// </summary>
+    private async Task<OperationReply> ReplaceAsync(
+        PartitionLoop partition,
+        LeaderEpoch leadership,
+        RecurringOperation operation,
+        Offset id
+    )
+    {
+        Result<(RecurringSchedule? Schedule, PendingKey Delivered)> current = await partition.InspectAsync(state =>
+            (state.Schedule.Recurring.GetValueOrDefault(id.Value), state.Schedule.Delivered)
+        );
+        if (!current.IsOk)
+        {
+            return OperationReply.Refused(current.Error);
+        }
+
+        if (current.Value.Schedule is not { } old || old.RunBefore > current.Value.Delivered)
+        {
+            return OperationReply.Refused(
+                ErrorCode.OffsetNotAvailable,
+                $"schedule '{operation.Name}' is recovering from a leader change; retry the request"
+            );
+        }
+
+        UnixMillis now = Now;
+        bool keepsRun = old.DueAt <= now || old.Rule.Span.SequenceEqual(ScheduleRules.Write(operation.Rule));
+        UnixMillis first = keepsRun ? old.DueAt : Recurrence.Of(operation.Rule, out _).Next(now) ?? now;
+        return await StoreAsync(partition, leadership, operation, first, id);
+    }
+
+    private async Task<OperationReply> StoreAsync(
+        PartitionLoop partition,
+        LeaderEpoch leadership,
+        RecurringOperation operation,
+        UnixMillis first,
+        Offset? replaced
+    )
+    {
+        byte[] rule = ScheduleRules.Write(operation.Rule);
         ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(operation.Batch, operation.Producer.Span);
         PublishReceipt receipt = await partition.AppendStateAsync(
-            ScheduleRecords.Created(operation.Name, rule, first, batch.Span, now),
+            ScheduleRecords.Created(operation.Name, rule, first, batch.Span, Now, replaced),
             leadership
         );
         loop.Expect(partition, first); // even if the outcome is unknown, the record may be stored

@@ -46,14 +46,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             rule = rule with { IsLegacyCron = true };
         }
 
-        if (!Recurrence.Check(rule, UnixMillis.From(time)).TryGet(out ScheduleRule? meant, out Error wrongRule))
+        if (!Check(rule).TryGet(out ScheduleRule? meant, out Error wrongRule))
         {
             return wrongRule;
-        }
-
-        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FormatLevel.Two) is { } tooEarly)
-        {
-            return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
         }
 
         PartitionIndex home = partition ?? ChoosePartition(topic, name, batch.Span);
@@ -68,15 +63,54 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
                 );
         }
 
-        using OperationReply reply = await routes.OperateAsync(
-            new TopicPartition(topic.Id, home),
-            new RecurringOperation(name, meant, WithScheduleHeader(batch.Span, name))
+        return await StoreAsync(new TopicPartition(topic.Id, home), OperationOf(name, meant, batch.Span), cancellationToken);
+    }
+
+    public async ValueTask<Result<ScheduleDescription>> UpsertAsync(
+        TopicImage topic,
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? partition,
+        ReadOnlyMemory<byte> batch,
+        CancellationToken cancellationToken
+    )
+    {
+        if (ScheduleName.Validate(name) is { } wrongName)
+        {
+            return wrongName;
+        }
+
+        Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
+        if (!found.TryGet(out ScheduleDescription[]? existing, out Error error))
+        {
+            return error;
+        }
+
+        Error? tooEarly = formats.Require(FormatLevel.Two);
+        if (existing.Length == 0 || tooEarly is not null)
+        {
+            Result<ScheduleDescription> created = await CreateAsync(topic, name, rule, partition, batch, cancellationToken);
+            if (created.Error.Code != ErrorCode.ScheduleAlreadyExists)
             {
-                Producer = ProducerHeader.Encode(producer),
-            }.ToOperation(),
-            cancellationToken
-        );
-        return Read(reply, home).TryGet(out ScheduleDescription[]? made, out Error reason) && made.Length == 1 ? made[0] : reason;
+                return created;
+            }
+
+            // Unless the cluster is too old to replace schedules, a concurrent request has just created this one.
+            return tooEarly is { } unsupported ? unsupported : await UpsertAsync(topic, name, rule, partition, batch, cancellationToken);
+        }
+
+        bool isLegacy = rule.IsLegacyCron || existing.Any(old => old.Rule.IsLegacyCron && old.Rule.Cron == CronSyntax.Normalize(rule.Cron));
+        if (!Check(rule with { IsLegacyCron = isLegacy }).TryGet(out ScheduleRule? meant, out error))
+        {
+            return error;
+        }
+
+        byte[]? key = KeyOf(batch.Span);
+        PartitionIndex home = partition
+            ?? existing.FirstOrDefault(old => KeyOf(old.Batch.Span).AsSpan().SequenceEqual(key))?.Partition
+            ?? ChoosePartition(topic, name, batch.Span);
+        RecurringOperation operation = OperationOf(name, meant, batch.Span) with { Replaces = true };
+        return await ReplaceAsync(new TopicPartition(topic.Id, home), operation, existing, cancellationToken);
     }
 
     public async ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken)
@@ -135,19 +169,80 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return runs.ToArray();
     }
 
+    private Result<ScheduleRule> Check(ScheduleRule rule)
+    {
+        if (!Recurrence.Check(rule, UnixMillis.From(time)).TryGet(out ScheduleRule? meant, out Error wrongRule))
+        {
+            return wrongRule;
+        }
+
+        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FormatLevel.Two) is { } tooEarly)
+        {
+            return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
+        }
+
+        return meant;
+    }
+
+    /// <summary>Stores the schedule before deleting it from other partitions, so that a failure never leaves the topic without it.</summary>
+    private async Task<Result<ScheduleDescription>> ReplaceAsync(
+        TopicPartition home,
+        RecurringOperation operation,
+        ScheduleDescription[] existing,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<ScheduleDescription> stored = await StoreAsync(home, operation, cancellationToken);
+        ScheduleDescription[] moved = Array.FindAll(existing, old => old.Partition != home.Partition);
+        if (!stored.IsOk || moved.Length == 0)
+        {
+            return stored;
+        }
+
+        foreach (ScheduleDescription old in moved)
+        {
+            TopicPartition previous = new(home.Topic, old.Partition);
+            if (await QueryAsync(previous, old.Name, OperationKind.DeleteSchedule, CancellationToken.None) is { IsOk: false } failed)
+            {
+                return failed.Error;
+            }
+        }
+
+        // A concurrent upsert into another partition may have deleted this copy.
+        return await StoreAsync(home, operation, CancellationToken.None);
+    }
+
+    private async Task<Result<ScheduleDescription>> StoreAsync(
+        TopicPartition home,
+        RecurringOperation operation,
+        CancellationToken cancellationToken
+    )
+    {
+        using OperationReply reply = await routes.OperateAsync(home, operation.ToOperation(), cancellationToken);
+        return Read(reply, home.Partition).TryGet(out ScheduleDescription[]? stored, out Error error) && stored.Length == 1
+            ? stored[0]
+            : error;
+    }
+
+    private RecurringOperation OperationOf(string name, ScheduleRule rule, ReadOnlySpan<byte> batch) =>
+        new(name, rule, WithScheduleHeader(batch, name)) { Producer = ProducerHeader.Encode(producer) };
+
     /// <summary>Chooses the partition by message key, or by schedule name if there is no key.</summary>
-    private static PartitionIndex ChoosePartition(TopicImage topic, string name, ReadOnlySpan<byte> batch)
+    private static PartitionIndex ChoosePartition(TopicImage topic, string name, ReadOnlySpan<byte> batch) =>
+        topic.PartitionOf(KeyOf(batch) ?? Encoding.ASCII.GetBytes(name));
+
+    private static byte[]? KeyOf(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
             if (!record.KeyIsNull)
             {
-                return topic.PartitionOf(record.Key);
+                return record.Key.ToArray();
             }
         }
 
-        return topic.PartitionOf(Encoding.ASCII.GetBytes(name));
+        return null;
     }
 
     /// <summary>Adds the schedule name header to the message.</summary>

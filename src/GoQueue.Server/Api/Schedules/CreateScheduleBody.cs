@@ -1,38 +1,13 @@
 using System.ComponentModel;
-using System.Text.Json;
-using System.Text.Json.Serialization;
-using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Schedules;
 
 /// <summary>Body of POST /v1/schedules. One of every and cron.</summary>
-internal sealed record CreateScheduleBody
+internal sealed record CreateScheduleBody : ScheduleBody
 {
     [Description("An existing topic.")]
     public required string Topic { get; init; }
 
     [Description("1 to 249 of A-Z a-z 0-9 . _ -, unique within the topic.")]
     public required string Name { get; init; }
-
-    [Description("Time from one message to the next, 1s to 3660d: a number with ms, s, m, h, d or w.")]
-    public string? Every { get; init; }
-
-    [Description("Minute, hour, day of month, month, day of week; with six fields seconds come first.")]
-    public string? Cron { get; init; }
-
-    [Description("IANA name of the time zone for the cron expression. Default UTC.")]
-    public string? TimeZone { get; init; }
-
-    [Description("If true, a day must match both the day of month and the weekday, instead of either as in crontab. Default false.")]
-    public bool? LegacyCron { get; init; }
-
-    [Description(
-        "Earliest time of a message: milliseconds since 1970 or RFC 3339 with a zone. For an interval schedule, this is the time of "
-            + "the first message."
-    )]
-    [JsonConverter(typeof(TextOrNumber))]
-    public string? StartAt { get; init; }
-
-    [Description("The message to publish at each run, in the format of POST /v1/topics/{topic}/publish, without a delay.")]
-    public required JsonElement Message { get; init; }
 }

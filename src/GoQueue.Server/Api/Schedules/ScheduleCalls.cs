@@ -21,6 +21,11 @@ internal sealed class ScheduleCalls(ScheduleService schedules, ScheduleEndpoints
             .Rest("POST /v1/schedules", ScheduleDocs.Create, rest.CreateAsync);
 
         calls
+            .Unary<V1.SchedulesUpsertRequest, V1.SchedulesUpsertResponse>(schedules.UpsertAsync)
+            .Needs(AccessActions.Publish, ResourceKind.Topic)
+            .Rest("PUT /v1/schedules/{topic}/{schedule}", ScheduleDocs.Upsert, rest.UpsertAsync);
+
+        calls
             .Unary<V1.SchedulesListRequest, V1.SchedulesListResponse>(schedules.ListAsync)
             .Needs(AccessActions.Publish, ResourceKind.Topic);
 

@@ -34,6 +34,19 @@ internal static class ScheduleDocs
         ),
     };
 
+    public static readonly EndpointDoc Upsert = new(
+        "Create or replace a schedule",
+        "Replaces the timing and message of an existing schedule. An unchanged timing keeps the next run time. The call is idempotent.",
+        Schedules,
+        [new(200, typeof(ScheduleAnswer), ScheduleExample), Fails(400), Fails(404), Fails(409), Fails(413), Fails(503)]
+    )
+    {
+        Body = new Takes(
+            typeof(ScheduleBody),
+            """{"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","message":{"value":"make the report"}}"""
+        ),
+    };
+
     public static readonly EndpointDoc List = new(
         "List schedules",
         "Returns the schedules of one topic or of all topics, without their messages.",

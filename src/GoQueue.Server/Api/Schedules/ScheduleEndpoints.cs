@@ -36,30 +36,22 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return;
         }
 
-        Result<ScheduleDescription> created =
-            !rest.Topics.Describe(body.Topic).TryGet(out TopicImage? topic, out Error error)
-            || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out error)
-            || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out error)
-                ? error
-                : await broker
-                    .Api.Schedules.By(context.Caller().Author)
-                    .CreateAsync(
-                        topic,
-                        body.Name,
-                        rule with
-                        {
-                            IsLegacyCron = body.LegacyCron == true,
-                        },
-                        message.Partition,
-                        message.Batch,
-                        context.RequestAborted
-                    );
+        Result<ScheduleDescription> created = await StoreAsync(context, body.Topic, body.Name, body, replaces: false);
         if (created.IsOk)
         {
             context.Response.Headers.Location = $"/v1/schedules/{context.ToExternal(body.Topic)}/{body.Name}";
         }
 
         await RespondAsync(context, body.Topic, created, StatusCodes.Status201Created);
+    }
+
+    public async Task UpsertAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, ScheduleJson.Strict.ScheduleBody) is { } body)
+        {
+            Result<ScheduleDescription> stored = await StoreAsync(context, TopicOf(context), NameOf(context), body, replaces: true);
+            await RespondAsync(context, TopicOf(context), stored, StatusCodes.Status200OK);
+        }
     }
 
     public async Task ListAsync(HttpContext context)
@@ -149,6 +141,30 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
                     ? broker.Api.Schedules.Preview(rule, null, count)
                 : error
         );
+    }
+
+    private async Task<Result<ScheduleDescription>> StoreAsync(
+        HttpContext context,
+        string topicName,
+        string name,
+        ScheduleBody body,
+        bool replaces
+    )
+    {
+        if (
+            !rest.Topics.Describe(topicName).TryGet(out TopicImage? topic, out Error error)
+            || !RuleOf(body.Every, body.Cron, body.TimeZone, body.StartAt).TryGet(out ScheduleRule? rule, out error)
+            || !Prepare(body.Message, topic).TryGet(out (PartitionIndex? Partition, byte[] Batch) message, out error)
+        )
+        {
+            return error;
+        }
+
+        rule = rule with { IsLegacyCron = body.LegacyCron == true };
+        IScheduleRequests schedules = broker.Api.Schedules.By(context.Caller().Author);
+        return replaces
+            ? await schedules.UpsertAsync(topic, name, rule, message.Partition, message.Batch, context.RequestAborted)
+            : await schedules.CreateAsync(topic, name, rule, message.Partition, message.Batch, context.RequestAborted);
     }
 
     private static string TopicOf(HttpContext context) => (string)context.Request.RouteValues["topic"]!;

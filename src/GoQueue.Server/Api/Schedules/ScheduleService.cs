@@ -22,17 +22,31 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
     )
     {
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
-        PartitionIndex? partition = request.HasPartition
-            ? PartitionLookup.Find(broker, request.Topic, request.Partition).OrThrowRpc().Partition.Partition
-            : null;
-        using RecordBatchBuilder builder = new();
-        byte[] message = MessageConversion.Encode(builder, request.Message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
+        PartitionIndex? partition = request.HasPartition ? PartitionOf(topic, request.Partition) : null;
+        byte[] message = Encode(topic, request.Message);
         ScheduleDescription schedule = (
             await broker
                 .Api.Schedules.By(http.Caller().Author)
                 .CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)
         ).OrThrowRpc();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
+    }
+
+    public async ValueTask<Result<V1.SchedulesUpsertResponse>> UpsertAsync(
+        V1.SchedulesUpsertRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
+    {
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        PartitionIndex? partition = request.HasPartition ? PartitionOf(topic, request.Partition) : null;
+        byte[] message = Encode(topic, request.Message);
+        ScheduleDescription schedule = (
+            await broker
+                .Api.Schedules.By(http.Caller().Author)
+                .UpsertAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)
+        ).OrThrowRpc();
+        return new V1.SchedulesUpsertResponse { Schedule = ToWire(topic, schedule) };
     }
 
     public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
@@ -80,6 +94,15 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
                     .Select(static run => run.Value),
             },
         };
+
+    private PartitionIndex PartitionOf(TopicImage topic, int index) =>
+        PartitionLookup.Find(broker, topic.Name, index).OrThrowRpc().Partition.Partition;
+
+    private byte[] Encode(TopicImage topic, V1.Message? message)
+    {
+        using RecordBatchBuilder builder = new();
+        return MessageConversion.Encode(builder, message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
+    }
 
     private static int RunsOf(int asked, int least) =>
         asked >= least && asked <= ScheduleEndpoints.MaxRuns

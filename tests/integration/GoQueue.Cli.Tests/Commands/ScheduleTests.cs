@@ -7,6 +7,16 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class ScheduleTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]
+    public async Task Upsert_changes_the_timing_and_message_of_a_schedule()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "2");
+        Assert.Equal(0, (await broker.RunAsync("schedule", "upsert", topic, "pulse", "--every", "1h", "-m", "old")).Code);
+        Assert.Equal(0, (await broker.RunAsync("schedule", "upsert", topic, "pulse", "--every", "1s", "-m", "new")).Code);
+        Assert.Equal("new\n", (await broker.RunAsync("consume", topic, "--from-beginning", "--follow", "--max", "1")).Text);
+        Assert.Equal(0, (await broker.RunAsync("schedule", "upsert", topic, "pulse", "--every", "1h", "-m", "new")).Code);
+    }
+
+    [Fact]
     public async Task A_schedule_publishes_until_it_is_cancelled()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

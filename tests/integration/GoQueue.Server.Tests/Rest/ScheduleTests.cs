@@ -10,6 +10,23 @@ public sealed class ScheduleTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     private readonly TestNode node = fixture.Node;
 
     [Fact]
+    public async Task Put_creates_and_replaces_a_schedule()
+    {
+        string topic = await FreshTopicAsync();
+        string path = $"/v1/schedules/{topic}/report";
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PUT", path, """{"every":"1h","message":{"value":"a"}}""")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("PUT", path, """{"cron":"0 9 * * *","message":{"value":"b"}}""")).Status);
+        (await node.SendAsync("PUT", path, """{"cron":"daily","message":{"value":"c"}}""")).IsRefused(
+            HttpStatusCode.BadRequest,
+            "INVALID_ARGUMENT"
+        );
+
+        JsonElement stored = (await node.SendAsync("GET", path)).Json;
+        Assert.Equal("0 9 * * *", stored.GetProperty("cron").GetString());
+        Assert.Equal("b", stored.GetProperty("message").GetProperty("value").GetString());
+    }
+
+    [Fact]
     public async Task A_schedule_publishes_until_it_is_deleted()
     {
         string topic = await FreshTopicAsync();

@@ -213,6 +213,66 @@ public sealed class RecurringTests
         await Eventually.TrueAsync(async () => (await RunsAsync(broker, partition)).Count == 1000, "all of them have published");
     }
 
+    [Fact]
+    public async Task Upserts_that_race_with_due_runs_neither_skip_nor_duplicate_a_run()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("reports");
+        long first = (await UpsertAsync(broker, partition, EveryMinute, "initial")).Value.NextRun.Value;
+        for (int run = 1; run <= 20; run++)
+        {
+            Task<Result<ScheduleDescription>> upsert = UpsertAsync(broker, partition, EveryMinute, $"before {run}");
+            broker.Time.Advance(TimeSpan.FromMinutes(1));
+            Assert.True((await upsert).IsOk);
+            Assert.True((await UpsertAsync(broker, partition, EveryMinute, $"after {run}")).IsOk);
+            await Eventually.TrueAsync(async () => (await RunsAsync(broker, partition)).Count >= run, "the run is published");
+        }
+
+        Assert.Equal(Enumerable.Range(0, 20).Select(run => first + (run * 60_000L)), await RunsAsync(broker, partition));
+    }
+
+    [Fact]
+    public async Task An_upsert_leaves_one_schedule_and_one_pending_run()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("reports", partitions: 2);
+        TopicImage topic = Topic(broker, partition);
+        ScheduleRule hourly = new() { EveryMillis = 3_600_000 };
+        PartitionIndex other = new(1 - (await UpsertAsync(broker, partition, EveryMinute, "a")).Value.Partition.Value);
+
+        Assert.True((await UpsertAsync(broker, partition, EveryMinute, "a", other)).IsOk);
+        Assert.True((await UpsertAsync(broker, partition, hourly, "a")).IsOk);
+        Assert.Equal(ErrorCode.MessageTooLarge, (await UpsertAsync(broker, partition, EveryMinute, new string('x', 70_000))).Error.Code);
+
+        ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Value);
+        Assert.Equal((other, UnixMillis.From(broker.Time).Value + hourly.EveryMillis), (stored.Partition, stored.NextRun.Value));
+        Assert.Single((await broker.Delayed.ListAsync(topic, 10, default)).Value.Messages);
+    }
+
+    [Fact]
+    public async Task An_upsert_keeps_the_legacy_meaning_until_the_expression_changes()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("reports");
+        ScheduleRule rule = new() { Cron = "0 6 1 * 2" };
+        await UpsertAsync(broker, partition, rule with { IsLegacyCron = true }, "a");
+
+        Assert.True((await UpsertAsync(broker, partition, rule, "b")).Value.Rule.IsLegacyCron);
+        Assert.False((await UpsertAsync(broker, partition, rule with { Cron = "0 7 1 * 2" }, "b")).Value.Rule.IsLegacyCron);
+    }
+
+    private static async Task<Result<ScheduleDescription>> UpsertAsync(
+        TestBroker broker,
+        TopicPartition partition,
+        ScheduleRule rule,
+        string value,
+        PartitionIndex? target = null
+    )
+    {
+        using SharedBuffer batch = Batches.Of(value);
+        return await broker.Schedules.UpsertAsync(Topic(broker, partition), "pulse", rule, target, batch.Span.ToArray(), default);
+    }
+
     private static async Task<Result<ScheduleDescription>> CreateAsync(
         TestBroker broker,
         TopicPartition partition,

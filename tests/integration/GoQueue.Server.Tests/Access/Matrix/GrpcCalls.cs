@@ -40,6 +40,11 @@ internal static class GrpcCalls
         Method("Delayed/Move", Producers, """{"topic":"$topic","offset":$delayed,"deliverAtMs":$later}"""),
         Method("Delayed/Describe", AnyRole, """{"topic":"$topic"}""").Read(),
         Method("Schedules/Create", Producers, """{"topic":"$topic","name":"new","rule":{"everyMs":86400000},"message":{"value":"YQ=="}}"""),
+        Method(
+            "Schedules/Upsert",
+            Producers,
+            """{"topic":"$topic","name":"$schedule","rule":{"everyMs":7200000},"message":{"value":"YQ=="}}"""
+        ),
         Method("Schedules/List", Producers, """{"topic":"$topic"}""").Read().With("schedule"),
         Method("Schedules/Get", Producers, """{"topic":"$topic","name":"$schedule"}""").Read(),
         Method("Schedules/Delete", Producers, """{"topic":"$topic","name":"$schedule"}"""),

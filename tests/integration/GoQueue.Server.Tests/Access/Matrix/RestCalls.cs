@@ -50,6 +50,7 @@ internal static partial class RestCalls
         Route("PATCH /v1/topics/{topic}/delayed/{scheduleKey=reminder}", Producers, """{"deliverAt":$later}""").With("delayed"),
         Route("DELETE /v1/topics/{topic}/delayed/{scheduleKey=reminder}", Producers).With("delayed"),
         Route("POST /v1/schedules", Producers, """{"topic":"$topic","name":"new","every":"1d","message":{"value":"a"}}"""),
+        Route("PUT /v1/schedules/{topic}/{schedule}", Producers, """{"every":"2h","message":{"value":"a"}}"""),
         Route("GET /v1/schedules", Authenticated).With("schedule"),
         Route("GET /v1/schedules?topic=$topic", Producers).With("schedule"),
         Route("GET /v1/schedules/next?every=1d", Authenticated),
