@@ -65,6 +65,7 @@ internal sealed class DeadLetterSorter(ITopicRequests topics, TopicImage deadLet
     private bool MatchesFilter(in Record deadLetter, PartitionIndex partition, in DeadLetterHeaders said) =>
         (choice.Reason is null || DeadLetterScan.Shorten(said.Reason) == choice.Reason)
         && (choice.ReasonPart is null || said.Reason.Contains(choice.ReasonPart, StringComparison.OrdinalIgnoreCase))
+        && (choice.Pattern is null || ReasonPattern.Of(said.Reason) == choice.Pattern)
         && (choice.Group is null || said.Group == choice.Group)
         && (key is null || (!deadLetter.KeyIsNull && deadLetter.Key.SequenceEqual(key)))
         && only?.Contains(new DeadLetterPosition(partition.Value, deadLetter.Offset.Value)) != false;

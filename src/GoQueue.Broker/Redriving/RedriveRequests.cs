@@ -1,6 +1,8 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Jobs;
@@ -34,6 +36,12 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         )
         {
             return error;
+        }
+
+        // An older node that took over the job would ignore the pattern and redrive every message.
+        if (choice.Pattern is not null && new FormatGate(metadata, environment.Peers).Require(FormatLevel.Two) is { } unsupported)
+        {
+            return unsupported;
         }
 
         if (choice.To is { } to && !topics.Describe(to).TryGet(out _, out error))
@@ -232,7 +240,9 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             ? Invalid(
                 $"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxDeadLetters}; filter by reason, group or key instead"
             )
-        : new[] { choice.Reason, choice.ReasonPart, choice.Group, choice.Key }.Any(static text => text?.Length > LongestText)
+        : new[] { choice.Reason, choice.ReasonPart, choice.Pattern, choice.Group, choice.Key }.Any(static text =>
+            text?.Length > LongestText
+        )
             ? Invalid($"a filter text must have at most {LongestText} characters")
         : choice.Ends is { } ends && ends.Count != deadLetters.Partitions.Count
             ? new Error(

@@ -13,6 +13,9 @@ public sealed record RedriveChoice
     /// <summary>Matches reasons that contain this text, ignoring case.</summary>
     public string? ReasonPart { get; init; }
 
+    /// <summary>Matches reasons that have this pattern. See <see cref="ReasonPattern"/>.</summary>
+    public string? Pattern { get; init; }
+
     /// <summary>Matches the group that dead-lettered the message, named without its tenant prefix.</summary>
     public string? Group { get; init; }
 
@@ -45,6 +48,7 @@ public sealed record RedriveChoice
         [
             .. Reason is null ? Array.Empty<string>() : [Reason.Length == 0 ? "without a reason" : $"reason: {Reason}"],
             .. ReasonPart is null ? Array.Empty<string>() : [$"reason contains: {ReasonPart}"],
+            .. Pattern is null ? Array.Empty<string>() : [$"reason like: {Pattern}"],
             .. Group is null ? Array.Empty<string>() : [$"group: {Group}"],
             .. Key is null ? Array.Empty<string>() : [$"key: {Key}"],
             .. Letters is null ? Array.Empty<string>() : [$"{Letters.Count} individual messages"],

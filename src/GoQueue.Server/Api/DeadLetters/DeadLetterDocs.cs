@@ -33,6 +33,10 @@ internal static class DeadLetterDocs
         ]
     )
     {
-        Parameters = [new("budgetMs", "integer", "Time budget of the scan, up to 10000. Default 3000.", "3000")],
+        Parameters =
+        [
+            new("budgetMs", "integer", "Time budget of the scan, up to 10000. Default 3000.", "3000"),
+            new("similar", "boolean", "Group reasons that differ only in ids and numbers. Default false.", "true"),
+        ],
     };
 }

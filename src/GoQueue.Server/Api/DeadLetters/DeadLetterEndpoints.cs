@@ -23,7 +23,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
     /// <summary>The number of topics queried concurrently.</summary>
     private const int MaxConcurrency = 16;
 
-    private static readonly string[] ReasonParameters = ["budgetMs"];
+    private static readonly string[] ReasonParameters = ["budgetMs", "similar"];
 
     public async Task ListAsync(HttpContext context)
     {
@@ -72,6 +72,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
     {
         QueryReader query = new(context.Request.Query, ReasonParameters);
         TimeSpan budget = TimeSpan.FromMilliseconds(query.Number("budgetMs", 3000, 10, 10_000));
+        bool bySimilarity = query.Flag("similar");
         if (query.Error is { } problem || !rest.TopicOf(context).TryGet(out TopicImage? topic, out problem))
         {
             await Problem.WriteAsync(context, problem);
@@ -96,7 +97,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
                     topic,
                     null,
                     budget,
-                    (in Record deadLetter, PartitionIndex partition) => Count(deadLetter, partition, reasons),
+                    (in Record deadLetter, PartitionIndex partition) => Count(deadLetter, partition, bySimilarity, reasons),
                     context.RequestAborted
                 )
             ).TryGet(out DeadLettersRead? read, out Error error)
@@ -130,10 +131,16 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
         );
     }
 
-    private static void Count(in Record deadLetter, PartitionIndex partition, Dictionary<(string, string, string?), LetterReason> reasons)
+    private static void Count(
+        in Record deadLetter,
+        PartitionIndex partition,
+        bool bySimilarity,
+        Dictionary<(string, string, string?), LetterReason> reasons
+    )
     {
         DeadLetterHeaders said = DeadLetterHeaders.Of(deadLetter);
-        (string, string, string?) key = (DeadLetterScan.Shorten(said.Reason), said.Group, said.Source);
+        string text = DeadLetterScan.Shorten(said.Reason);
+        (string, string, string?) key = (bySimilarity ? ReasonPattern.Of(text) : text, said.Group, said.Source);
         if (!reasons.TryGetValue(key, out LetterReason? reason))
         {
             // Merge the reasons beyond the limit, such as texts that differ only in a number.
@@ -141,7 +148,8 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
             reason = reasons.GetValueOrDefault(key)
                 ?? new LetterReason
                 {
-                    Reason = key.Item1,
+                    Reason = reasons.Count < MaxReasons ? text : string.Empty,
+                    Pattern = bySimilarity ? key.Item1 : null,
                     Group = key.Item2,
                     Source = key.Item3,
                     FirstMs = deadLetter.Timestamp.Value,

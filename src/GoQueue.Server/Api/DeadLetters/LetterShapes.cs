@@ -41,6 +41,9 @@ internal sealed record LetterReason
     [Description("Truncated to 500 characters.")]
     public required string Reason { get; init; }
 
+    [Description("With similar=true: the first line of the reasons, with * for ids and numbers. The reason is then one example.")]
+    public string? Pattern { get; init; }
+
     public required string Group { get; init; }
 
     [Description("The source topic of the messages.")]

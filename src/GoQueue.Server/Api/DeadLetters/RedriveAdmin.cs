@@ -33,6 +33,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
         {
             Reason = request.HasReason ? request.Reason : null,
             ReasonPart = request.HasReasonPart ? request.ReasonPart : null,
+            Pattern = request.HasReasonPattern ? request.ReasonPattern : null,
             Group = request.HasGivenUpBy ? TenantName.Unqualified(request.GivenUpBy) : null,
             Key = request.HasKey ? request.Key : null,
             Letters =
