@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
@@ -47,6 +48,8 @@ public record BrokerApi
     public required ITraceRequests Traces { get; init; }
 
     public required IQuotas Quotas { get; init; }
+
+    public required IMonitoringRequests Monitoring { get; init; }
 
     /// <summary>The progress of replicas that are being reassigned.</summary>
     public required ICatchUpRequests CatchUps { get; init; }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Transactions;
@@ -80,6 +81,8 @@ public sealed class BrokerMetrics : IDisposable
 
     internal QuotaMetrics Quotas { get; }
 
+    internal MonitoringMetrics Monitoring { get; }
+
     public BrokerMetrics(IMeterFactory meters)
     {
         meter = meters.Create(MeterName);
@@ -89,6 +92,7 @@ public sealed class BrokerMetrics : IDisposable
         Transactions = new TransactionMetrics(meters);
         Schemas = new SchemaMetrics(meters);
         Quotas = new QuotaMetrics(meters);
+        Monitoring = new MonitoringMetrics(meter);
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
         rejections = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
@@ -255,10 +259,15 @@ public sealed class BrokerMetrics : IDisposable
         publishedBatches.Add(batches);
         publishedMessages.Add(messages);
         appendedBytes.Add(bytes);
+        Monitoring.Appended(bytes);
         groupBytes.Record(bytes);
     }
 
-    internal void Flushed(TimeSpan duration) => flushSeconds.Record(duration.TotalSeconds);
+    internal void Flushed(TimeSpan duration)
+    {
+        flushSeconds.Record(duration.TotalSeconds);
+        Monitoring.FlushLatency.Record(duration);
+    }
 
     /// <summary>Counts a rejected publish. Public because the server rejects some publishes before they reach a partition.</summary>
     public void PublishRejected(ErrorCode code) => rejections.Add(1, Label(code));
@@ -279,6 +288,7 @@ public sealed class BrokerMetrics : IDisposable
 
         fetches.Add(1);
         fetchedBytes.Add(bytes);
+        Monitoring.Fetched(bytes);
     }
 
     internal void PartitionFailed() => failures.Add(1);

@@ -75,6 +75,9 @@ public sealed class BrokerNode : IAsyncDisposable
     public Task ExchangeQuotasAsync(Func<IReadOnlyDictionary<QuotaSubject, int>> connections, CancellationToken stopping) =>
         Services.Quotas.RunAsync(connections, stopping);
 
+    /// <summary>Records the monitoring history until cancelled. Cancel it before closing the node.</summary>
+    public Task MonitorAsync(CancellationToken stopping) => Services.Monitor.RunAsync(stopping);
+
     /// <summary>Opens every partition that the metadata names, in <c>partitions/</c> of the data directory.</summary>
     public static async Task<BrokerNode> OpenAsync(
         BrokerOptions options,

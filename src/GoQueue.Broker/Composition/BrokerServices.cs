@@ -4,6 +4,7 @@ using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Planning;
@@ -48,6 +49,8 @@ internal sealed class BrokerServices
         (Membership, GroupRequests groups) = StartGroups();
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
         Quotas = CreateQuotas();
+        LocalReporter reporter = new(environment, partitions, Leader.Deliveries);
+        Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
         Api = new BrokerApi
         {
             Topics = topics,
@@ -61,6 +64,7 @@ internal sealed class BrokerServices
             Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
+            Monitoring = Monitor,
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
             Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),
@@ -80,6 +84,8 @@ internal sealed class BrokerServices
     public RedriveLoop Redrives { get; }
 
     public ClusterQuotas Quotas { get; }
+
+    public ClusterMonitor Monitor { get; }
 
     private TimeProvider SessionTime => environment.Sessions ?? environment.Time;
 
@@ -113,7 +119,15 @@ internal sealed class BrokerServices
             metadata,
             options.Replication.Replica
         );
-        GroupRequests groups = new(membership, Leader.Routes, metadata, environment.Time, environment.Traces, RankOf);
+        GroupRequests groups = new(
+            membership,
+            Leader.Routes,
+            metadata,
+            environment.Time,
+            environment.Traces,
+            RankOf,
+            Leader.Deliveries.Activity
+        );
         membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
 

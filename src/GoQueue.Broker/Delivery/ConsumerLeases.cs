@@ -26,6 +26,21 @@ internal sealed class ConsumerLeases
         }
     }
 
+    /// <summary>Returns the counts of all consumers that hold leases.</summary>
+    public List<KeyValuePair<(GroupId Group, string Consumer), int>> Counts()
+    {
+        List<KeyValuePair<(GroupId Group, string Consumer), int>> counts = [];
+        foreach (LeaseStripe stripe in stripes)
+        {
+            lock (stripe.Gate)
+            {
+                counts.AddRange(stripe.Counts);
+            }
+        }
+
+        return counts;
+    }
+
     public void Add(GroupId group, string consumer, int change)
     {
         LeaseStripe stripe = StripeOf(group, consumer);

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -24,6 +25,8 @@ internal sealed class DeliveryServices(
     public DeliveryIds Ids { get; } = new(environment.NewId());
 
     public ConsumerLeases Consumers { get; } = new();
+
+    public ActivityRegistry Activity { get; } = new(environment.Time);
 
     public TraceBuffer? Traces => environment.Traces;
 

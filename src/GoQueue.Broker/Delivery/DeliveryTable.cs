@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Replication;
@@ -35,6 +36,12 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     /// <summary>Whether expired leases are still being processed.</summary>
     public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
+
+    public ActivityRegistry Activity => services.Activity;
+
+    public int InFlightOf(TopicPartition partition, GroupId group) => deliveries.GetValueOrDefault((partition, group))?.InFlight ?? 0;
+
+    public ConsumerReport[] ReportConsumers() => services.Activity.Report(services.Consumers.Counts());
 
     public void AddOperations(OperationTable operations)
     {

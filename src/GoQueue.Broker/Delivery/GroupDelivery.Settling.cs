@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -12,6 +13,7 @@ namespace GoQueue.Broker.Delivery;
 internal sealed partial class GroupDelivery
 {
     private readonly DeadLetterBackoff deadLetterBackoff = new();
+    private readonly DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
     private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
@@ -116,8 +118,11 @@ internal sealed partial class GroupDelivery
                 if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
                 {
                     outcomes[i] = new SettleOutcome(error, UnixMillis.None);
+                    continue;
                 }
-                else if (operation.Settlement != Settlement.Extend)
+
+                activity.Settled(consumer, operation.Settlement, run.Count, now);
+                if (operation.Settlement != Settlement.Extend)
                 {
                     taken.Add(new SettlingMessages(run, [i]));
                 }
@@ -252,6 +257,7 @@ internal sealed partial class GroupDelivery
             if (Interlocked.Exchange(ref isRecorded, 1) == 0)
             {
                 services.Metrics.DeadLetters(run.Count);
+                activity.DeadLettered(run.Count);
                 TraceFailure(TraceStep.DeadLettered, run, reason);
             }
         }
@@ -310,6 +316,7 @@ internal sealed partial class GroupDelivery
             while (leases.TryExpire(Now, out Lease? lease))
             {
                 (failed ??= []).Add(new MessageRun(lease!.First, lease.Count, lease.History.Failed()));
+                activity.LeaseExpired(lease.Consumer, lease.Count);
             }
 
             expiring += failed is null ? 0 : 1;

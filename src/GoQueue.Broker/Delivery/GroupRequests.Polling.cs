@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -41,6 +42,7 @@ internal sealed partial class GroupRequests
                 return refused;
             }
 
+            using ActivityRegistry.PollScope polling = activity.BeginPoll(sources.Group.Id, request.Consumer);
             if (isResumed && sources.IsExclusive)
             {
                 if (!hasReturned && await ResumeAsync(sources) is { Code: not ErrorCode.None } unsure)

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -24,7 +25,8 @@ internal sealed partial class GroupRequests(
     IMetadataLog metadata,
     TimeProvider time,
     TraceBuffer? traces,
-    Func<TopicPartition, GroupId, int> rankOf
+    Func<TopicPartition, GroupId, int> rankOf,
+    ActivityRegistry activity
 ) : IGroupRequests
 {
     /// <summary>Maximum concurrent queries when querying all partitions.</summary>

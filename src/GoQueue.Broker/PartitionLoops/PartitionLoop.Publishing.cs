@@ -52,7 +52,7 @@ internal sealed partial class PartitionLoop
             return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
-        PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids);
+        PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Timed(metrics.Monitoring.PublishLatency, time);
         TraceReceived(operation);
         operation.Since = since;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;

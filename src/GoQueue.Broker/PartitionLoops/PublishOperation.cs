@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Tasks.Sources;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -17,6 +18,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 
     private ManualResetValueTaskSourceCore<PublishReceipt> source = new() { RunContinuationsAsynchronously = true };
     private bool awaited;
+    private (LatencyHistogram? Histogram, TimeProvider Time, long Started) timing;
 
     private PublishOperation() { }
 
@@ -70,6 +72,13 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         return operation;
     }
 
+    /// <summary>Records the time from now until a successful completion.</summary>
+    public PublishOperation Timed(LatencyHistogram histogram, TimeProvider time)
+    {
+        timing = (histogram, time, time.GetTimestamp());
+        return this;
+    }
+
     /// <summary>Returns the response task, which must be awaited exactly once. Do not call for acks=none.</summary>
     public ValueTask<PublishReceipt> AsValueTask() => new(this, source.Version);
 
@@ -84,6 +93,12 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     /// <summary>Releases the batch and completes the response. Call exactly once.</summary>
     public void Complete(in PublishReceipt receipt)
     {
+        if (receipt.IsOk)
+        {
+            timing.Histogram?.Record(timing.Time.GetElapsedTime(timing.Started));
+        }
+
+        timing = default;
         Batch.Release();
         Batch = null!;
         Ids?.Dispose();

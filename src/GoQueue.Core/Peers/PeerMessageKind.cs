@@ -39,4 +39,5 @@ public enum PeerMessageKind : ushort
     QuotaUse = 330,
     NodeFigures = 340,
     TroubleTimes = 341,
+    MonitoringReport = 342,
 }

@@ -4,6 +4,7 @@ using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Producers;
@@ -88,6 +89,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public BrokerMetrics Metrics => metrics;
 
+    public ClusterMonitor Monitor => node.Services.Monitor;
+
     /// <summary>Whether a meter belongs to this broker and not to another test.</summary>
     public bool Owns(Meter meter) => meter.Scope == meters;
 
@@ -103,7 +106,15 @@ internal sealed class TestBroker : IAsyncDisposable
 
     /// <summary>The same over partitions that answer otherwise.</summary>
     public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) =>
-        new GroupRequests(node.Services.Membership, change(node.Api.Routes), metadata, Time, null, static (_, _) => 0);
+        new GroupRequests(
+            node.Services.Membership,
+            change(node.Api.Routes),
+            metadata,
+            Time,
+            null,
+            static (_, _) => 0,
+            Leader.Deliveries.Activity
+        );
 
     public IRedriveRequests Redrives => node.Api.Redrives;
 

@@ -1,0 +1,102 @@
+using GoQueue.Broker.Delivery;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Monitoring;
+
+/// <summary>The reports of all responding nodes at one moment, joined with the metadata.</summary>
+internal sealed class ClusterSnapshot
+{
+    private readonly ILookup<Guid, (TopicId Topic, SubscriptionReport Report)> subscriptions;
+
+    /// <param name="only">The topic to which the reports are restricted.</param>
+    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only)
+    {
+        Image = image;
+        Reports = reports;
+        TopicReport[] topics = [.. reports.Values.SelectMany(static report => report.Topics)];
+        foreach (TopicReport topic in topics)
+        {
+            foreach (PartitionStatistics partition in topic.Partitions)
+            {
+                Partitions[new TopicPartition(new TopicId(topic.Id), new PartitionIndex(partition.Partition))] = partition;
+            }
+        }
+
+        subscriptions = topics
+            .SelectMany(static topic => topic.Groups.Select(group => (Topic: new TopicId(topic.Id), Report: group)))
+            .ToLookup(static one => one.Report.Id);
+        ILookup<Guid, ConsumerStatistics> consumers = reports
+            .Values.SelectMany(static report => report.Consumers)
+            .ToLookup(static one => one.Group, static one => one.Consumer);
+        Groups =
+        [
+            .. image
+                .Groups.Select(group => new GroupStatistics(group, TopicsOf(group, only), Merge(consumers[group.Id.Value])))
+                .Where(group => only is null || group.Topics.Count > 0),
+        ];
+    }
+
+    public MetadataImage Image { get; }
+
+    public Dictionary<NodeId, NodeReport> Reports { get; }
+
+    public Dictionary<TopicPartition, PartitionStatistics> Partitions { get; } = [];
+
+    /// <summary>The groups, without their trends.</summary>
+    public IReadOnlyList<GroupStatistics> Groups { get; }
+
+    private SubscriptionStatistics[] TopicsOf(GroupImage group, TopicId? only)
+    {
+        ILookup<TopicId, SubscriptionReport> reported = subscriptions[group.Id.Value]
+            .ToLookup(static one => one.Topic, static one => one.Report);
+        IEnumerable<TopicId> topics =
+            group.Members.Count > 0 ? group.Topics.Select(static topic => topic.Id) : reported.Select(static topic => topic.Key);
+        return
+        [
+            .. topics
+                .Where(id => only is null || id == only)
+                .Select(id => Image.TryGetTopic(id, out TopicImage? topic) ? Sum(group, topic, [.. reported[id]]) : null)
+                .OfType<SubscriptionStatistics>()
+                .OrderBy(static one => one.Topic.Name, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Also counts the partitions in which the group has no committed offset yet.</summary>
+    private SubscriptionStatistics Sum(GroupImage group, TopicImage topic, SubscriptionReport[] reports)
+    {
+        HashSet<int> started = [.. reports.SelectMany(static report => report.Partitions)];
+        long lag = reports.Sum(static report => report.Lag);
+        int unavailable = 0;
+        foreach (PartitionImage partition in topic.Partitions.Where(partition => !started.Contains(partition.Index.Value)))
+        {
+            if (!Partitions.TryGetValue(new TopicPartition(topic.Id, partition.Index), out PartitionStatistics? unread))
+            {
+                unavailable++;
+            }
+            else if (GroupPosition.StartOf(group, partition.Origin?.AddedAt ?? UnixMillis.None) == GroupStart.Earliest)
+            {
+                lag += unread.Messages;
+            }
+        }
+
+        return new SubscriptionStatistics(topic, lag, reports.Sum(static report => report.InFlight), unavailable);
+    }
+
+    private static ConsumerStatistics[] Merge(IEnumerable<ConsumerStatistics> reported) =>
+        [
+            .. reported
+                .GroupBy(static one => one.Name, StringComparer.Ordinal)
+                .OrderBy(static parts => parts.Key, StringComparer.Ordinal)
+                .Select(static parts => new ConsumerStatistics(
+                    parts.Key,
+                    parts.Min(static one => one.SinceLastPoll),
+                    parts.Any(static one => one.IsActive),
+                    parts.Sum(static one => one.InFlight),
+                    parts.Sum(static one => one.AckRate),
+                    parts.Sum(static one => one.FailureRate)
+                )),
+        ];
+}

@@ -1,0 +1,77 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Monitoring;
+
+/// <param name="Groups">Ordered by name.</param>
+/// <param name="Partitions">The partitions whose leader responded.</param>
+public sealed record ClusterStatistics(
+    IReadOnlyList<GroupStatistics> Groups,
+    IReadOnlyDictionary<TopicPartition, PartitionStatistics> Partitions
+);
+
+/// <param name="Messages">The number of retained messages.</param>
+/// <param name="Published">The number of messages since the partition was created.</param>
+public sealed record PartitionStatistics(int Partition, long Start, long End, long Messages, long Published, long SizeBytes);
+
+/// <param name="Consumers">The consumers that hold leases or made a request in the last five minutes, ordered by name.</param>
+public sealed record GroupStatistics(
+    GroupImage Group,
+    IReadOnlyList<SubscriptionStatistics> Topics,
+    IReadOnlyList<ConsumerStatistics> Consumers
+)
+{
+    /// <summary>The members of an exclusive group, or the consumers of a shared group that made a request in the last minute.</summary>
+    public int ActiveConsumers => Group.Type == GroupType.Exclusive ? Group.Members.Count : Consumers.Count(static one => one.IsActive);
+
+    public ActivityState Activity =>
+        Topics.Any(IsStalled) ? ActivityState.Stalled
+        : ActiveConsumers > 0 || Topics.Any(topic => topic.Trend.Rates.Acknowledged > 0 || HasRunningJobs(topic)) ? ActivityState.Active
+        : ActivityState.Idle;
+
+    /// <summary>A live shared group may legitimately make no progress during a long job or a retry backoff.</summary>
+    private bool IsStalled(SubscriptionStatistics topic)
+    {
+        bool isWaiting = HasRunningJobs(topic) || (Group.Type == GroupType.Shared && ActiveConsumers > 0);
+        return topic.Trend.MakesNoProgress && !Group.IsPaused && (!isWaiting || topic.Trend.Rates.Failed > 0);
+    }
+
+    /// <summary>The leases of an exclusive group never expire, so they do not show that a consumer is alive.</summary>
+    private bool HasRunningJobs(SubscriptionStatistics topic) => Group.Type == GroupType.Shared && topic.InFlight > 0;
+}
+
+/// <summary>A group's backlog in one topic.</summary>
+/// <param name="UnavailablePartitions">Partitions that are missing from the counts.</param>
+public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InFlight, int UnavailablePartitions)
+{
+    public LagTrend Trend { get; init; }
+}
+
+/// <param name="Rates">Averages over the last minute.</param>
+/// <param name="MakesNoProgress">Messages have been waiting for at least a minute, and none was acknowledged in that time.</param>
+/// <param name="IsFallingBehind">The lag grew in each of the last two minutes, by at least a tenth of the published messages.</param>
+public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress, bool IsFallingBehind);
+
+/// <param name="SinceLastPoll">Zero while a poll is waiting. Null if the node that received the polls did not respond.</param>
+/// <param name="IsActive">Whether the consumer polled, settled a message or extended a lease in the last minute.</param>
+/// <param name="AckRate">Messages per second over the last minute.</param>
+public sealed record ConsumerStatistics(
+    string Name,
+    TimeSpan? SinceLastPoll,
+    bool IsActive,
+    int InFlight,
+    double AckRate,
+    double FailureRate
+);
+
+public enum ActivityState
+{
+    /// <summary>No consumer is running.</summary>
+    Idle = 0,
+
+    Active = 1,
+
+    /// <summary>Messages are waiting, and the consumers are absent, stuck or failing.</summary>
+    Stalled = 2,
+}

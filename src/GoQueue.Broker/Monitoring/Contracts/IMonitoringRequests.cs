@@ -1,0 +1,20 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Monitoring;
+
+/// <summary>Cluster-wide statistics of consumer groups and topics, with one hour of history. Thread-safe.</summary>
+public interface IMonitoringRequests
+{
+    /// <summary>Queries every node once. The partitions of a node that does not respond are reported as unavailable.</summary>
+    /// <param name="topic">Restricts the result to this topic and the groups that consume it.</param>
+    Task<ClusterStatistics> MeasureAsync(TopicId? topic, CancellationToken cancellationToken);
+
+    /// <summary>Returns the samples of the whole cluster, oldest first.</summary>
+    IReadOnlyList<HistorySample> ClusterHistory();
+
+    /// <summary>Returns the samples of a topic, summed over the selected groups.</summary>
+    IReadOnlyList<HistorySample> TopicHistory(TopicId topic, Func<GroupId, bool> includes);
+
+    /// <summary>Returns the samples of a group, summed over its topics.</summary>
+    IReadOnlyList<HistorySample> GroupHistory(GroupId group);
+}

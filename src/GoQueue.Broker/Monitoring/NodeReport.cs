@@ -1,0 +1,42 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace GoQueue.Broker.Monitoring;
+
+/// <summary>What one node knows about its partitions and consumers (docs/internals/protocols/monitoring-reports.md).</summary>
+internal sealed record NodeReport(TopicReport[] Topics, ConsumerReport[] Consumers, IoTotals Io)
+{
+    public byte[] Write() => JsonSerializer.SerializeToUtf8Bytes(this, NodeReportJson.Default.NodeReport);
+
+    /// <summary>Returns null for a malformed report.</summary>
+    public static NodeReport? Read(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(bytes, NodeReportJson.Default.NodeReport);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <param name="Partitions">The partitions that the node leads.</param>
+internal sealed record TopicReport(Guid Id, PartitionStatistics[] Partitions, SubscriptionReport[] Groups);
+
+/// <param name="Partitions">The node's partitions in which the group has a committed offset.</param>
+internal sealed record SubscriptionReport(Guid Id, int[] Partitions, long Lag, long InFlight, SettlementTotals Totals);
+
+/// <summary>Message counts since the node began counting.</summary>
+/// <param name="Committed">Messages that the committed offset has passed.</param>
+internal readonly record struct SettlementTotals(long Acknowledged, long Committed, long Failed, long DeadLettered);
+
+internal sealed record ConsumerReport(Guid Group, ConsumerStatistics Consumer);
+
+/// <summary>Byte counts and <see cref="LatencyHistogram"/> buckets since the node started.</summary>
+internal sealed record IoTotals(long BytesIn, long BytesOut, long[] PublishLatency, long[] FlushLatency);
+
+[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(NodeReport))]
+internal sealed partial class NodeReportJson : JsonSerializerContext;
