@@ -221,9 +221,14 @@ internal static class GroupDocs
                 typeof(ReliabilityAnswer),
                 """{"topics":[{"topic":"orders","ready":10,"inFlight":2,"deadLetters":1,"groups":[{"group":"billing","ready":10,"inFlight":2}]}]}"""
             ),
+            Fails(400),
+            Fails(404),
             Fails(503),
         ]
-    );
+    )
+    {
+        Parameters = [new("topic", "string", "Only this topic.", "orders")],
+    };
 
     public static readonly EndpointDoc Priority = new(
         "Priorities",

@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Text.Json;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Rest;
@@ -10,41 +12,36 @@ using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary><c>GET /v1/reliability/stats</c>: group backlogs by topic. Queries the leader of every partition that a group reads.</summary>
+/// <summary><c>GET /v1/reliability/stats</c>: group backlogs by topic. Queries each node once.</summary>
 internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
 {
     public async Task HandleAsync(HttpContext context)
     {
-        if (!(await broker.Api.Groups.ListAsync(context.RequestAborted)).TryGet(out IReadOnlyList<GroupSummary>? all, out Error error))
+        // Unknown query parameters are ignored for backward compatibility.
+        QueryReader query = new(context.Request.Query, ["topic", .. context.Request.Query.Keys]);
+        string? name = query.Text("topic");
+        TopicImage? only = null;
+        if (query.Error is { } error || (name is not null && !Find(context, name).TryGet(out only, out error)))
         {
             await Problem.WriteAsync(context, error);
             return;
         }
 
         SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
-        foreach (GroupSummary summary in all.Where(group => rest.Access.IsVisible(context, ResourceKind.Group, group.Group)))
+        foreach ((string group, string topic, long lag, long inFlight) in await BacklogsAsync(only, context.RequestAborted))
         {
-            // Skip groups that were deleted meanwhile.
-            if ((await broker.Api.Groups.DescribeAsync(summary.Group, context.RequestAborted)).TryGet(out GroupDescription? group, out _))
+            if (rest.Access.IsVisible(context, ResourceKind.Group, group) && rest.Access.IsVisible(context, ResourceKind.Topic, topic))
             {
-                foreach (
-                    IGrouping<string, GroupPartition> topic in group
-                        .Partitions.Where(partition => rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic))
-                        .GroupBy(static partition => partition.Topic)
-                )
-                {
-                    int inFlight = topic.Sum(static partition => partition.InFlight);
-                    byTopic.TryAdd(topic.Key, []);
-                    byTopic[topic.Key]
-                        .Add(
-                            new GroupReliability
-                            {
-                                Group = context.ToExternal(group.Group),
-                                Ready = topic.Sum(static partition => partition.Lag) - inFlight,
-                                InFlight = inFlight,
-                            }
-                        );
-                }
+                byTopic.TryAdd(topic, []);
+                byTopic[topic]
+                    .Add(
+                        new GroupReliability
+                        {
+                            Group = context.ToExternal(group),
+                            Ready = Math.Max(0, lag - inFlight),
+                            InFlight = inFlight,
+                        }
+                    );
             }
         }
 
@@ -66,6 +63,45 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in response) =>
             JsonSerializer.Serialize(json, response, GroupJson.Strict.ReliabilityAnswer)
         );
+    }
+
+    private Result<TopicImage> Find(HttpContext context, string topic) =>
+        rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, topic) is { } denied
+            ? denied
+            : rest.Topics.Describe(topic);
+
+    private async Task<List<(string Group, string Topic, long Lag, long InFlight)>> BacklogsAsync(
+        TopicImage? only,
+        CancellationToken cancellationToken
+    )
+    {
+        if (broker.Image.Level >= FormatLevel.Two)
+        {
+            ClusterStatistics cluster = await broker.Api.Monitoring.MeasureAsync(only?.Id, cancellationToken);
+            return
+            [
+                .. cluster.Groups.SelectMany(static one =>
+                    one.Topics.Select(topic => (one.Group.Name, topic.Topic.Name, topic.Lag, topic.InFlight))
+                ),
+            ];
+        }
+
+        // Nodes of older releases send no monitoring reports, so each group is described separately.
+        List<(string, string, long, long)> backlogs = [];
+        foreach (string name in broker.Image.Groups.Select(static group => group.Name))
+        {
+            if ((await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out _))
+            {
+                backlogs.AddRange(
+                    group
+                        .Partitions.Where(partition => only is null || partition.Topic == only.Name)
+                        .GroupBy(static partition => partition.Topic)
+                        .Select(topic => (name, topic.Key, topic.Sum(static one => one.Lag), topic.Sum(static one => (long)one.InFlight)))
+                );
+            }
+        }
+
+        return backlogs;
     }
 
     /// <summary>Counts dead-lettered messages that were not redriven. Unreachable partitions are not counted.</summary>
