@@ -62,6 +62,7 @@ internal sealed class AccessCalls(AccessAdmin admin, SessionEndpoint session) : 
         calls
             .Unary<V1.TestRulesRequest, V1.TestRulesResponse>(admin.Test)
             .NeedsAdmin()
+            .ChangesNothing()
             .Rest("POST /v1/admin/acls/test", AccessDocs.Test)
             .FromBody();
     }
