@@ -319,6 +319,31 @@ tests:
   - eval_time: 8h
     alertname: GoQueueDiskFullSoon
     exp_alerts: []
+- name: GoQueueGroupStalled fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_stalled{job="goqueue",instance="n1",group="billing"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueGroupStalled
+    exp_alerts:
+    - exp_labels:
+        job: goqueue
+        group: billing
+        severity: ticket
+      exp_annotations:
+        summary: Group billing has a backlog and makes no progress
+        runbook_url: docs/runbook.md#goqueuegroupstalled
+- name: GoQueueGroupStalled stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_stalled{job="goqueue",instance="n1",group="billing"}
+    values: 1x5 stale
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueGroupStalled
+    exp_alerts: []
 - name: GoQueueConsumersBehind fires
   interval: 1m
   input_series:

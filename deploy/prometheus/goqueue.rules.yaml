@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is predicted to run out of disk space within a day"
           runbook_url: docs/runbook.md#goqueuediskfullsoon
+      - alert: GoQueueGroupStalled
+        expr: max by (job, group) (goqueue_groups_stalled) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Group {{ $labels.group }} has a backlog and makes no progress"
+          runbook_url: docs/runbook.md#goqueuegroupstalled
       - alert: GoQueueConsumersBehind
         expr: sum by (job, group, topic) (goqueue_groups_lag_messages) > 0 and sum by (job, group, topic) (deriv(goqueue_groups_lag_messages[15m])) > 0
         for: 30m

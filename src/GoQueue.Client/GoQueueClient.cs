@@ -25,6 +25,7 @@ public sealed class GoQueueClient : IAsyncDisposable
         Nodes = new GoQueueNodeAdmin(caller, Cluster);
         Access = new GoQueueAccessAdmin(caller);
         Tenants = new GoQueueTenantAdmin(caller);
+        Monitoring = new GoQueueMonitoring(caller);
         Groups = new GoQueueGroupAdmin(caller);
         Messages = new GoQueueMessages(caller);
         DeadLetters = new GoQueueDeadLetters(this, options);
@@ -51,6 +52,9 @@ public sealed class GoQueueClient : IAsyncDisposable
 
     /// <summary>Manages tenants and quotas. Requires the admin role.</summary>
     public GoQueueTenantAdmin Tenants { get; }
+
+    /// <summary>Consumer activity, partition statistics and the history of the last hour.</summary>
+    public GoQueueMonitoring Monitoring { get; }
 
     /// <summary>Describes consumer groups and manages their offsets.</summary>
     public GoQueueGroupAdmin Groups { get; }

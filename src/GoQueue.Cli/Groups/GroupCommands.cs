@@ -29,6 +29,7 @@ internal static class GroupCommands
         );
         AddList(tree, group);
         AddDescribe(tree, group);
+        GroupActivityCommands.AddTo(tree, group);
         AddReset(tree, group);
         AddPause(
             tree,
@@ -61,7 +62,10 @@ internal static class GroupCommands
                 session.WithClientAsync(async client =>
                 {
                     string text = session.Get(search) ?? string.Empty;
-                    session.Results.Write(GroupResult.OfMany(await ListWithPositionsAsync(client, text, session.Cancel)));
+                    IReadOnlyList<GroupStats>? stats = await GroupActivityCommands.IfAvailableAsync(
+                        client.Monitoring.ListGroupStatsAsync(new ListGroupStatsRequest { Search = text }, session.Cancel)
+                    );
+                    session.Results.Write(GroupResult.OfMany(await ListWithPositionsAsync(client, text, session.Cancel), stats));
                     return ExitCode.Ok;
                 })
         );
@@ -106,7 +110,11 @@ internal static class GroupCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    session.Results.Write(GroupResult.OfOne(await client.Groups.DescribeAsync(session.Get(name), session.Cancel)));
+                    ConsumerGroupDescription described = await client.Groups.DescribeAsync(session.Get(name), session.Cancel);
+                    ListConsumersResponse? consumers = await GroupActivityCommands.IfAvailableAsync(
+                        client.Monitoring.ListConsumersAsync(session.Get(name), session.Cancel)
+                    );
+                    session.Results.Write(GroupActivityCommands.Extend(GroupResult.OfOne(described), consumers));
                     return ExitCode.Ok;
                 })
         );

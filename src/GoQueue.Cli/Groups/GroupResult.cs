@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
+using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Groups;
 
@@ -10,13 +11,31 @@ namespace GoQueue.Cli.Groups;
 internal static class GroupResult
 {
     /// <param name="groups">Each with its positions, which are null if the group could not be described.</param>
-    public static CommandResult OfMany(IEnumerable<(ConsumerGroup Group, IReadOnlyList<ConsumerGroupPosition>? Positions)> groups)
+    public static CommandResult OfMany(
+        IEnumerable<(ConsumerGroup Group, IReadOnlyList<ConsumerGroupPosition>? Positions)> groups,
+        IReadOnlyList<V1.GroupStats>? stats = null
+    )
     {
-        ResultTable table = new ResultTable("GROUP", "TYPE", "STATE", "MEMBERS", "LAG").AlignRight("MEMBERS", "LAG");
+        ResultTable table = new ResultTable("GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "ACTIVITY", "CONSUMERS").AlignRight(
+            "MEMBERS",
+            "LAG",
+            "CONSUMERS"
+        );
+        Dictionary<string, V1.GroupStats> byName = (stats ?? []).ToDictionary(static one => one.Group, StringComparer.Ordinal);
         JsonArray list = [];
         foreach ((ConsumerGroup group, IReadOnlyList<ConsumerGroupPosition>? positions) in groups)
         {
-            table.Add(group.Name, Word(group.Type), Word(group.State), Text(group.Members), positions is null ? "-" : LagText(positions));
+            V1.GroupStats? known = byName.GetValueOrDefault(group.Name);
+            string? activity = known is null ? null : GroupActivityCommands.ActivityWord(known);
+            table.Add(
+                group.Name,
+                Word(group.Type),
+                Word(group.State),
+                Text(group.Members),
+                positions is null ? "-" : LagText(positions),
+                activity ?? "-",
+                known is null ? "-" : Text(known.ActiveConsumers)
+            );
             list.Add(
                 (JsonNode)
                     new JsonObject
@@ -27,6 +46,8 @@ internal static class GroupResult
                         ["memberCount"] = group.Members,
                         ["lag"] = positions?.Sum(static position => position.Lag),
                         ["unavailablePartitions"] = positions?.Count(static position => position.Error is not null),
+                        ["activity"] = activity,
+                        ["activeConsumers"] = known?.ActiveConsumers,
                     }
             );
         }

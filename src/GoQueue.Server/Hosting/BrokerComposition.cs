@@ -124,6 +124,7 @@ internal static class BrokerComposition
                     WaitUntilDeadlineAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
                 closing
             );
+            ClusterComposition.StartLoop(node.MonitorAsync, closing);
             RedriveAudit audit = services.GetRequiredService<RedriveAudit>();
             ClusterComposition.StartLoop(
                 stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log),

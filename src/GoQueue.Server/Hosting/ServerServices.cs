@@ -4,6 +4,7 @@ using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Api.Monitoring;
 using GoQueue.Server.Api.Node;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Api.Publishing;
@@ -49,6 +50,7 @@ internal static class ServerServices
         services.AddFeature<TransactionCalls>();
         services.AddFeature<GroupCalls>();
         services.AddFeature<TraceCalls>();
+        services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();
         services.AddFeature<ClusterCalls>();
         services.AddFeature<NodeCalls>();

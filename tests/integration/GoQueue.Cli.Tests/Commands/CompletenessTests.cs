@@ -99,7 +99,11 @@ public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<Runn
         using JsonDocument listed = JsonDocument.Parse((await broker.RunAsync("group", "list", "--search", topic, "-o", "json")).Output);
 
         Assert.Equal(73, listed.RootElement[0].GetProperty("lag").GetInt64());
-        Assert.Matches(@"LAG\s+\S+\s+shared\s+empty\s+0\s+73", (await broker.RunAsync("group", "list", "--search", topic)).Text);
+        Assert.Matches(
+            @"LAG\s+ACTIVITY\s+CONSUMERS\s+\S+\s+shared\s+empty\s+0\s+73\s+active\s+1",
+            (await broker.RunAsync("group", "list", "--search", topic)).Text
+        );
+        Assert.Matches(@"active\s+1\s+73", (await broker.RunAsync("group", "stats", "--topic", topic)).Text);
     }
 
     private async Task<string[]> ValuesAsync(string topic) =>

@@ -47,6 +47,9 @@ internal sealed partial class ResponseMask(Call call, int scene)
         /openapi/{documentName}.json /v1/admin/events /v1/admin/rates /v1/admin/connections /v1/admin/diagnostics /v1/admin/audit
         /v1/admin/config /v1/traces /v1/traces/search /v1/traces/{traceId} /v1/admin/health /v1/topic/stats /v1/dead-letters
         Cluster/GetClusterHealth GoQueue/ListTopicStats
+        /v1/admin/history /v1/topics/{topic}/history /v1/groups/{group}/history /v1/groups/{group}/consumers /v1/group/stats
+        Monitoring/GetClusterHistory Monitoring/GetTopicHistory Monitoring/GetGroupHistory Monitoring/ListConsumers
+        Monitoring/ListGroupStats
         Cluster/ListEvents Nodes/GetRates Nodes/ListConnections Nodes/GetDiagnostics Nodes/ListSettings Traces/Get Traces/Search
         """
     );

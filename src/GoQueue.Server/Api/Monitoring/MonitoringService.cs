@@ -1,0 +1,119 @@
+using GoQueue.Broker.Monitoring;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Monitoring;
+
+/// <summary>The handlers of the monitoring calls.</summary>
+internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
+{
+    private IMonitoringRequests Monitor => broker.Api.Monitoring;
+
+    public async ValueTask<Result<V1.ListGroupStatsResponse>> ListGroupStatsAsync(
+        V1.ListGroupStatsRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
+    {
+        if (request.HasTopic && access.Authorize(http, AccessActions.Describe, ResourceKind.Topic, request.Topic) is { } denied)
+        {
+            return denied;
+        }
+
+        TopicImage? topic = null;
+        int size = request.HasPageSize ? request.PageSize : NamePage.MaxSize;
+        if (
+            !NamePage.Of(request.Search, size, request.PageToken).TryGet(out NamePage? page, out Error error)
+            || (request.HasTopic && !broker.Describe(request.Topic).TryGet(out topic, out error))
+        )
+        {
+            return error;
+        }
+
+        ClusterStatistics cluster = await Monitor.MeasureAsync(topic?.Id, cancellationToken);
+        IEnumerable<GroupStatistics> visible = cluster.Groups.Where(one =>
+            (!request.NeedsAttention || NeedsAttention(one)) && MayDescribe(http, one.Group)
+        );
+        NamePageContent<GroupStatistics> content = page.Of(http, visible, static one => one.Group.Name);
+        V1.ListGroupStatsResponse response = new() { Groups = { content.Page.Select(MonitoringMapping.ToWire) }, Total = content.Total };
+        if (content.Next is { } next)
+        {
+            response.NextPageToken = next;
+        }
+
+        return response;
+    }
+
+    public async ValueTask<Result<V1.ListConsumersResponse>> ListConsumersAsync(
+        V1.ListConsumersRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        ClusterStatistics cluster = await Monitor.MeasureAsync(null, cancellationToken);
+        return cluster.Groups.FirstOrDefault(one => one.Group.Name == request.Group) is { } group
+            ? new V1.ListConsumersResponse
+            {
+                Stats = MonitoringMapping.ToWire(group),
+                Consumers = { group.Consumers.Select(MonitoringMapping.ToWire) },
+            }
+            : UnknownGroup(request.Group);
+    }
+
+    public async ValueTask<Result<V1.ListPartitionStatsResponse>> ListPartitionStatsAsync(
+        V1.ListPartitionStatsRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!broker.Describe(request.Topic).TryGet(out TopicImage? topic, out Error error))
+        {
+            return error;
+        }
+
+        ClusterStatistics cluster = await Monitor.MeasureAsync(topic.Id, cancellationToken);
+        V1.ListPartitionStatsResponse response = new();
+        foreach (PartitionImage partition in topic.Partitions)
+        {
+            if (cluster.Partitions.TryGetValue(new TopicPartition(topic.Id, partition.Index), out PartitionStatistics? known))
+            {
+                response.Partitions.Add(MonitoringMapping.ToWire(known));
+            }
+            else
+            {
+                response.UnavailablePartitions.Add(partition.Index.Value);
+            }
+        }
+
+        return response;
+    }
+
+    public V1.GetClusterHistoryResponse GetClusterHistory() =>
+        new() { Points = { Monitor.ClusterHistory().Select(MonitoringMapping.ToWire) } };
+
+    public Result<V1.GetTopicHistoryResponse> GetTopicHistory(V1.GetTopicHistoryRequest request, HttpContext http)
+    {
+        return broker.Describe(request.Topic).TryGet(out TopicImage? topic, out Error error)
+            ? new V1.GetTopicHistoryResponse { Points = { Monitor.TopicHistory(topic.Id, Includes).Select(MonitoringMapping.ToWire) } }
+            : error;
+
+        bool Includes(GroupId id) => broker.Image.TryGetGroup(id, out GroupImage? group) && MayDescribe(http, group);
+    }
+
+    public Result<V1.GetGroupHistoryResponse> GetGroupHistory(V1.GetGroupHistoryRequest request) =>
+        broker.Image.TryGetGroup(request.Group, out GroupImage? group)
+            ? new V1.GetGroupHistoryResponse { Points = { Monitor.GroupHistory(group.Id).Select(MonitoringMapping.ToWire) } }
+            : UnknownGroup(request.Group);
+
+    private bool MayDescribe(HttpContext http, GroupImage group) => access.IsVisible(http, ResourceKind.Group, group.Name);
+
+    private static bool NeedsAttention(GroupStatistics group) =>
+        group.Activity == ActivityState.Stalled
+        || group.Topics.Any(static topic => topic.Trend.IsFallingBehind || topic.Trend.Rates.DeadLettered > 0);
+
+    private static Error UnknownGroup(string name) => new(ErrorCode.UnknownGroup, $"group '{name}' does not exist");
+}
