@@ -74,7 +74,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         );
         operations.Add(OperationKind.DescribeMessages, call =>
             GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
-                ? GroupDelivery.DescribeAsync(
+                ? GroupInspection.DescribeAsync(
                     call.Partition,
                     groupMessagesQuery,
                     deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group))
@@ -285,7 +285,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return OperationReply.Refused(failed);
         }
 
-        UnixMillis oldest = found.Messages > 0 ? await GroupDelivery.TimeOfAsync(partition, start, cancellationToken) : UnixMillis.None;
+        UnixMillis oldest = found.Messages > 0 ? await GroupInspection.TimeOfAsync(partition, start, cancellationToken) : UnixMillis.None;
         return new PositionReply(Offset.None, start, Offset.Max(start, found.End), found.Messages, oldest, 0).ToReply();
     }
 

@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
-using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
@@ -141,7 +140,9 @@ internal sealed partial class GroupDelivery
         }
 
         UnixMillis oldest =
-            position.Lag > 0 ? await TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken) : UnixMillis.None;
+            position.Lag > 0
+                ? await GroupInspection.TimeOfAsync(partition, Offset.Max(position.Start, start), cancellationToken)
+                : UnixMillis.None;
         return new PositionReply(position.Start, start, Offset.Max(position.Start, found.End), position.Lag, oldest, InFlight)
         {
             DeadLetterError = found.IsDone ? string.Empty : CheckDeadLetterBackoff(),
@@ -155,31 +156,5 @@ internal sealed partial class GroupDelivery
         {
             return deadLetterBackoff.LastError.ToString();
         }
-    }
-
-    /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
-    public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
-    {
-        for (int reads = 0; reads < MaxReads; reads++)
-        {
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, offset, 1, TimeSpan.Zero),
-                cancellationToken
-            );
-            if (!read.IsOk || read.Slices.Count == 0)
-            {
-                return UnixMillis.None;
-            }
-
-            RecordBatchHeader header = new(read.Slices[0].Span);
-            if (!header.IsControl && header.RecordCount > 0)
-            {
-                return header.BaseTimestamp;
-            }
-
-            offset = read.NextOffset;
-        }
-
-        return UnixMillis.None;
     }
 }
