@@ -8,7 +8,7 @@ namespace GoQueue.Metadata;
 /// <summary>Applies consumer group commands.</summary>
 public sealed partial class MetadataState
 {
-    private MetadataOutcome CreateGroup(CreateGroupCommand command, long version)
+    private MetadataOutcome CreateGroup(CreateGroupCommand command, long version, GroupSettings? settings = null)
     {
         GroupRegistry groups = Image.GroupRegistry;
         if (CheckTenantOf(command.Name, GroupName.Validate(command.Name)) is { } foreign)
@@ -16,43 +16,21 @@ public sealed partial class MetadataState
             return new MetadataOutcome.Refused(foreign);
         }
 
-        if (groups.SpellingOf(command.Name) is { } spelling)
+        if (!GroupCreation.Create(groups, command, settings, version).TryGet(out GroupImage? group, out Error error))
         {
-            return Refused(
-                ErrorCode.PreconditionFailed,
-                spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name, spelling)
-            );
+            return new MetadataOutcome.Refused(error);
         }
 
-        if (groups.TryGet(command.Id, out GroupImage? other))
-        {
-            return Refused(ErrorCode.PreconditionFailed, $"the id {command.Id} belongs to group {other.Name}");
-        }
-
-        if (groups.Count >= GroupRegistry.MaxGroups)
-        {
-            return Refused(
-                ErrorCode.PreconditionFailed,
-                $"the cluster has reached the limit of {GroupRegistry.MaxGroups} groups and cannot create {command.Name}; delete "
-                    + "unused groups"
-            );
-        }
-
-        GroupImage group = new()
-        {
-            Id = command.Id,
-            Name = command.Name,
-            Type = command.Type,
-            Assignor = command.Assignor,
-            Start = command.Start,
-            Order = command.Order,
-            Created = command.Created,
-            LastUsed = command.Created,
-            Version = version,
-        };
         Image = Image with { Version = version, GroupRegistry = groups.Add(group) };
         return new MetadataOutcome.GroupChanged(group);
     }
+
+    private MetadataOutcome DeclareGroup(DeclareGroupCommand command, long version) =>
+        command.ExpectedVersion == 0 ? CreateGroup(command.Group, version, command.Settings)
+        : Image.TryGetGroup(command.Group.Id, out GroupImage? group)
+        && (group.Version, group.Type) == (command.ExpectedVersion, command.Group.Type)
+            ? Store(group with { Settings = command.Settings, Version = version })
+        : Refused(ErrorCode.PreconditionFailed, $"group {command.Group.Name} was changed concurrently; retry");
 
     private MetadataOutcome DeleteGroup(DeleteGroupCommand command, long version)
     {

@@ -87,6 +87,7 @@ public sealed partial class MetadataState
             ReportLossCommand loss => ReportLoss(loss, version),
             SetReassignmentRateCommand rate => SetReassignmentRate(rate, version),
             CreateGroupCommand create => CreateGroup(create, version),
+            DeclareGroupCommand declare => DeclareGroup(declare, version),
             AlterGroupCommand alter => AlterGroup(alter, version),
             RebalanceGroupCommand rebalance => RebalanceGroup(rebalance, version),
             DeleteGroupCommand delete => DeleteGroup(delete, version),

@@ -29,6 +29,11 @@ public static class CommandLevel
             return FormatLevel.Two;
         }
 
+        if (command is DeclareGroupCommand)
+        {
+            return FormatLevel.Two;
+        }
+
         TopicSettings? settings = (command as CreateTopicCommand)?.Settings ?? (command as AlterTopicCommand)?.Settings;
         if (settings is not null && TopicFields.NeedsLevelTwo(settings))
         {

@@ -23,6 +23,7 @@ public static partial class MetadataCommandCodec
         RebalanceGroup = 16,
         DeleteGroup = 17,
         EndSplit = 18,
+        DeclareGroup = 19,
         AlterTransactions = 20,
         AlterAccess = 30,
         AlterSettings = 40,

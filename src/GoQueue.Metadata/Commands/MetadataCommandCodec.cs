@@ -6,7 +6,6 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Cluster;
 using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Events;
-using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
@@ -137,12 +136,13 @@ public static partial class MetadataCommandCodec
                 break;
             case CreateGroupCommand create:
                 WriteHead(to, CommandType.CreateGroup);
-                to.WriteGroupId(create.Id);
-                to.WriteName(create.Name);
-                to.WriteGroupKind(create.Type, create.Order);
-                to.WriteByte((byte)create.Assignor);
-                to.WriteByte((byte)create.Start);
-                to.WriteInt64(create.Created.Value);
+                to.WriteGroupCreation(create);
+                break;
+            case DeclareGroupCommand declare:
+                WriteHead(to, CommandType.DeclareGroup);
+                to.WriteGroupCreation(declare.Group);
+                to.WriteInt64(declare.ExpectedVersion);
+                to.WriteGroupSettings(declare.Settings);
                 break;
             case AlterGroupCommand alter:
                 WriteHead(to, CommandType.AlterGroup);
@@ -333,20 +333,9 @@ public static partial class MetadataCommandCodec
             case CommandType.SetReassignmentRate:
                 return new SetReassignmentRateCommand(from.ReadInt64());
             case CommandType.CreateGroup:
-                GroupId group = from.ReadGroupId();
-                string groupName = from.ReadName(GroupName.MaxLength);
-                (GroupType groupType, GroupOrder groupOrder) = from.ReadGroupKind();
-                return new CreateGroupCommand(
-                    group,
-                    groupName,
-                    groupType,
-                    (Assignor)from.ReadByte(),
-                    (GroupStart)from.ReadByte(),
-                    new UnixMillis(from.ReadInt64())
-                )
-                {
-                    Order = groupOrder,
-                };
+                return from.ReadGroupCreation();
+            case CommandType.DeclareGroup:
+                return new DeclareGroupCommand(from.ReadGroupCreation(), from.ReadInt64(), from.ReadGroupSettings());
             case CommandType.AlterGroup:
                 return new AlterGroupCommand(from.ReadGroupId(), (GroupChange)from.ReadByte(), new UnixMillis(from.ReadInt64()));
             case CommandType.RebalanceGroup:

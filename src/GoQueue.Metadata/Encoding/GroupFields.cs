@@ -29,6 +29,34 @@ internal static class GroupFields
         return ((GroupType)(kind & 1), (GroupOrder)(kind >> 1));
     }
 
+    public static void WriteGroupCreation(this IBufferWriter<byte> to, CreateGroupCommand create)
+    {
+        to.WriteGroupId(create.Id);
+        to.WriteName(create.Name);
+        to.WriteGroupKind(create.Type, create.Order);
+        to.WriteByte((byte)create.Assignor);
+        to.WriteByte((byte)create.Start);
+        to.WriteInt64(create.Created.Value);
+    }
+
+    public static CreateGroupCommand ReadGroupCreation(this ref FieldReader from)
+    {
+        GroupId group = from.ReadGroupId();
+        string groupName = from.ReadName(GroupName.MaxLength);
+        (GroupType groupType, GroupOrder groupOrder) = from.ReadGroupKind();
+        return new CreateGroupCommand(
+            group,
+            groupName,
+            groupType,
+            (Assignor)from.ReadByte(),
+            (GroupStart)from.ReadByte(),
+            new UnixMillis(from.ReadInt64())
+        )
+        {
+            Order = groupOrder,
+        };
+    }
+
     /// <summary>Writes the distinct subscriptions in order of first use, then the members.</summary>
     public static void WriteMembers(this IBufferWriter<byte> to, IReadOnlyList<MemberImage> members, bool withEpochs)
     {

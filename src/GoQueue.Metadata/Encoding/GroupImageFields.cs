@@ -14,6 +14,9 @@ internal static class GroupImageFields
     private const int SmallestTopic = 16 + 2 + 4;
     private const int OwnerSize = 12;
 
+    /// <summary>Set in the assignor byte if the settings of a declared group follow that byte.</summary>
+    private const int SettingsFlag = 0x80;
+
     public static void WriteGroups(this IBufferWriter<byte> to, IReadOnlyList<GroupImage> groups)
     {
         to.WriteInt32(groups.Count);
@@ -22,7 +25,12 @@ internal static class GroupImageFields
             to.WriteGroupId(group.Id);
             to.WriteName(group.Name);
             to.WriteGroupKind(group.Type, group.Order);
-            to.WriteByte((byte)group.Assignor);
+            to.WriteByte((byte)((int)group.Assignor | (group.Settings is null ? 0 : SettingsFlag)));
+            if (group.Settings is { } settings)
+            {
+                to.WriteGroupSettings(settings);
+            }
+
             to.WriteByte((byte)group.Start);
             to.WriteInt64(group.Created.Value);
             to.WriteBoolean(group.IsPaused);
@@ -71,13 +79,15 @@ internal static class GroupImageFields
         GroupId id = from.ReadGroupId();
         string name = from.ReadName(GroupName.MaxLength);
         (GroupType type, GroupOrder order) = from.ReadGroupKind();
+        int assignor = from.ReadByte();
         GroupImage group = new()
         {
             Id = id,
             Name = name,
             Type = type,
             Order = order,
-            Assignor = (Assignor)from.ReadByte(),
+            Assignor = (Assignor)(assignor & ~SettingsFlag),
+            Settings = (assignor & SettingsFlag) == 0 ? null : from.ReadGroupSettings(),
             Start = (GroupStart)from.ReadByte(),
             Created = new UnixMillis(from.ReadInt64()),
             IsPaused = from.ReadBoolean(),
@@ -132,6 +142,7 @@ internal static class GroupImageFields
     {
         CreateGroupCommand made = new(group.Id, group.Name, group.Type, group.Assignor, group.Start, group.Created) { Order = group.Order };
         return made.Validate() is null
+            && group.Settings?.Validate(group.Type) is null
             && group.Epoch >= 0
             && group.NextMember >= 1
             && !group.LastUsed.IsNone

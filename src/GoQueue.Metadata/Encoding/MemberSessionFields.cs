@@ -49,7 +49,7 @@ public static class MemberSessionFields
             NamedTopics = ReadTexts(ref from, MemberImage.MaxTopics),
         };
 
-    private static void WriteTexts(IBufferWriter<byte> to, IReadOnlyList<string> texts)
+    internal static void WriteTexts(IBufferWriter<byte> to, IReadOnlyList<string> texts)
     {
         to.WriteInt32(texts.Count);
         foreach (string text in texts)
@@ -58,7 +58,7 @@ public static class MemberSessionFields
         }
     }
 
-    private static string[] ReadTexts(ref FieldReader from, int maxCount)
+    internal static string[] ReadTexts(ref FieldReader from, int maxCount)
     {
         string[] texts = new string[from.ReadCount(itemSize: 4, maxCount)];
         for (int i = 0; i < texts.Length; i++)

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups;
 
@@ -28,6 +29,9 @@ public sealed record GroupImage
     public GroupOrder Order { get; init; }
 
     public required UnixMillis Created { get; init; }
+
+    /// <summary>Null unless the group is declared.</summary>
+    public GroupSettings? Settings { get; init; }
 
     /// <summary>True if deliveries are stopped until the group is resumed.</summary>
     public bool IsPaused { get; init; }
@@ -82,6 +86,9 @@ public sealed record GroupImage
             return known;
         }
     }
+
+    /// <summary>Returns whether the group is declared with this topic, by name or by pattern.</summary>
+    public bool Declares(string topic) => Settings is not null && TopicPattern.Selects(Settings.Topics, topic);
 
     public bool TryGetMember(int number, [MaybeNullWhen(false)] out MemberImage member)
     {

@@ -1,0 +1,158 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Metadata.Encoding;
+
+/// <summary>
+/// Encodes group settings as tagged fields in ascending tag order, followed by a zero byte (docs/internals/formats/metadata-commands.md).
+/// A setting that has its default value is omitted, so a new tag does not change the encoding of existing groups.
+/// </summary>
+internal static class GroupSettingsFields
+{
+    private delegate GroupSettings Reader(ref FieldReader from, GroupSettings settings);
+
+    /// <summary>The tag of a field is its position, counted from 1. Add new fields at the end.</summary>
+    private static readonly Field[] Fields =
+    [
+        new(
+            static group => group.Topics.Count > 0,
+            static (to, group) => MemberSessionFields.WriteTexts(to, group.Topics),
+            static (ref from, group) => group with { Topics = MemberSessionFields.ReadTexts(ref from, MemberImage.MaxTopics) }
+        ),
+        new(
+            static group => group.StartTime is not null,
+            static (to, group) => to.WriteInt64(group.StartTime!.Value.Value),
+            static (ref from, group) => group with { StartTime = new UnixMillis(from.ReadInt64()) }
+        ),
+        new(
+            static group => group.VisibilityMillis is not null,
+            static (to, group) => to.WriteInt32(group.VisibilityMillis!.Value),
+            static (ref from, group) => group with { VisibilityMillis = from.ReadInt32() }
+        ),
+        new(
+            static group => group.MaxAttempts is not null,
+            static (to, group) => to.WriteInt32(group.MaxAttempts!.Value),
+            static (ref from, group) => group with { MaxAttempts = from.ReadInt32() }
+        ),
+        new(static group => group.RetryScheduleMillis.Count > 0, WriteRetrySchedule, ReadRetrySchedule),
+        new(
+            static group => group.DeadLetter is not null,
+            static (to, group) => to.WriteBoolean(group.DeadLetter!.Value),
+            static (ref from, group) => group with { DeadLetter = from.ReadBoolean() }
+        ),
+        new(
+            static group => group.DeadLetterTopic is not null,
+            static (to, group) => to.WriteText(group.DeadLetterTopic!),
+            static (ref from, group) => group with { DeadLetterTopic = from.ReadText(TopicName.MaxLength) }
+        ),
+        new(static group => group.DurableLeases, null, static (ref _, group) => group with { DurableLeases = true }),
+        new(static group => group.ExpiresWhenIdle, null, static (ref _, group) => group with { ExpiresWhenIdle = true }),
+        new(static group => !group.Properties.IsEmpty, WriteProperties, ReadProperties),
+    ];
+
+    public static ReadOnlySpan<byte> Encode(GroupSettings settings)
+    {
+        ArrayBufferWriter<byte> to = new();
+        to.WriteGroupSettings(settings);
+        return to.WrittenSpan;
+    }
+
+    public static void WriteGroupSettings(this IBufferWriter<byte> to, GroupSettings settings)
+    {
+        for (int i = 0; i < Fields.Length; i++)
+        {
+            if (Fields[i].IsSet(settings))
+            {
+                to.WriteByte((byte)(i + 1));
+                Fields[i].Write?.Invoke(to, settings);
+            }
+        }
+
+        to.WriteByte(0);
+    }
+
+    /// <summary>
+    /// The caller must validate the result. An unknown tag is an error, because a node that ignored a setting would deliver differently
+    /// from the other nodes.
+    /// </summary>
+    public static GroupSettings ReadGroupSettings(this ref FieldReader from)
+    {
+        GroupSettings settings = GroupSettings.Empty;
+        int previous = 0;
+        for (int tag = from.ReadByte(); tag != 0; tag = from.ReadByte())
+        {
+            Field? field = tag > previous && tag <= Fields.Length ? Fields[tag - 1] : null;
+            settings = field?.Read(ref from, settings) ?? settings;
+            if (field is null || !field.IsSet(settings))
+            {
+                from.Break();
+            }
+
+            previous = tag;
+        }
+
+        return settings;
+    }
+
+    private static void WriteRetrySchedule(IBufferWriter<byte> to, GroupSettings settings)
+    {
+        to.WriteInt32(settings.RetryScheduleMillis.Count);
+        foreach (int delay in settings.RetryScheduleMillis)
+        {
+            to.WriteInt32(delay);
+        }
+    }
+
+    private static GroupSettings ReadRetrySchedule(ref FieldReader from, GroupSettings settings)
+    {
+        int[] delays = new int[from.ReadCount(sizeof(int), GroupSettings.MaxRetryDelays)];
+        for (int i = 0; i < delays.Length; i++)
+        {
+            delays[i] = from.ReadInt32();
+        }
+
+        return settings with
+        {
+            RetryScheduleMillis = delays,
+        };
+    }
+
+    private static void WriteProperties(IBufferWriter<byte> to, GroupSettings settings)
+    {
+        to.WriteInt32(settings.Properties.Count);
+        foreach ((string name, string value) in settings.Properties.WithComparers(StringComparer.Ordinal))
+        {
+            to.WriteText(name);
+            to.WriteText(value);
+        }
+    }
+
+    private static GroupSettings ReadProperties(ref FieldReader from, GroupSettings settings)
+    {
+        ImmutableSortedDictionary<string, string> properties = settings.Properties;
+        string? previous = null;
+        for (int left = from.ReadCount(2 * sizeof(int), GroupSettings.MaxProperties); left > 0; left--)
+        {
+            string name = from.ReadText(GroupSettings.MaxPropertyLength);
+            properties = properties.SetItem(name, from.ReadText(GroupSettings.MaxPropertyLength));
+            if (string.CompareOrdinal(previous, name) >= 0)
+            {
+                from.Break();
+            }
+
+            previous = name;
+        }
+
+        return settings with
+        {
+            Properties = properties,
+        };
+    }
+
+    /// <param name="Write">Null for a flag, which consists of its tag alone.</param>
+    private sealed record Field(Func<GroupSettings, bool> IsSet, Action<IBufferWriter<byte>, GroupSettings>? Write, Reader Read);
+}

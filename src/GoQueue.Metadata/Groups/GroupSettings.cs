@@ -1,0 +1,136 @@
+using System.Collections.Immutable;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Metadata.Encoding;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Metadata.Groups;
+
+/// <summary>The settings of a declared group. A null or empty delivery setting means that the topic's setting applies.</summary>
+public sealed record GroupSettings
+{
+    public const int MaxRetryDelays = 100;
+
+    /// <summary>The longest delay of a retry schedule: 7 days, in ms.</summary>
+    public const int LongestRetryMillis = 7 * 24 * 60 * 60 * 1000;
+
+    public const int MaxProperties = 64;
+
+    public const int MaxPropertyLength = 256;
+
+    public static readonly GroupSettings Empty = new();
+
+    /// <summary>The topic names and patterns that the group subscribes to, whether or not it has consumers.</summary>
+    public IReadOnlyList<string> Topics { get; init; } = [];
+
+    /// <summary>If set, the group starts at the first message at or after this time instead of <see cref="GroupImage.Start"/>.</summary>
+    public UnixMillis? StartTime { get; init; }
+
+    /// <summary>The lease duration unless a poll overrides it, in ms.</summary>
+    public int? VisibilityMillis { get; init; }
+
+    /// <summary>The number of failed deliveries after which a message is dead-lettered.</summary>
+    public int? MaxAttempts { get; init; }
+
+    /// <summary>The delay after the first, second and each later failure, in ms. The last delay repeats.</summary>
+    public IReadOnlyList<int> RetryScheduleMillis { get; init; } = [];
+
+    /// <summary>Whether a message that has finally failed is dead-lettered instead of discarded.</summary>
+    public bool? DeadLetter { get; init; }
+
+    /// <summary>The topic that receives the dead-lettered messages of all topics of the group.</summary>
+    public string? DeadLetterTopic { get; init; }
+
+    /// <summary>Whether leases are replicated before a poll returns, so that they survive a leader failover.</summary>
+    public bool DurableLeases { get; init; }
+
+    /// <summary>Whether the broker deletes the group after a period without use, as it does with undeclared groups.</summary>
+    public bool ExpiresWhenIdle { get; init; }
+
+    /// <summary>ASCII names and values that a protocol listener stores with the group. The broker does not interpret them.</summary>
+    public ImmutableSortedDictionary<string, string> Properties { get; init; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Returns the attempt limit. Unless it is set, a retry schedule allows one retry for each of its delays.</summary>
+    public int MaxAttemptsIn(TopicSettings topic) =>
+        MaxAttempts ?? (RetryScheduleMillis.Count > 0 ? RetryScheduleMillis.Count + 1 : topic.MaxAttempts);
+
+    /// <summary>Returns whether failed messages are dead-lettered. Naming a dead-letter topic turns dead-lettering on.</summary>
+    public bool DeadLettersIn(TopicSettings topic) => DeadLetter ?? (DeadLetterTopic is not null || topic.DeadLetter);
+
+    /// <summary>Returns null if the settings are valid for a group of this type, or else an error that lists every problem.</summary>
+    public Error? Validate(GroupType type) =>
+        string.Join("; ", FindNameProblems().Concat(FindDeliveryProblems(type))) is { Length: > 0 } problems
+            ? new Error(ErrorCode.InvalidConfiguration, problems)
+            : null;
+
+    /// <summary>Compares the encodings, so that lists are compared by content.</summary>
+    public bool Equals(GroupSettings? other) =>
+        ReferenceEquals(this, other)
+        || (other is not null && GroupSettingsFields.Encode(this).SequenceEqual(GroupSettingsFields.Encode(other)));
+
+    public override int GetHashCode() => HashCode.Combine(Topics.Count, VisibilityMillis, MaxAttempts, DurableLeases);
+
+    private static bool IsPropertyText(string text) => text.Length <= MaxPropertyLength && Ascii.IsValid(text);
+
+    private IEnumerable<string> FindNameProblems()
+    {
+        if (Topics.Count > MemberImage.MaxTopics)
+        {
+            yield return $"{Topics.Count} topics: use at most {MemberImage.MaxTopics}, or a pattern";
+        }
+        else if (Topics.Select(TopicPattern.Validate).FirstOrDefault(static error => error is not null) is { } invalid)
+        {
+            yield return invalid.Detail;
+        }
+
+        if (DeadLetterTopic is { } target)
+        {
+            if (TopicName.ValidateQualified(target) is { } invalid)
+            {
+                yield return $"the dead-letter topic: {invalid.Detail}";
+            }
+            else if (!Metadata.Topics.DeadLetterTopic.IsDeadLetterTopic(target))
+            {
+                yield return $"the name of a dead-letter topic must end with .dlq: use {target}.dlq";
+            }
+            else if (TopicPattern.Selects(Topics, target))
+            {
+                yield return $"the group would consume its own dead-letter topic {target}";
+            }
+        }
+
+        if (Properties.Count > MaxProperties || !Properties.Keys.Concat(Properties.Values).All(IsPropertyText))
+        {
+            yield return $"use at most {MaxProperties} properties of at most {MaxPropertyLength} ASCII characters";
+        }
+    }
+
+    private IEnumerable<string> FindDeliveryProblems(GroupType type)
+    {
+        if (StartTime is { } start && (start.Value < 0 || start.Value > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+        {
+            yield return $"a start time of {start.Value}: use milliseconds since 1970";
+        }
+
+        if (VisibilityMillis is < 1 or > TopicSettings.LongestLeaseMillis)
+        {
+            yield return $"the visibility timeout must be 1 to {TopicSettings.LongestLeaseMillis} ms (12h)";
+        }
+
+        if (MaxAttempts is < 1 or > 1000)
+        {
+            yield return $"a maximum of {MaxAttempts} attempts: use 1 to 1000";
+        }
+
+        if (RetryScheduleMillis.Count > MaxRetryDelays || RetryScheduleMillis.Any(static delay => delay is < 0 or > LongestRetryMillis))
+        {
+            yield return $"a retry schedule has at most {MaxRetryDelays} delays, each of 0 to {LongestRetryMillis} ms (7d)";
+        }
+
+        if (type == GroupType.Exclusive && (DurableLeases || VisibilityMillis is not null))
+        {
+            yield return "a visibility timeout and durable leases apply only to shared groups";
+        }
+    }
+}
