@@ -35,6 +35,8 @@ public record BrokerApi
 
     public required IGroupRequests Groups { get; init; }
 
+    public required IGroupAdminRequests GroupAdmin { get; init; }
+
     public required IRedriveRequests Redrives { get; init; }
 
     public required IDelayedRequests Delayed { get; init; }

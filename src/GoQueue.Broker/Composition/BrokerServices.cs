@@ -59,6 +59,7 @@ internal sealed class BrokerServices
             Routes = Leader.Routes,
             Producers = new ProducerRequests(metadata),
             Groups = groups,
+            GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
             Redrives = redrives,
             Delayed = new DelayedRequests(Leader.Routes, Leader.Clock),
             Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),

@@ -36,7 +36,10 @@ internal sealed class DeadLetterBatcher(
     /// <summary>As <see cref="IDeadLetters.MoveAsync"/>.</summary>
     public async Task<Error> MoveAsync(ILeaderPartition source, TopicImage topic, DeadLetterRun messages)
     {
-        Move mine = new(source, topic, messages, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        Move mine = new(source, topic, messages, new(TaskCreationOptions.RunContinuationsAsynchronously))
+        {
+            Target = DeadLetters.TargetOf(metadata.Image, topic.Name, messages.Group),
+        };
         bool isFirst;
         lock (gate)
         {
@@ -98,9 +101,9 @@ internal sealed class DeadLetterBatcher(
         List<Move> moves = [];
         lock (gate)
         {
-            while (moves.Count < MaxBatchSize && waiting.TryDequeue(out Move? next))
+            while (moves.Count < MaxBatchSize && waiting.TryPeek(out Move? next) && (moves.Count == 0 || next.Target == moves[0].Target))
             {
-                moves.Add(next);
+                moves.Add(waiting.Dequeue());
             }
 
             isMoving = moves.Count > 0;
@@ -113,7 +116,10 @@ internal sealed class DeadLetterBatcher(
     {
         try
         {
-            return (await deadLetters.GetOrCreateTopicAsync(moves[0].Topic)).TryGet(out TopicImage? target, out Error error)
+            return (await deadLetters.GetOrCreateTopicAsync(moves[0].Topic, moves[0].Target)).TryGet(
+                out TopicImage? target,
+                out Error error
+            )
                 ? (await InTransactionAsync(moves, target), true)
                 : (error, false);
         }
@@ -193,6 +199,9 @@ internal sealed class DeadLetterBatcher(
 
     private sealed record Move(ILeaderPartition Source, TopicImage Topic, DeadLetterRun Messages, TaskCompletionSource<Error> Completion)
     {
+        /// <summary>The name of the dead-letter topic. The moves of one transaction have the same target.</summary>
+        public required string Target { get; init; }
+
         /// <summary>Whether settlement has started, so that the transaction decides the outcome.</summary>
         public bool IsSettling { get; private set; }
 

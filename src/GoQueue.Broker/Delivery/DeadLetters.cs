@@ -6,6 +6,7 @@ using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -23,7 +24,7 @@ internal sealed class DeadLetters(
     TimeProvider time
 ) : IDeadLetters
 {
-    private readonly Dictionary<TopicId, Task<Result<TopicImage>>> creating = [];
+    private readonly Dictionary<string, Task<Result<TopicImage>>> creating = [];
     private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new(
         (id, batcher) => !metadata.Image.TryGetPartition(id, out _)
     );
@@ -112,6 +113,15 @@ internal sealed class DeadLetters(
         return default;
     }
 
+    /// <summary>Returns the name of the dead-letter topic that a group uses for a topic.</summary>
+    internal static string TargetOf(MetadataImage image, string topic, string group) =>
+        image.TryGetGroup(group, out GroupImage? found)
+        && found.Settings?.DeadLetterTopic is { } own
+        && own != topic
+        && TenantName.Of(own) == TenantName.Of(topic)
+            ? own
+            : DeadLetterTopic.Of(topic);
+
     internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
         new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
 
@@ -126,20 +136,19 @@ internal sealed class DeadLetters(
     /// Gets or creates the dead-letter topic. Concurrent callers await the creation, because a topic is visible shortly before it accepts
     /// messages.
     /// </summary>
-    internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source)
+    internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source, string name)
     {
-        string name = DeadLetterTopic.Of(source.Name);
         Task<Result<TopicImage>>? made;
         lock (creating)
         {
-            if (!creating.TryGetValue(source.Id, out made))
+            if (!creating.TryGetValue(name, out made))
             {
                 if (topics.Describe(name) is { IsOk: true } known)
                 {
                     return known;
                 }
 
-                creating.Add(source.Id, made = CreateTopicAsync(source, name));
+                creating.Add(name, made = CreateTopicAsync(source, name));
             }
         }
 
@@ -151,14 +160,20 @@ internal sealed class DeadLetters(
         {
             lock (creating)
             {
-                creating.Remove(source.Id);
+                creating.Remove(name);
             }
         }
     }
 
     private async Task<Result<TopicImage>> CreateTopicAsync(TopicImage source, string name)
     {
-        CreateTopic request = CreateTopic.ForDeadLettersOf(source) with { Creator = source.Creator, IsForDeadLettering = true };
+        // Quotas exempt only the default dead-letter topic, because groups can name any number of others.
+        CreateTopic request = CreateTopic.ForDeadLettersOf(source) with
+        {
+            Name = name,
+            Creator = source.Creator,
+            IsForDeadLettering = name == DeadLetterTopic.Of(source.Name),
+        };
         Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }

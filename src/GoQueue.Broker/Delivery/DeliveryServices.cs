@@ -1,3 +1,4 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -36,15 +37,31 @@ internal sealed class DeliveryServices(
     public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) =>
         options.Has(DeliberateBugs.PassOverParents) || await parents.AreDoneAsync(partition, group);
 
-    public TimeSpan VisibilityOf(TopicSettings topic) => TimeSpan.FromMilliseconds(topic.VisibilityMillis);
+    /// <summary>Returns empty settings for a group that is not declared.</summary>
+    public GroupSettings SettingsOf(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings ?? GroupSettings.Empty : GroupSettings.Empty;
+
+    /// <summary>Updates the local metadata if it lacks the group, so that the first poll of a new group already uses its settings.</summary>
+    public ValueTask<Error?> LearnAsync(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out _) ? default : environment.CatchUpAsync(CancellationToken.None);
+
+    public TimeSpan VisibilityOf(TopicSettings topic, GroupId group) =>
+        TimeSpan.FromMilliseconds(SettingsOf(group).VisibilityMillis ?? topic.VisibilityMillis);
+
+    /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>
+    /// <param name="failures">1 or more.</param>
+    public TimeSpan BackoffOf(TopicSettings topic, GroupId group, int failures, Offset message) =>
+        SettingsOf(group).RetryScheduleMillis is { Count: > 0 } schedule
+            ? TimeSpan.FromMilliseconds(schedule[Math.Min(failures, schedule.Count) - 1])
+            : RetryBackoff.After(topic, failures, message);
 
     /// <summary>
     /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
     /// </summary>
-    public int MaxFailuresOf(ILeaderPartition partition) =>
+    public int MaxFailuresOf(ILeaderPartition partition, GroupId group) =>
         metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
             ? int.MaxValue
-            : partition.Topic.MaxAttempts;
+            : SettingsOf(group).MaxAttemptsIn(partition.Topic);
 
     /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
     public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) =>
@@ -54,7 +71,14 @@ internal sealed class DeliveryServices(
     {
         if (reason.Code != ErrorCode.ShuttingDown && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))
         {
-            Log.LettersRefused(environment.Logger, DeadLetterTopic.Of(topic.Name), group, topic.Name, partition.Partition, reason);
+            Log.LettersRefused(
+                environment.Logger,
+                Delivery.DeadLetters.TargetOf(metadata.Image, topic.Name, group),
+                group,
+                topic.Name,
+                partition.Partition,
+                reason
+            );
         }
     }
 

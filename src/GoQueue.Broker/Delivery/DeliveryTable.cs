@@ -144,6 +144,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     internal async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
     {
+        if (await services.LearnAsync(request.Group) is { } stale)
+        {
+            return OperationReply.Refused(stale);
+        }
+
         if (
             !(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(
                 out GroupDelivery? delivery,

@@ -47,7 +47,7 @@ internal sealed partial class GroupDelivery
         }
 
         // Handle retriable and terminal messages separately, each with its own outcome.
-        int maxFailures = services.MaxFailuresOf(partition);
+        int maxFailures = services.MaxFailuresOf(partition, group);
         List<SettlingMessages> over =
             operation.Settlement == Settlement.Return ? taken.FindAll(one => one.Run.History.Failures + 1 >= maxFailures)
             : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken
@@ -69,10 +69,20 @@ internal sealed partial class GroupDelivery
         if (again.Count > 0)
         {
             again.ForEach(one => TraceFailure(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
-            RecordResult(
-                outcomes,
-                again,
-                await ReturnAsync(again.ConvertAll(one => one.Run with { History = one.Run.History.Failed() }), operation.Delay)
+            // The backoff depends on the number of failures.
+            await TaskWaiting.AllAsync(
+                again
+                    .GroupBy(static one => one.Run.History.Failures)
+                    .Select(async same =>
+                        RecordResult(
+                            outcomes,
+                            [.. same],
+                            await ReturnAsync(
+                                [.. same.Select(static one => one.Run with { History = one.Run.History.Failed() })],
+                                operation.Delay
+                            )
+                        )
+                    )
             );
         }
 
@@ -184,7 +194,7 @@ internal sealed partial class GroupDelivery
 
     private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, TimeSpan? delay)
     {
-        TimeSpan rest = delay ?? RetryBackoff.After(partition.Topic, failed[0].History.Failures, failed[0].First);
+        TimeSpan rest = delay ?? services.BackoffOf(partition.Topic, group, failed[0].History.Failures, failed[0].First);
         PublishReceipt noted = await RecordFailuresAsync(failed, rest);
         GiveBack(failed, Now + rest);
         return noted.Error;
@@ -213,7 +223,7 @@ internal sealed partial class GroupDelivery
             return default;
         }
 
-        if (!partition.Topic.DeadLetter || (end == Settlement.Expire && !partition.Topic.DeadLetterExpired))
+        if (!services.SettingsOf(group).DeadLettersIn(partition.Topic) || (end == Settlement.Expire && !partition.Topic.DeadLetterExpired))
         {
             TraceFailure(TraceStep.Discarded, run, reason);
             return await CommitSettlementAsync([run]);
@@ -333,7 +343,7 @@ internal sealed partial class GroupDelivery
     /// <summary>Requeues or dead-letters expired messages. Never throws; if a write fails, the messages are redelivered.</summary>
     private async Task AfterExpiryAsync(List<MessageRun> failed)
     {
-        int maxFailures = services.MaxFailuresOf(partition);
+        int maxFailures = services.MaxFailuresOf(partition, group);
         List<MessageRun> again = failed.FindAll(run => run.History.Failures < maxFailures);
         if (again.Count > 0)
         {

@@ -160,7 +160,7 @@ internal sealed partial class GroupDelivery
         TimeSpan rest =
             operation.Settlement == Settlement.Reject
                 ? TimeSpan.Zero
-                : operation.Delay ?? RetryBackoff.After(partition.Topic, runs[0].History.Failures + 1, runs[0].First);
+                : operation.Delay ?? services.BackoffOf(partition.Topic, group, runs[0].History.Failures + 1, runs[0].First);
         List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(
             run.First,
             run.End,
@@ -225,7 +225,7 @@ internal sealed partial class GroupDelivery
                     History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed(),
                 };
                 TraceFailure(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
-                if (isRejected || failed.History.Failures >= services.MaxFailuresOf(partition))
+                if (isRejected || failed.History.Failures >= services.MaxFailuresOf(partition, group))
                 {
                     over.Add((failed, one.Reason ?? (isRejected ? "rejected" : "returned too often"), isRejected));
                     continue;

@@ -110,7 +110,7 @@ internal sealed partial class GroupDelivery(
         }
 
         TakeBackUnreceived(request);
-        TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic);
+        TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic, group);
         Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy.Compacts());
         bool isByLane = IsByLane(request);
         Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);

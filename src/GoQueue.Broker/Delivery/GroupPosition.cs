@@ -1,5 +1,7 @@
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
@@ -14,10 +16,27 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
             : new GroupPosition(Offset.None, 0);
 
-    /// <summary>Where a group starts in an unread partition. A partition added after the group is read from its start.</summary>
-    /// <param name="addedAt">None for a partition that the topic was created with.</param>
-    public static GroupStart StartOf(GroupImage group, UnixMillis addedAt) =>
-        !addedAt.IsNone && addedAt.Value >= group.Created.Value ? GroupStart.Earliest : group.Start;
+    /// <summary>
+    /// Returns where a group starts in a partition in which it has no offset. A topic or partition that is newer than the group is read from
+    /// the beginning. That always holds for a declared topic (see <see cref="GroupDeclarations"/>).
+    /// </summary>
+    public static GroupStart StartOf(GroupImage group, TopicImage topic, PartitionIndex partition) =>
+        group.Start == GroupStart.Earliest
+        || group.Declares(topic.Name)
+        || topic.Created > group.Created
+        || (
+            (uint)partition.Value < topic.Partitions.Count
+            && topic.Partitions[partition.Value].Origin is { } origin
+            && origin.AddedAt >= group.Created
+        )
+            ? GroupStart.Earliest
+            : GroupStart.Latest;
+
+    /// <inheritdoc cref="StartOf(GroupImage, TopicImage, PartitionIndex)"/>
+    public static GroupStart StartOf(GroupImage group, MetadataImage image, TopicPartition partition) =>
+        group.Start == GroupStart.Latest && image.TryGetTopic(partition.Topic, out TopicImage? topic)
+            ? StartOf(group, topic, partition.Partition)
+            : group.Start;
 
     /// <summary>
     /// Builds a new leader's delivery state. Unsettled messages are redelivered, and failed messages keep their remaining backoff.

@@ -142,7 +142,7 @@ internal sealed partial class GroupRequests
                 .SelectMany(topic =>
                     Partitions(topic)
                         .Where(partition => request.Partitions?.Contains(partition) is not false)
-                        .Select(partition => new Source(topic.Name, partition, 0, AddedAt(partition)))
+                        .Select(partition => new Source(topic.Name, partition, 0))
                 ),
         ];
 
@@ -155,7 +155,10 @@ internal sealed partial class GroupRequests
             cancellationToken
         );
         return known.TryGet(out GroupImage? group, out Error error)
-            ? new Sources(group, 0, partitions, membership.MaxInFlight, request.Visibility) { MayGrow = names.Any(TopicPattern.IsPattern) }
+            ? new Sources(metadata.Image, group, 0, partitions, membership.MaxInFlight, request.Visibility)
+            {
+                MayGrow = names.Any(TopicPattern.IsPattern),
+            }
             : error;
     }
 
@@ -175,13 +178,13 @@ internal sealed partial class GroupRequests
                 .Assigned.Select(partition => new Source(
                     NameOf(partition.Topic),
                     partition,
-                    isExclusive ? group.OwnerOf(partition).Epoch : 0,
-                    AddedAt(partition)
+                    isExclusive ? group.OwnerOf(partition).Epoch : 0
                 )),
         ];
 
         // An exclusive member's leases last until reassignment, and it may commit by offset.
         return new Sources(
+            metadata.Image,
             group,
             known.Member.Id.Number,
             partitions,
@@ -381,11 +384,6 @@ internal sealed partial class GroupRequests
         }
     }
 
-    private UnixMillis AddedAt(TopicPartition partition) =>
-        metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Origin is { } origin
-            ? origin.AddedAt
-            : UnixMillis.None;
-
     private string NameOf(TopicId topic) => metadata.Image.TryGetTopic(topic, out TopicImage? image) ? image.Name : topic.ToString();
 
     private static BufferSlice[] Retained(IReadOnlyList<BufferSlice> slices)
@@ -399,11 +397,17 @@ internal sealed partial class GroupRequests
     }
 
     /// <param name="Epoch">The assignment epoch.</param>
-    /// <param name="AddedAt">None if the topic was created with this partition.</param>
-    private sealed record Source(string Topic, TopicPartition Partition, int Epoch, UnixMillis AddedAt);
+    private sealed record Source(string Topic, TopicPartition Partition, int Epoch);
 
     /// <param name="Member">The member number; 0 for a non-member.</param>
-    private sealed record Sources(GroupImage Group, int Member, IReadOnlyList<Source> Partitions, int MaxInFlight, TimeSpan? Visibility)
+    private sealed record Sources(
+        MetadataImage Image,
+        GroupImage Group,
+        int Member,
+        IReadOnlyList<Source> Partitions,
+        int MaxInFlight,
+        TimeSpan? Visibility
+    )
     {
         public bool IsExclusive => Visibility == LeaseRequest.Forever;
 
@@ -434,7 +438,7 @@ internal sealed partial class GroupRequests
             new(
                 Group.Id,
                 source.Epoch,
-                GroupPosition.StartOf(Group, source.AddedAt),
+                GroupPosition.StartOf(Group, Image, source.Partition),
                 request.MaxMessages,
                 request.MaxBytes,
                 MaxInFlight,

@@ -184,7 +184,7 @@ internal sealed partial class GroupRequests
             );
         }
 
-        bool startsAtEnd = group is not null && GroupPosition.StartOf(group, AddedAt(partition)) == GroupStart.Latest;
+        bool startsAtEnd = group is not null && GroupPosition.StartOf(group, metadata.Image, partition) == GroupStart.Latest;
         if (stand.Committed.IsNone && startsAtEnd)
         {
             stand = stand with { Lag = 0, OldestAt = UnixMillis.None };

@@ -8,7 +8,6 @@ using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
@@ -32,8 +31,12 @@ internal sealed partial class GroupRequests(
     /// <summary>Maximum concurrent queries when querying all partitions.</summary>
     private const int MaxConcurrentQueries = 64;
 
-    public ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken) =>
-        membership.JoinAsync(request, cancellationToken);
+    public async ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken)
+    {
+        Result<Membership> joined = await membership.JoinAsync(request, cancellationToken);
+        await (joined.IsOk ? subscriptions.FixStartAsync(request) : Task.CompletedTask);
+        return joined;
+    }
 
     public ValueTask<Result<HeartbeatResult>> HeartbeatAsync(HeartbeatRequest request, CancellationToken cancellationToken) =>
         membership.HeartbeatAsync(request, cancellationToken);
@@ -118,7 +121,7 @@ internal sealed partial class GroupRequests(
         MetadataImage image = metadata.Image;
         bool hasMembers = group.Members.Count > 0;
         IEnumerable<TopicPartition> asked = hasMembers
-            ? group.Topics.SelectMany(topic => image.TryGetTopic(topic.Id, out TopicImage? found) ? Partitions(found) : [])
+            ? GroupSubscriptions.TopicsOf(image, group).SelectMany(Partitions)
             : image.Topics.SelectMany(Partitions);
         List<GroupPartition> all = [];
         foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : MaxConcurrentQueries))
@@ -143,16 +146,13 @@ internal sealed partial class GroupRequests(
 
         return hasMembers
             ? all
-            : [.. all.GroupBy(static one => one.Topic).Where(topic => MayRead(group, topic)).SelectMany(static one => one)];
+            :
+            [
+                .. all.GroupBy(static one => one.Topic)
+                    .Where(topic => GroupSubscriptions.MayRead(group, topic))
+                    .SelectMany(static one => one),
+            ];
     }
-
-    /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>
-    private static bool MayRead(GroupImage group, IGrouping<string, GroupPartition> topic) =>
-        topic.Any(static one => !one.Committed.IsNone)
-        || (
-            TenantName.Of(topic.Key) == TenantName.Of(group.Name)
-            && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
-        );
 
     private static IEnumerable<TopicPartition> Partitions(TopicImage topic) =>
         topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index));

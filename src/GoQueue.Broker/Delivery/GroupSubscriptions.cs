@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
@@ -21,6 +24,45 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
 
     private readonly ConcurrentDictionary<(GroupId Group, TopicPartition Partition), bool> opened = new();
     private int pruneAt = SmallestPruned;
+
+    /// <summary>Returns the topics that the group is declared with or that its members subscribe to.</summary>
+    public static IEnumerable<TopicImage> TopicsOf(MetadataImage image, GroupImage group) =>
+        group
+            .Topics.Select(topic => image.TryGetTopic(topic.Id, out TopicImage? found) ? found : null)
+            .OfType<TopicImage>()
+            .Union(TopicPattern.Find(image, group.Settings?.Topics ?? []));
+
+    /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>
+    public static bool MayRead(GroupImage group, IGrouping<string, GroupPartition> topic) =>
+        group.Declares(topic.Key)
+        || topic.Any(static one => !one.Committed.IsNone)
+        || (
+            TenantName.Of(topic.Key) == TenantName.Of(group.Name)
+            && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
+        );
+
+    /// <summary>Fixes a start at the latest offset when a member joins, so that messages published before its first poll are delivered.</summary>
+    public Task FixStartAsync(JoinRequest join)
+    {
+        MetadataImage image = metadata.Image;
+        if (join.Start != GroupStart.Latest || !image.TryGetGroup(join.Group, out GroupImage? group))
+        {
+            return Task.CompletedTask;
+        }
+
+        TopicPartition[] partitions =
+        [
+            .. TopicPattern
+                .Find(image, join.Topics)
+                .SelectMany(static topic => topic.Partitions.Select(one => new TopicPartition(topic.Id, one.Index))),
+        ];
+        return OpenAsync(
+            group.Id,
+            partitions,
+            static partition => partition,
+            partition => LeaseRequest.ToOpen(group, GroupPosition.StartOf(group, image, partition))
+        );
+    }
 
     /// <summary>Contacts each leader once per group and process. After a failure, the first lease there creates the offset.</summary>
     public Task OpenAsync<T>(GroupId group, IReadOnlyList<T> sources, Func<T, TopicPartition> partitionOf, Func<T, LeaseRequest> leaseOf)

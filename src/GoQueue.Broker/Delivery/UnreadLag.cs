@@ -32,8 +32,8 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
             static one => (one.Group, one.Partition.Topic),
             static one => one.Partition.Partition
         );
-        IEnumerable<(GroupId Group, TopicId Topic)> subscribed = image.Groups.SelectMany(static group =>
-            group.Topics.Select(topic => (group.Id, topic.Id))
+        IEnumerable<(GroupId Group, TopicId Topic)> subscribed = image.Groups.SelectMany(group =>
+            GroupSubscriptions.TopicsOf(image, group).Select(topic => (group.Id, topic.Id))
         );
         List<(string, string, long)> lags = [];
         HashSet<(GroupId, TopicId, int)> stillComplete = [];
@@ -71,7 +71,7 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
         CancellationToken cancellationToken
     )
     {
-        bool isSubscribed = group.Topics.Any(one => one.Id == topic.Id);
+        bool isSubscribed = group.Declares(topic.Name) || group.Topics.Any(one => one.Id == topic.Id);
         if (isSubscribed && !routes.LeadsHere(new TopicPartition(topic.Id, new PartitionIndex(0))))
         {
             return (null, false);
@@ -105,7 +105,7 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
 
                     withOffset++;
                 }
-                else if (GroupPosition.StartOf(group, partition.Origin?.AddedAt ?? UnixMillis.None) == GroupStart.Earliest)
+                else if (GroupPosition.StartOf(group, topic, partition.Index) == GroupStart.Earliest)
                 {
                     messages += reply?.Lag ?? 0;
                 }

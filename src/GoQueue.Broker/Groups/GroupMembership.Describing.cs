@@ -23,7 +23,11 @@ public sealed partial class GroupMembership
             group.LastRebalanceAt,
             [.. group.Members.Select(member => Describe(group, member))],
             []
-        );
+        )
+        {
+            Start = group.Start,
+            Settings = group.Settings,
+        };
 
     private static MemberDescription Describe(GroupImage group, MemberImage member)
     {

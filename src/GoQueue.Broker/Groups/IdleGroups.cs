@@ -37,7 +37,10 @@ internal sealed class IdleGroups(
             long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
             foreach (
                 GroupImage group in image.Groups.Where(group =>
-                    group.Members.Count == 0 && group.LastUsed.Value < oldest && coordinators.Of(image, group.Name) == self
+                    group.Members.Count == 0
+                    && group.Settings is not { ExpiresWhenIdle: false }
+                    && group.LastUsed.Value < oldest
+                    && coordinators.Of(image, group.Name) == self
                 )
             )
             {

@@ -57,6 +57,7 @@ internal sealed class ClusterSnapshot
         return
         [
             .. topics
+                .Union(GroupSubscriptions.TopicsOf(Image, group).Select(static topic => topic.Id))
                 .Where(id => only is null || id == only)
                 .Select(id => Image.TryGetTopic(id, out TopicImage? topic) ? Sum(group, topic, [.. reported[id]]) : null)
                 .OfType<SubscriptionStatistics>()
@@ -76,7 +77,7 @@ internal sealed class ClusterSnapshot
             {
                 unavailable++;
             }
-            else if (GroupPosition.StartOf(group, partition.Origin?.AddedAt ?? UnixMillis.None) == GroupStart.Earliest)
+            else if (GroupPosition.StartOf(group, topic, partition.Index) == GroupStart.Earliest)
             {
                 lag += unread.Messages;
             }

@@ -82,6 +82,7 @@ internal static class FailureTranslation
                 failure,
                 "list the groups with `goqueue group list`; `goqueue consume TOPIC --group NAME` creates one"
             ),
+            ErrorCode.GroupAlreadyExists => Refused(failure, "use `goqueue group alter`, or add --or-update to replace its settings"),
             ErrorCode.GroupNotEmpty => Refused(
                 failure,
                 "list its members with `goqueue group describe NAME` and stop them first; to reset the offsets of an active group, apply a "

@@ -23,10 +23,11 @@ internal static class GroupCommands
             null,
             new Command("group", "Manage consumer groups: lag, offsets and pausing."),
             new CommandText(
-                "A group is created when its first consumer joins (`goqueue consume TOPIC --group NAME`). It keeps its committed offsets "
-                    + "after all consumers leave."
+                "A group is created by `goqueue group create` or by its first consumer (`goqueue consume TOPIC --group NAME`). It keeps "
+                    + "its committed offsets after all consumers leave."
             )
         );
+        GroupDeclarationCommands.AddTo(tree, group);
         AddList(tree, group);
         AddDescribe(tree, group);
         GroupActivityCommands.AddTo(tree, group);

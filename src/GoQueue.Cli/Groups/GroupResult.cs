@@ -69,6 +69,8 @@ internal static class GroupResult
                 group.LastRebalanceAt is { } at ? $"{InstantText.Format(at.ToUnixTimeMilliseconds())}: {group.LastRebalance}" : "never"
             )
             .Add("lag", LagText(group.Positions));
+        JsonObject document = ToJson(group);
+        GroupSettingsResult.AddTo(facts, document, group.Start, group.Settings);
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
             facts.Add("dead-letter error", $"{position.Partition}: {position.DeadLetterError}");
@@ -93,7 +95,7 @@ internal static class GroupResult
             .RightColumn("IN-FLIGHT", static position => position.Error is null ? Text(position.InFlight) : "-")
             .Column("MEMBER", static position => position.Error ?? position.Member ?? "-")
             .ToTable();
-        return new CommandResult(ToJson(group), group.Members.Count > 0 ? [facts, members, positions] : [facts, positions]);
+        return new CommandResult(document, group.Members.Count > 0 ? [facts, members, positions] : [facts, positions]);
     }
 
     public static CommandResult OfMoves(IReadOnlyList<PositionMove> moves) =>

@@ -44,6 +44,12 @@ public sealed record ConsumerGroupDescription
     /// <summary>Whether later messages of a key wait while earlier ones are in flight.</summary>
     public bool KeepsKeyOrder { get; init; }
 
+    /// <summary>The start position with which the group was created.</summary>
+    public StartPosition Start { get; init; }
+
+    /// <summary>The topics and delivery settings, or null unless the group is declared.</summary>
+    public ConsumerGroupSettings? Settings { get; init; }
+
     /// <summary>The id of the coordinator node, or null while the group has no coordinator.</summary>
     public string? Coordinator { get; init; }
 

@@ -21,6 +21,62 @@ public sealed class GoQueueGroupAdmin
         this.caller = caller;
     }
 
+    /// <summary>
+    /// Creates a declared group and fixes its start position in every partition of its topics. Error codes: GroupAlreadyExists,
+    /// UnknownTopic, InvalidConfiguration.
+    /// </summary>
+    /// <param name="group">The group with its topics and settings.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<ConsumerGroupDefinition> CreateAsync(ConsumerGroupDefinition group, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        GroupsCreateRequest request = new() { Definition = GroupDefinitionMapping.ToWire(group) };
+        GroupsCreateResponse response = await CallAsync(
+                "Create",
+                request,
+                GroupsCreateResponse.Parser,
+                cancellationToken,
+                isRepeatable: false
+            )
+            .ConfigureAwait(false);
+        return GroupDefinitionMapping.FromWire(response.Definition);
+    }
+
+    /// <summary>
+    /// Creates a group or replaces all of its settings. Idempotent, so an application can call it at startup. An existing group keeps its
+    /// offsets. Error codes: GroupTypeMismatch, UnknownTopic, InvalidConfiguration.
+    /// </summary>
+    /// <param name="group">The group with its topics and settings.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<ConsumerGroupDefinition> DeclareAsync(ConsumerGroupDefinition group, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        GroupsDeclareRequest request = new() { Definition = GroupDefinitionMapping.ToWire(group) };
+        GroupsDeclareResponse response = await CallAsync("Declare", request, GroupsDeclareResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
+        return GroupDefinitionMapping.FromWire(response.Definition);
+    }
+
+    /// <summary>Changes some settings of a group. Error codes: UnknownGroup, UnknownTopic, InvalidConfiguration.</summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="changes">The new values. Null settings and empty lists are unchanged.</param>
+    /// <param name="unset">The settings to remove, by their names in the REST API, such as <c>maxAttempts</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<ConsumerGroupDefinition> AlterAsync(
+        string group,
+        ConsumerGroupSettings changes,
+        IEnumerable<string>? unset = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(changes);
+        GroupsAlterRequest request = new() { Group = group, Settings = GroupDefinitionMapping.ToWire(changes) };
+        request.Unset.AddRange(unset ?? []);
+        GroupsAlterResponse response = await CallAsync("Alter", request, GroupsAlterResponse.Parser, cancellationToken)
+            .ConfigureAwait(false);
+        return GroupDefinitionMapping.FromWire(response.Definition);
+    }
+
     /// <summary>Lists all groups, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<IReadOnlyList<ConsumerGroup>> ListAsync(CancellationToken cancellationToken = default) =>

@@ -15,6 +15,9 @@ public readonly record struct StartPosition
     /// <summary>The first message published after reading starts.</summary>
     public static StartPosition Latest => new(StartKind.Latest, 0);
 
+    /// <summary>The time of a position from <see cref="AtTime"/>; otherwise null.</summary>
+    public DateTimeOffset? Time => Kind == StartKind.Time ? DateTimeOffset.FromUnixTimeMilliseconds(Value) : null;
+
     internal StartKind Kind { get; }
 
     /// <summary>The offset, or the time in Unix milliseconds.</summary>

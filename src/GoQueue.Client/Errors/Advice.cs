@@ -57,6 +57,7 @@ internal static class Advice
             ErrorCode.UnknownNode => "Check the node's id against the list of brokers.",
             ErrorCode.InvalidGroupName => "Choose a group name of 1 to 249 characters from A-Z a-z 0-9 . _ - that is not '.' or '..'.",
             ErrorCode.UnknownGroup => "Check the spelling against the list of groups; the first join or poll creates a group.",
+            ErrorCode.GroupAlreadyExists => "Choose another name, or call DeclareAsync to create or update the group.",
             ErrorCode.GroupNotEmpty => "Stop the group's consumers first, or wait until their sessions expire.",
             ErrorCode.GroupTypeMismatch => "Use the existing group's type, or a different group name.",
             ErrorCode.TransactionEnded => "Unless this transaction was committed, retry the work in a new transaction.",

@@ -206,11 +206,19 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// <summary>Never throws.</summary>
     private async Task RenewAsync()
     {
+        long renewedAt = context.Clock.Ticks;
+        TimeSpan waited = TimeSpan.Zero;
         while (!disposing.IsCancellationRequested)
         {
-            TimeSpan visibility = context.Visibility;
-            await Task.Delay(visibility / 4, context.Client.Time, disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            context.Leases.Renew(context.Clock.Ticks, visibility, context.Options.RenewFor);
+            // Any poll response can shorten the visibility timeout, so the wait is bounded.
+            TimeSpan wait = TimeSpan.FromMilliseconds(Math.Clamp(((context.Visibility / 4) - waited).TotalMilliseconds, 1, 250));
+            await Task.Delay(wait, context.Client.Time, disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            waited = TimeSpan.FromTicks(context.Clock.Ticks - renewedAt);
+            if (waited >= context.Visibility / 4)
+            {
+                (renewedAt, waited) = (context.Clock.Ticks, TimeSpan.Zero);
+                context.Leases.Renew(renewedAt, context.Visibility, context.Options.RenewFor);
+            }
         }
     }
 }

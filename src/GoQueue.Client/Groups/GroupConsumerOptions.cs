@@ -73,7 +73,8 @@ public sealed record GroupConsumerOptions
 
     /// <summary>
     /// In a shared group, the lease duration (visibility timeout). If this consumer does not settle or renew a lease within this time, the
-    /// message is redelivered. 1 s to 12 hours. Default null: the topic's setting, or 30 s if <see cref="Topics"/> contains a pattern.
+    /// message is redelivered. 1 s to 12 hours. Default null: the group's setting. Without one, the topic's setting applies, or
+    /// 30 s if <see cref="Topics"/> contains a pattern.
     /// </summary>
     public TimeSpan? Visibility { get; init; }
 

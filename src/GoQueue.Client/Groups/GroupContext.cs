@@ -14,6 +14,7 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
     private readonly ConcurrentDictionary<Uri, SettleBatcher> batchers = new();
     private readonly CancellationTokenSource closing = new();
+    private long groupVisibilityMillis;
 
     public GoQueueClientOptions Client => client;
 
@@ -42,14 +43,22 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     public IReadOnlyList<string> Topics { get; private set; } = [.. options.Topics.Where(static topic => !IsPattern(topic))];
 
     /// <summary>How long leases last when they are renewed.</summary>
-    public TimeSpan Visibility => RequestedVisibility ?? Topics.Select(topic => catalog.Find(topic)?.Visibility ?? DefaultVisibility).Min();
+    public TimeSpan Visibility =>
+        RequestedVisibility ?? GroupVisibility ?? Topics.Select(topic => catalog.Find(topic)?.Visibility ?? DefaultVisibility).Min();
 
     /// <summary>
     /// The visibility timeout that polls request; null uses each topic's setting. Patterns need an explicit value, because a matching
     /// topic's setting is unknown before its first lease.
     /// </summary>
     public TimeSpan? RequestedVisibility =>
-        options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive ? DefaultVisibility : null);
+        options.Visibility ?? (options.Topics.Any(IsPattern) && !options.IsExclusive && GroupVisibility is null ? DefaultVisibility : null);
+
+    /// <summary>The visibility timeout of a declared group, as of the last poll response.</summary>
+    public TimeSpan? GroupVisibility
+    {
+        get => Volatile.Read(ref groupVisibilityMillis) is > 0 and var millis ? TimeSpan.FromMilliseconds(millis) : null;
+        set => Volatile.Write(ref groupVisibilityMillis, (long)value.GetValueOrDefault().TotalMilliseconds);
+    }
 
     /// <summary>The consumer's own connection to that node.</summary>
     public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, static (at, client) => new GrpcChannel(client, at), client);

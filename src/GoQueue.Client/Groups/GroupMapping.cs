@@ -66,13 +66,9 @@ internal static class GroupMapping
             Type = FromWire(group.Type),
             State = FromWire(group.State),
             Epoch = group.Epoch,
-            Assignor = group.Assignor switch
-            {
-                Assignor.Range => PartitionAssignor.Range,
-                Assignor.RoundRobin => PartitionAssignor.RoundRobin,
-                Assignor.Single => PartitionAssignor.Single,
-                _ => PartitionAssignor.Sticky,
-            },
+            Assignor = FromWire(group.Assignor),
+            Start = GroupDefinitionMapping.FromWire(group.Start, group.HasStartTimeMs ? group.StartTimeMs : null),
+            Settings = group.Settings is null ? null : GroupDefinitionMapping.FromWire(group.Settings),
             KeepsKeyOrder = group.Order == GroupOrder.Key,
             Coordinator = group.HasCoordinator ? group.Coordinator : null,
             LastRebalance = group.HasLastRebalance ? group.LastRebalance : null,
@@ -109,7 +105,16 @@ internal static class GroupMapping
             DeadLetterError = partition.HasDeadLetterError ? partition.DeadLetterError : null,
         };
 
-    private static ConsumerGroupType FromWire(GroupType type) =>
+    public static PartitionAssignor FromWire(Assignor assignor) =>
+        assignor switch
+        {
+            Assignor.Range => PartitionAssignor.Range,
+            Assignor.RoundRobin => PartitionAssignor.RoundRobin,
+            Assignor.Single => PartitionAssignor.Single,
+            _ => PartitionAssignor.Sticky,
+        };
+
+    public static ConsumerGroupType FromWire(GroupType type) =>
         type == GroupType.Shared ? ConsumerGroupType.Shared : ConsumerGroupType.Exclusive;
 
     private static ConsumerGroupState FromWire(GroupState state) =>

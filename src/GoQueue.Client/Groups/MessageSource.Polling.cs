@@ -55,7 +55,8 @@ internal sealed partial class MessageSource
                 .ConfigureAwait(false);
             context.Caller.Nodes.Responded(address);
             string next = PolledBatches.ReceivedOf(response.Span);
-            if (await TakeAsync(response, messages, began).ConfigureAwait(false))
+            context.GroupVisibility = PolledBatches.GroupVisibilityOf(response.Span);
+            if (await TakeAsync(response, request, began).ConfigureAwait(false))
             {
                 received = next;
             }
@@ -82,12 +83,12 @@ internal sealed partial class MessageSource
     /// Processes a poll response. Returns false if it includes a partition not known to be assigned, whose messages must be redelivered if
     /// it is.
     /// </summary>
-    private async Task<bool> TakeAsync(SharedBuffer response, int asked, DateTimeOffset began)
+    private async Task<bool> TakeAsync(SharedBuffer response, GroupsPollRequest request, DateTimeOffset began)
     {
         bool areOurs = true;
         long now = context.Clock.Ticks;
         List<PolledBatches> partitions = PolledBatches.Parse(response.Span);
-        window.Received(partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count)), asked);
+        window.Received(partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count)), request.MaxMessages);
         foreach (PolledBatches one in partitions)
         {
             await DiscoverTopicAsync(one.Topic).ConfigureAwait(false);
@@ -95,7 +96,8 @@ internal sealed partial class MessageSource
                 .ConfigureAwait(false);
             areOurs &= !partition.IsForeign;
             SettleBatcher batcher = context.BatcherOf(partition.Name);
-            long expiresAt = membership is null ? now + context.Visibility.Ticks : LeaseRun.Never;
+            TimeSpan visibility = request.HasVisibilityMs ? TimeSpan.FromMilliseconds(request.VisibilityMs) : context.Visibility;
+            long expiresAt = membership is null ? now + visibility.Ticks : LeaseRun.Never;
             ReturnedKeys? returned = context.Options.KeepKeyOrder ? new ReturnedKeys() : null;
             LeaseRun[] runs =
             [

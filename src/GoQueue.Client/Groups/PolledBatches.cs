@@ -48,6 +48,23 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
         return "";
     }
 
+    /// <summary>Reads the visibility timeout of a declared group (field 4).</summary>
+    public static TimeSpan? GroupVisibilityOf(ReadOnlySpan<byte> response)
+    {
+        ProtoReader reader = new(response);
+        while (reader.MoveNext())
+        {
+            if (reader.Field == 4)
+            {
+                return TimeSpan.FromMilliseconds((long)reader.Number());
+            }
+
+            reader.Skip();
+        }
+
+        return null;
+    }
+
     private static PolledBatches ParseOne(ReadOnlySpan<byte> message, int start)
     {
         string topic = "";

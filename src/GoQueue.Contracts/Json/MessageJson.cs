@@ -184,6 +184,8 @@ public static class MessageJson
                 return element.ValueKind == JsonValueKind.Number && element.TryGetDouble(out double real) && double.IsFinite(real)
                     ? real
                     : throw Wrong(path, "a number");
+            case FieldType.Enum:
+                return ReadEnum(field.EnumType, element, path);
             case FieldType.Message:
                 IMessage nested = (IMessage)Activator.CreateInstance(field.MessageType.ClrType)!;
                 ReadInto(nested, element, path);
@@ -191,6 +193,14 @@ public static class MessageJson
             default:
                 throw new NotSupportedException($"field {field.FullName} of type {field.FieldType} is not read from JSON");
         }
+    }
+
+    private static object ReadEnum(EnumDescriptor type, JsonElement element, string path)
+    {
+        string? name = element.ValueKind == JsonValueKind.String ? element.GetString() : null;
+        return type.Values.FirstOrDefault(value => string.Equals(NameOf(value), name, StringComparison.OrdinalIgnoreCase)) is { } known
+            ? Enum.ToObject(type.ClrType, known.Number)
+            : throw Wrong(path, "one of " + string.Join(", ", type.Values.Skip(1).Select(NameOf)));
     }
 
     private static void Expect(JsonElement element, JsonValueKind kind, string path, string expected)

@@ -31,6 +31,7 @@ public enum ErrorCode
     UnknownGroup = 20,
     GroupNotEmpty = 21,
     GroupTypeMismatch = 22,
+    GroupAlreadyExists = 23,
 
     // Idempotent producers: 100-109.
     OutOfOrderSequence = 100,

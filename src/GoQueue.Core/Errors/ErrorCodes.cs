@@ -83,6 +83,7 @@ public static class ErrorCodes
             ),
             ErrorCode.UnknownGroup => ("UNKNOWN_GROUP", "The consumer group does not exist; the first join or poll creates it.", false),
             ErrorCode.GroupNotEmpty => ("GROUP_NOT_EMPTY", "The group has active members; stop them first.", false),
+            ErrorCode.GroupAlreadyExists => ("GROUP_ALREADY_EXISTS", "A group with this name already exists.", false),
             ErrorCode.GroupTypeMismatch => (
                 "GROUP_TYPE_MISMATCH",
                 "The group exists with a different type; use that type or another group name.",

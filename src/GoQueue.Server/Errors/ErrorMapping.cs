@@ -49,6 +49,7 @@ public static class ErrorMapping
             ErrorCode.InvalidGroupName => (400, InvalidArgument),
             ErrorCode.UnknownGroup => (404, NotFound),
             ErrorCode.GroupNotEmpty => (409, FailedPrecondition),
+            ErrorCode.GroupAlreadyExists => (409, AlreadyExists),
             ErrorCode.GroupTypeMismatch => (409, FailedPrecondition),
             ErrorCode.OutOfOrderSequence => (409, FailedPrecondition),
             ErrorCode.InvalidProducerEpoch => (409, FailedPrecondition),

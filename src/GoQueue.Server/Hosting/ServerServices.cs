@@ -49,6 +49,7 @@ internal static class ServerServices
         services.AddFeature<ScheduleCalls>();
         services.AddFeature<TransactionCalls>();
         services.AddFeature<GroupCalls>();
+        services.AddFeature<GroupDeclarationCalls>();
         services.AddFeature<TraceCalls>();
         services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();

@@ -29,7 +29,14 @@ internal static class HiddenNames
             case V1.GroupsListResponse groups:
                 Keep(groups.Groups, group => authorizer.IsVisible(http, ResourceKind.Group, group.Group));
                 break;
+            case V1.GroupsAlterResponse altered:
+                HideTopics(altered.Definition.Settings, Topic);
+                break;
+            case V1.GroupDefinition definition:
+                HideTopics(definition.Settings, Topic);
+                break;
             case V1.GroupsDescribeResponse group:
+                HideTopics(group.Settings, Topic);
                 Keep(group.Partitions, partition => Topic(partition.Topic));
                 foreach (V1.GroupMember member in group.Members)
                 {
@@ -85,6 +92,15 @@ internal static class HiddenNames
         return response;
 
         bool Topic(string name) => authorizer.IsVisible(http, ResourceKind.Topic, name);
+    }
+
+    private static void HideTopics(V1.GroupSettings? settings, Func<string, bool> isShown)
+    {
+        Keep(settings?.Topics ?? [], isShown);
+        if (settings is { HasDeadLetterTopic: true } && !isShown(settings.DeadLetterTopic))
+        {
+            settings.ClearDeadLetterTopic();
+        }
     }
 
     private static void Keep<T>(RepeatedField<T> all, Func<T, bool> isShown)

@@ -17,6 +17,7 @@ internal static class NamedFields
         "topic",
         "newTopic",
         "targetTopic",
+        "deadLetterTopic",
         "topics",
         "unknownTopics",
         "deniedTopics",

@@ -43,6 +43,10 @@ internal sealed record LeaseRequest(
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
+    /// <summary>Builds a request that is only used with a wait of zero, which creates the group's offset and leases nothing.</summary>
+    public static LeaseRequest ToOpen(GroupImage group, GroupStart start) =>
+        new(group.Id, 0, start, 1, 1, 1, null, string.Empty) { Order = group.Order };
+
     /// <summary>Builds the long-poll operation that returns when this request may find messages.</summary>
     public PartitionOperation ToWait(TimeSpan maxWait) =>
         ToOperation() with

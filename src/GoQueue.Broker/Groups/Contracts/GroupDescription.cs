@@ -16,4 +16,10 @@ public sealed record GroupDescription(
     UnixMillis LastRebalanceAt,
     IReadOnlyList<MemberDescription> Members,
     IReadOnlyList<GroupPartition> Partitions
-);
+)
+{
+    public GroupStart Start { get; init; }
+
+    /// <summary>Null unless the group is declared.</summary>
+    public GroupSettings? Settings { get; init; }
+}

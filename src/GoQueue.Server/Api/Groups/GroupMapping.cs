@@ -114,13 +114,9 @@ internal sealed class GroupMapping(IMetadataView metadata)
             Type = ToWire(group.Type),
             State = ToWire(group.State),
             Epoch = group.Epoch,
-            Assignor = group.Assignor switch
-            {
-                Assignor.Range => V1.Assignor.Range,
-                Assignor.RoundRobin => V1.Assignor.RoundRobin,
-                Assignor.Single => V1.Assignor.Single,
-                _ => V1.Assignor.Sticky,
-            },
+            Assignor = ToWire(group.Assignor),
+            Start = GroupSettingsMapping.ToWire(group.Start, group.Settings),
+            Settings = group.Settings is null ? null : GroupSettingsMapping.ToWire(group.Settings),
             Order = group.Order == GroupOrder.Key ? V1.GroupOrder.Key : V1.GroupOrder.None,
             Members = { group.Members.Select(ToWire) },
             Partitions = { group.Partitions.Select(ToWire) },
@@ -128,6 +124,11 @@ internal sealed class GroupMapping(IMetadataView metadata)
         if (group.Coordinator is { } coordinator)
         {
             wire.Coordinator = coordinator.Value;
+        }
+
+        if (group.Settings?.StartTime is { } startTime)
+        {
+            wire.StartTimeMs = startTime.Value;
         }
 
         if (group.LastRebalance is { } reason)
@@ -312,7 +313,25 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
     public static GroupType FromWire(V1.GroupType type) => type == V1.GroupType.Shared ? GroupType.Shared : GroupType.Exclusive;
 
-    private static V1.GroupType ToWire(GroupType type) => type == GroupType.Shared ? V1.GroupType.Shared : V1.GroupType.Exclusive;
+    public static Assignor FromWire(V1.Assignor assignor) =>
+        assignor switch
+        {
+            V1.Assignor.Range => Assignor.Range,
+            V1.Assignor.RoundRobin => Assignor.RoundRobin,
+            V1.Assignor.Single => Assignor.Single,
+            _ => Assignor.Sticky,
+        };
+
+    public static V1.Assignor ToWire(Assignor assignor) =>
+        assignor switch
+        {
+            Assignor.Range => V1.Assignor.Range,
+            Assignor.RoundRobin => V1.Assignor.RoundRobin,
+            Assignor.Single => V1.Assignor.Single,
+            _ => V1.Assignor.Sticky,
+        };
+
+    public static V1.GroupType ToWire(GroupType type) => type == GroupType.Shared ? V1.GroupType.Shared : V1.GroupType.Exclusive;
 
     private static V1.GroupState ToWire(GroupState state) =>
         state switch

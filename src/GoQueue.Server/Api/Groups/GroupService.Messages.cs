@@ -1,6 +1,7 @@
 using Google.Protobuf.Collections;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 using GoQueue.Server.Protocols.Grpc;
 using Grpc.Core;
 using V1 = GoQueue.Contracts.V1;
@@ -43,9 +44,12 @@ internal sealed partial class GroupService
         };
         PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrThrowRpc();
         http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
-        return request.Format == V1.SubscribeFormat.Batches
-            ? PollResponseBuilder.AsBatches(polled)
-            : PollResponseBuilder.AsMessages(polled);
+        V1.GroupsPollResponse response =
+            request.Format == V1.SubscribeFormat.Batches ? PollResponseBuilder.AsBatches(polled) : PollResponseBuilder.AsMessages(polled);
+        response.GroupVisibilityMs = broker.Image.TryGetGroup(request.Group, out GroupImage? group)
+            ? group.Settings?.VisibilityMillis ?? 0
+            : 0;
+        return response;
     }
 
     public async ValueTask<Result<V1.GroupsAckResponse>> AckAsync(

@@ -38,13 +38,7 @@ internal sealed partial class GroupService(
         {
             Client = request.Client.Length > 0 ? request.Client : http.Request.Headers.UserAgent.ToString(),
             JoinId = request.HasJoinId ? request.JoinId : null,
-            Assignor = request.Assignor switch
-            {
-                V1.Assignor.Range => Assignor.Range,
-                V1.Assignor.RoundRobin => Assignor.RoundRobin,
-                V1.Assignor.Single => Assignor.Single,
-                _ => Assignor.Sticky,
-            },
+            Assignor = GroupMapping.FromWire(request.Assignor),
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
         };
@@ -195,7 +189,7 @@ internal sealed partial class GroupService(
             : GroupMapping.ToWire((await broker.Api.Groups.DescribeLanesAsync(topic, group, cancellationToken)).OrThrowRpc());
     }
 
-    private static GroupOrder? OrderOf(V1.GroupOrder order) =>
+    public static GroupOrder? OrderOf(V1.GroupOrder order) =>
         order switch
         {
             V1.GroupOrder.None => GroupOrder.None,
@@ -203,5 +197,5 @@ internal sealed partial class GroupService(
             _ => null,
         };
 
-    private static GroupStart StartOf(V1.GroupStart start) => start == V1.GroupStart.Latest ? GroupStart.Latest : GroupStart.Earliest;
+    public static GroupStart StartOf(V1.GroupStart start) => start == V1.GroupStart.Latest ? GroupStart.Latest : GroupStart.Earliest;
 }

@@ -173,6 +173,12 @@ internal sealed class RestContext(
         return null;
     }
 
+    /// <summary>Returns an error if the body names a different resource than the path.</summary>
+    public static Error? CheckRouteValue(HttpContext context, string name, string inBody) =>
+        inBody.Length == 0 || inBody == (string?)context.Request.RouteValues[name]
+            ? null
+            : new Error(ErrorCode.InvalidArgument, $"the {name} in the body differs from the {name} in the path");
+
     public static string GroupOf(HttpContext context) => (string)context.Request.RouteValues["group"]!;
 
     /// <summary>Returns the route's topic. The path is decoded only once, so a doubly encoded name is invalid.</summary>

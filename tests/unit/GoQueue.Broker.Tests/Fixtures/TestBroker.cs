@@ -104,6 +104,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IGroupRequests Groups => node.Api.Groups;
 
+    public IGroupAdminRequests GroupAdmin => node.Api.GroupAdmin;
+
     /// <summary>The same over partitions that answer otherwise.</summary>
     public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) =>
         new GroupRequests(

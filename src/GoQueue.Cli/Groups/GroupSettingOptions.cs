@@ -1,0 +1,98 @@
+using System.CommandLine;
+using GoQueue.Cli.Failures;
+using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Values;
+using GoQueue.Client;
+
+namespace GoQueue.Cli.Groups;
+
+/// <summary>The settings of a declared group as options of <c>group create</c> and <c>group alter</c>.</summary>
+internal sealed class GroupSettingOptions
+{
+    /// <summary>The API name of the setting behind each option.</summary>
+    private static readonly Dictionary<string, string> ApiNames = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["topic"] = "topics",
+        ["visibility"] = "visibilityMs",
+        ["max-attempts"] = "maxAttempts",
+        ["retry-schedule"] = "retryScheduleMs",
+        ["dead-letter"] = "deadLetter",
+        ["dead-letter-topic"] = "deadLetterTopic",
+        ["durable-leases"] = "durableLeases",
+    };
+
+    private readonly Option<string[]> topics = OptionOf.Texts(
+        "--topic",
+        ["--topics"],
+        "Topic name or pattern, or a comma-separated list. Replaces the group's topics.",
+        "TOPIC"
+    );
+    private readonly Option<TimeSpan?> visibility = OptionOf.Duration(
+        "--visibility",
+        "Lease duration in a shared group. Default: the topic's setting."
+    );
+    private readonly Option<long?> maxAttempts = OptionOf.Whole(
+        "--max-attempts",
+        [],
+        "Failed deliveries before a message is dead-lettered. Default: the number of retry delays plus 1, or the topic's setting.",
+        "NUMBER",
+        1,
+        1000
+    );
+    private readonly Option<string?> retrySchedule = OptionOf.Text(
+        "--retry-schedule",
+        "Delay after each failure, such as 5s,5m,2h; the last delay repeats. Default: the topic's backoff.",
+        "DELAYS"
+    );
+    private readonly Option<bool?> deadLetter = OptionOf.Choice(
+        "--dead-letter",
+        [],
+        "Dead-letter messages that have finally failed; false discards them. Default: the topic's setting.",
+        ("true", true),
+        ("false", false)
+    );
+    private readonly Option<string?> deadLetterTopic = OptionOf.Text(
+        "--dead-letter-topic",
+        "Dead-letter topic of the group; must end with .dlq. Default: TOPIC.dlq.",
+        "TOPIC"
+    );
+    private readonly Option<bool> durableLeases = OptionOf.Flag(
+        "--durable-leases",
+        "Replicate leases, so that a running job is not redelivered after a leader failover."
+    );
+
+    private Option[] All => [topics, visibility, maxAttempts, retrySchedule, deadLetter, deadLetterTopic, durableLeases];
+
+    /// <summary>Accepts the names of options and the names of the API. The broker rejects any other name.</summary>
+    public static string[] ToApiNames(IEnumerable<string> names) =>
+        [.. Split(names).Select(static name => ApiNames.GetValueOrDefault(name, name))];
+
+    public void AddTo(Command command) => Array.ForEach(All, command.Options.Add);
+
+    public bool AreGiven(Session session) => All.Any(session.IsGiven);
+
+    public ConsumerGroupSettings Read(Session session, IEnumerable<string> topicArguments) =>
+        new()
+        {
+            Topics = [.. Split(topicArguments.Concat(session.Get(topics) ?? []))],
+            Visibility = session.Get(visibility),
+            MaxAttempts = (int?)session.Get(maxAttempts),
+            RetrySchedule = session.Get(retrySchedule) is { } delays ? [.. Split([delays]).Select(ParseDelay)] : [],
+            DeadLetter = session.Get(deadLetter),
+            DeadLetterTopic = session.Get(deadLetterTopic),
+            DurableLeases = session.IsGiven(durableLeases) ? session.Get(durableLeases) : null,
+        };
+
+    private static IEnumerable<string> Split(IEnumerable<string> lists) =>
+        lists.SelectMany(static list => list.TrimEnd(',', ' ').Split(',', StringSplitOptions.TrimEntries));
+
+    /// <summary>Rejects "5m 30s", which could mean one delay or two.</summary>
+    private static TimeSpan ParseDelay(string text) =>
+        !text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Any(static word => char.IsAsciiDigit(word[0]))
+        && DurationText.TryParse(text, out TimeSpan delay)
+            ? delay
+            : throw CommandFailure.Usage(
+                $"'{text}' (--retry-schedule) is not a valid delay",
+                "use durations with units, separated by commas, such as 5s,5m,2h"
+            );
+}

@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using GoQueue.Cli.Output;
+using GoQueue.Cli.Values;
+using GoQueue.Client;
+
+namespace GoQueue.Cli.Groups;
+
+/// <summary>The settings of a declared group as a document and as table rows. The document has the names of the REST API.</summary>
+internal static class GroupSettingsResult
+{
+    private const string Inherited = "topic setting";
+
+    public static CommandResult Of(ConsumerGroupDefinition group)
+    {
+        string type = group.Type == ConsumerGroupType.Exclusive ? "exclusive" : "shared";
+        string order = group.KeepKeyOrder is true ? "key" : "none";
+        ResultTable table = new ResultTable("GROUP", group.Name).Add("type", type).Add("order", order);
+        JsonObject document = new()
+        {
+            ["group"] = group.Name,
+            ["type"] = type,
+            ["order"] = order,
+        };
+        AddTo(table, document, group.Start, group.Settings);
+        return new CommandResult(document, table);
+    }
+
+    /// <param name="settings">Null for a group that is not declared, which gets no rows.</param>
+    public static void AddTo(ResultTable table, JsonObject document, StartPosition start, ConsumerGroupSettings? settings)
+    {
+        long? startTime = start.Time?.ToUnixTimeMilliseconds();
+        string startName = start == StartPosition.Latest ? "latest" : "earliest";
+        document["start"] = startTime is null ? startName : "unspecified";
+        document["startTimeMs"] = startTime;
+        document["settings"] = settings is null ? null : ToJson(settings);
+        if (settings is null)
+        {
+            return;
+        }
+
+        int delays = settings.RetrySchedule.Count;
+        int? attempts = settings.MaxAttempts ?? (delays > 0 ? delays + 1 : null);
+        table
+            .Add("topics", settings.Topics.Count > 0 ? string.Join(',', settings.Topics) : "-")
+            .Add("start", startTime is { } time ? InstantText.Format(time) : startName)
+            .Add("visibility", settings.Visibility is { } visibility ? DurationText.Format(visibility) : Inherited)
+            .Add("max attempts", attempts?.ToString(CultureInfo.InvariantCulture) ?? Inherited)
+            .Add("retry schedule", delays > 0 ? string.Join(',', settings.RetrySchedule.Select(DurationText.Format)) : Inherited)
+            .Add("dead-letter topic", settings.DeadLetter is false ? "none" : settings.DeadLetterTopic ?? "TOPIC.dlq")
+            .Add("durable leases", settings.DurableLeases is true ? "yes" : "no");
+    }
+
+    private static JsonObject ToJson(ConsumerGroupSettings settings) =>
+        new()
+        {
+            ["topics"] = new JsonArray([.. settings.Topics.Select(static topic => (JsonNode)topic)]),
+            ["visibilityMs"] = (long?)settings.Visibility?.TotalMilliseconds,
+            ["maxAttempts"] = settings.MaxAttempts,
+            ["retryScheduleMs"] = new JsonArray([
+                .. settings.RetrySchedule.Select(static delay => (JsonNode)(long)delay.TotalMilliseconds),
+            ]),
+            ["deadLetter"] = settings.DeadLetter,
+            ["deadLetterTopic"] = settings.DeadLetterTopic,
+            ["durableLeases"] = settings.DurableLeases,
+        };
+}

@@ -1,0 +1,32 @@
+namespace GoQueue.Client;
+
+/// <summary>The settings of a declared group. For a null or empty delivery setting, the setting of each topic applies.</summary>
+public sealed record ConsumerGroupSettings
+{
+    /// <summary>The topics of the group. <c>*</c> matches any characters and includes topics created later.</summary>
+    public IReadOnlyList<string> Topics { get; init; } = [];
+
+    /// <summary>The lease duration (visibility timeout) in a shared group; at most 12 hours.</summary>
+    public TimeSpan? Visibility { get; init; }
+
+    /// <summary>
+    /// The number of failed deliveries after which a message is dead-lettered, 1 to 1000. With a <see cref="RetrySchedule"/>, the default is
+    /// the number of delays plus 1.
+    /// </summary>
+    public int? MaxAttempts { get; init; }
+
+    /// <summary>The delay after the first, second and each later failure; at most 7 days each. The last delay repeats.</summary>
+    public IReadOnlyList<TimeSpan> RetrySchedule { get; init; } = [];
+
+    /// <summary>False discards messages that have finally failed instead of dead-lettering them.</summary>
+    public bool? DeadLetter { get; init; }
+
+    /// <summary>The dead-letter topic, which the broker creates on first use. Must end with <c>.dlq</c>. Default <c>TOPIC.dlq</c>.</summary>
+    public string? DeadLetterTopic { get; init; }
+
+    /// <summary>
+    /// Whether the leases of a shared group survive a leader failover. Each poll and lease extension then waits for a replicated write.
+    /// Default false.
+    /// </summary>
+    public bool? DurableLeases { get; init; }
+}

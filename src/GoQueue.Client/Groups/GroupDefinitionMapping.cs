@@ -1,0 +1,104 @@
+using GoQueue.Contracts.V1;
+
+namespace GoQueue.Client.Groups;
+
+/// <summary>Converts declared groups between client types and protocol messages.</summary>
+internal static class GroupDefinitionMapping
+{
+    public static GroupDefinition ToWire(ConsumerGroupDefinition group)
+    {
+        GroupDefinition wire = new()
+        {
+            Group = group.Name,
+            Type = group.Type switch
+            {
+                null => GroupType.Unspecified,
+                ConsumerGroupType.Shared => GroupType.Shared,
+                _ => GroupType.Exclusive,
+            },
+            Order = group.KeepKeyOrder switch
+            {
+                null => GroupOrder.Unspecified,
+                true => GroupOrder.Key,
+                false => GroupOrder.None,
+            },
+            Assignor = group.Assignor is { } assignor ? GroupMapping.ToWire(assignor) : Assignor.Unspecified,
+            Settings = ToWire(group.Settings),
+        };
+        switch (group.Start.Kind)
+        {
+            case StartKind.Offset:
+                throw new ArgumentException("A group cannot start at an offset; create it and then reset its offsets.", nameof(group));
+            case StartKind.Time:
+                wire.StartTimeMs = group.Start.Value;
+                break;
+            default:
+                wire.Start = GroupMapping.ToWire(group.Start);
+                break;
+        }
+
+        return wire;
+    }
+
+    public static GroupSettings ToWire(ConsumerGroupSettings settings)
+    {
+        GroupSettings wire = new()
+        {
+            Topics = { settings.Topics },
+            RetryScheduleMs = { settings.RetrySchedule.Select(static delay => (long)delay.TotalMilliseconds) },
+        };
+        if (settings.Visibility is { } visibility)
+        {
+            wire.VisibilityMs = (long)visibility.TotalMilliseconds;
+        }
+
+        if (settings.MaxAttempts is { } maxAttempts)
+        {
+            wire.MaxAttempts = maxAttempts;
+        }
+
+        if (settings.DeadLetter is { } deadLetter)
+        {
+            wire.DeadLetter = deadLetter;
+        }
+
+        if (settings.DeadLetterTopic is { } deadLetterTopic)
+        {
+            wire.DeadLetterTopic = deadLetterTopic;
+        }
+
+        if (settings.DurableLeases is { } durableLeases)
+        {
+            wire.DurableLeases = durableLeases;
+        }
+
+        return wire;
+    }
+
+    public static ConsumerGroupDefinition FromWire(GroupDefinition group) =>
+        new(group.Group)
+        {
+            Type = GroupMapping.FromWire(group.Type),
+            Start = FromWire(group.Start, group.HasStartTimeMs ? group.StartTimeMs : null),
+            KeepKeyOrder = group.Order == GroupOrder.Key,
+            Assignor = GroupMapping.FromWire(group.Assignor),
+            Settings = FromWire(group.Settings),
+        };
+
+    public static StartPosition FromWire(GroupStart start, long? timeMillis) =>
+        timeMillis is { } time ? StartPosition.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(time))
+        : start == GroupStart.Latest ? StartPosition.Latest
+        : StartPosition.Earliest;
+
+    public static ConsumerGroupSettings FromWire(GroupSettings settings) =>
+        new()
+        {
+            Topics = [.. settings.Topics],
+            Visibility = settings.HasVisibilityMs ? TimeSpan.FromMilliseconds(settings.VisibilityMs) : null,
+            MaxAttempts = settings.HasMaxAttempts ? settings.MaxAttempts : null,
+            RetrySchedule = [.. settings.RetryScheduleMs.Select(static delay => TimeSpan.FromMilliseconds(delay))],
+            DeadLetter = settings.HasDeadLetter ? settings.DeadLetter : null,
+            DeadLetterTopic = settings.HasDeadLetterTopic ? settings.DeadLetterTopic : null,
+            DurableLeases = settings.DurableLeases,
+        };
+}

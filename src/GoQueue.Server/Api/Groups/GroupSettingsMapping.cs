@@ -1,0 +1,117 @@
+using System.Collections;
+using Google.Protobuf.Reflection;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Server.Protocols.Rest.Json;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>Maps group settings to and from their protobuf message. The metadata layer validates their ranges.</summary>
+internal static class GroupSettingsMapping
+{
+    private static readonly IList<FieldDescriptor> Fields = V1.GroupSettings.Descriptor.Fields.InDeclarationOrder();
+
+    public static V1.GroupDefinition ToWire(GroupImage group)
+    {
+        V1.GroupDefinition wire = new()
+        {
+            Group = group.Name,
+            Type = GroupMapping.ToWire(group.Type),
+            Start = ToWire(group.Start, group.Settings),
+            Order = group.Order == GroupOrder.Key ? V1.GroupOrder.Key : V1.GroupOrder.None,
+            Assignor = GroupMapping.ToWire(group.Assignor),
+            Settings = ToWire(group.Settings ?? GroupSettings.Empty),
+        };
+        if (group.Settings?.StartTime is { } time)
+        {
+            wire.StartTimeMs = time.Value;
+        }
+
+        return wire;
+    }
+
+    public static V1.GroupStart ToWire(GroupStart start, GroupSettings? settings) =>
+        settings?.StartTime is not null ? V1.GroupStart.Unspecified
+        : start == GroupStart.Latest ? V1.GroupStart.Latest
+        : V1.GroupStart.Earliest;
+
+    public static V1.GroupSettings ToWire(GroupSettings settings)
+    {
+        V1.GroupSettings wire = new()
+        {
+            Topics = { settings.Topics },
+            RetryScheduleMs = { settings.RetryScheduleMillis.Select(static delay => (long)delay) },
+            DurableLeases = settings.DurableLeases,
+        };
+        if (settings.VisibilityMillis is { } visibilityMillis)
+        {
+            wire.VisibilityMs = visibilityMillis;
+        }
+
+        if (settings.MaxAttempts is { } maxAttempts)
+        {
+            wire.MaxAttempts = maxAttempts;
+        }
+
+        if (settings.DeadLetter is { } deadLetter)
+        {
+            wire.DeadLetter = deadLetter;
+        }
+
+        if (settings.DeadLetterTopic is { } deadLetterTopic)
+        {
+            wire.DeadLetterTopic = deadLetterTopic;
+        }
+
+        return wire;
+    }
+
+    /// <summary>Replaces every setting that the message can express.</summary>
+    public static GroupSettings Replace(GroupSettings stored, V1.GroupSettings wire) =>
+        stored with
+        {
+            Topics = [.. wire.Topics],
+            VisibilityMillis = wire.HasVisibilityMs ? int.CreateSaturating(wire.VisibilityMs) : null,
+            MaxAttempts = wire.HasMaxAttempts ? wire.MaxAttempts : null,
+            RetryScheduleMillis = [.. wire.RetryScheduleMs.Select(int.CreateSaturating)],
+            DeadLetter = wire.HasDeadLetter ? wire.DeadLetter : null,
+            DeadLetterTopic = wire.HasDeadLetterTopic ? wire.DeadLetterTopic : null,
+            DurableLeases = wire.DurableLeases,
+            ExpiresWhenIdle = false,
+        };
+
+    public static GroupSettings Patch(GroupSettings stored, V1.GroupSettings changes, ICollection<string> unset)
+    {
+        V1.GroupSettings merged = ToWire(stored);
+        foreach (FieldDescriptor field in Fields.Where(field => IsSet(changes, field) || unset.Contains(field.JsonName)))
+        {
+            field.Accessor.Clear(merged);
+        }
+
+        merged.MergeFrom(changes);
+        return Replace(stored, merged);
+    }
+
+    public static Error? CheckUnset(V1.GroupSettings changes, IEnumerable<string> unset)
+    {
+        foreach (string name in unset)
+        {
+            if (Fields.FirstOrDefault(field => field.JsonName == name) is not { } known)
+            {
+                string names = string.Join(", ", Fields.Select(static field => field.JsonName));
+                return new Error(ErrorCode.InvalidConfiguration, $"unset '{StrictJson.Shorten(name)}': the group settings are {names}");
+            }
+
+            if (IsSet(changes, known))
+            {
+                return new Error(ErrorCode.InvalidConfiguration, $"{name} is both set and unset");
+            }
+        }
+
+        return null;
+    }
+
+    private static bool IsSet(V1.GroupSettings settings, FieldDescriptor field) =>
+        field.IsRepeated ? field.Accessor.GetValue(settings) is ICollection { Count: > 0 } : field.Accessor.HasValue(settings);
+}

@@ -1,0 +1,73 @@
+using System.Text.Json;
+using GoQueue.Client;
+
+namespace GoQueue.Cli.Tests.Commands;
+
+/// <summary>Declared groups through the CLI and the .NET client.</summary>
+public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<RunningBroker>
+{
+    [Fact]
+    public async Task A_group_is_created_altered_and_described()
+    {
+        string topic = await broker.CreateTopicAsync();
+        Assert.Equal(
+            0,
+            (
+                await broker.RunAsync(
+                    "group",
+                    "create",
+                    topic,
+                    topic,
+                    "--retry-schedule",
+                    "5s, 5m,2h",
+                    "--max-attempts",
+                    "9",
+                    "--durable-leases"
+                )
+            ).Code
+        );
+        Assert.Equal(0, (await broker.RunAsync("group", "alter", topic, "--visibility", "1m", "--unset", "max-attempts")).Code);
+
+        using JsonDocument group = JsonDocument.Parse((await broker.RunAsync("group", "describe", topic, "-o", "json")).Output);
+        Assert.Equal(
+            $$"""{"topics":["{{topic}}"],"visibilityMs":60000,"maxAttempts":null,"retryScheduleMs":[5000,300000,7200000],"""
+                + """ "deadLetter":null,"deadLetterTopic":null,"durableLeases":true}""".TrimStart(),
+            JsonSerializer.Serialize(group.RootElement.GetProperty("settings"))
+        );
+        Assert.Contains("--or-update", (await broker.RunAsync("group", "create", topic, topic)).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("separated by commas", "--retry-schedule", "5m 30s")]
+    [InlineData("with units", "--retry-schedule", "5,10")]
+    [InlineData("7d", "--retry-schedule", "30d")]
+    [InlineData("use failed.dlq", "--dead-letter-topic", "failed")]
+    [InlineData("does not exist", "--topic", "missing")]
+    [InlineData("only to shared groups", "--type=exclusive", "--durable-leases")]
+    public async Task An_invalid_declaration_names_the_cause(string cause, string first, string second) =>
+        Assert.Contains(
+            cause,
+            (await broker.RunAsync("group", "create", "invalid", "none-*", first, second)).Error,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public async Task A_group_starts_at_a_time_and_a_second_declaration_keeps_that_start()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "a", "-m", "b");
+        await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);
+        ConsumerGroupDefinition past = new(topic)
+        {
+            Start = StartPosition.AtTime(DateTimeOffset.UnixEpoch),
+            Settings = new() { Topics = [topic] },
+        };
+
+        await client.Groups.DeclareAsync(past);
+        await client.Groups.DeclareAsync(past with { Name = topic + "-future", Start = StartPosition.AtTime(DateTimeOffset.MaxValue) });
+
+        Assert.Equal(past.Start, (await client.Groups.DeclareAsync(past with { Start = StartPosition.Latest })).Start);
+        Assert.Equal(2, (await client.Groups.DescribeAsync(topic)).Positions[0].Lag);
+        Assert.Equal(0, (await client.Groups.DescribeAsync(topic + "-future")).Positions[0].Lag);
+    }
+}
