@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { GoQueueError } from './errors';
-import { declaredVisibility } from './groups';
 import { InvalidPayloadError } from './json';
 import { LeasedMessage, Leases, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
@@ -52,7 +51,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #polledAt = 0;
   #freed: (() => void) | undefined;
   #isClosed = false;
-  #hasVisibility: boolean;
+  readonly #hasVisibility: boolean;
   #awaitsTopic = false;
 
   /** @internal */
@@ -151,15 +150,10 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
     };
     try {
-      if (!this.#hasVisibility) {
-        this.#leases.setVisibility((await declaredVisibility(this.#connection, group, this.#stopping.signal)) ?? visibility);
-        request.visibilityMs = this.#leases.visibility;
-        this.#hasVisibility = true;
-      }
-
       // Endless tries: a broker that is away comes back. What an answer that was lost had leased comes again when its lease is over.
-      const { messages } = await this.#connection.call<{ messages: WireLeased[] }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#stopping.signal });
+      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#stopping.signal });
       this.#ready = messages.map((one) => this.#leases.add(one));
+      if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);
     } catch (error) {
       if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
         if (!this.#awaitsTopic) this.#connection.warn(`the consumer of group ${group} is waiting for its topic: ${error.message}`);

@@ -1,5 +1,3 @@
-import type { Connection } from './connection';
-import { ignoring } from './errors';
 import { wholeNumber } from './options';
 
 /** A shared group. An omitted setting follows the topic. */
@@ -43,12 +41,4 @@ export function groupDefinition(group: string, declaration: GroupDeclaration): o
       durableLeases,
     },
   };
-}
-
-/** Returns the lease duration of a declared group in ms, if it has one and the client may describe the group. */
-export async function declaredVisibility(connection: Connection, group: string, signal: AbortSignal): Promise<number | undefined> {
-  type Description = { settings: { visibilityMs?: number | string } | null };
-  const call = connection.call<Description>('Groups', 'Describe', { group }, { isRepeatable: true, signal });
-  const description = await ignoring('PERMISSION_DENIED', ignoring('UNKNOWN_GROUP', call));
-  return Number(description?.settings?.visibilityMs) || undefined;
 }

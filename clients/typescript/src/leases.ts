@@ -99,8 +99,11 @@ export class Leases {
     this.setVisibility(visibility);
   }
 
+  /** Applies a changed lease duration to the current leases immediately. */
   setVisibility(visibility: number): void {
+    if (this.#timer && visibility === this.visibility) return;
     this.visibility = visibility;
+    void this.#renew();
     clearInterval(this.#timer);
     this.#timer = setInterval(() => void this.#renew(), visibility / 3);
     this.#timer.unref();
