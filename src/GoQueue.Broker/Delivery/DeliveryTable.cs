@@ -386,7 +386,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         // Concurrent first requests load identical state; only one result is kept.
         found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
         // no parent check once the group has started
-        GroupDelivery fresh = new(group, found.Leases, partition, leadership, services)
+        GroupDelivery fresh = new(group, found.Leases, new GroupPartitionView(partition, group, services), leadership, services)
         {
             Before = found.Before,
             MayBegin = found.Leases.Next > partition.LogStart,

@@ -50,6 +50,32 @@ internal sealed class GroupDeclarations(
         }
     }
 
+    public async ValueTask<Error> InitializeOffsetsAsync(
+        string group,
+        IReadOnlyCollection<TopicPartition> partitions,
+        Func<GroupSettings, TimeSpan?> lookBack,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await environment.CatchUpAsync(cancellationToken) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        MetadataImage image = metadata.Image;
+        if (!image.TryGetGroup(group, out GroupImage? found) || found.Settings is null || lookBack(found.Settings) is not { } age)
+        {
+            return default;
+        }
+
+        IEnumerable<TopicImage> topics = partitions
+            .Select(static one => one.Topic)
+            .Distinct()
+            .Select(id => image.TryGetTopic(id, out TopicImage? topic) ? topic : null)
+            .OfType<TopicImage>();
+        return await starts.OpenAsync(found, topics, [.. partitions], age, UnixMillis.From(sessionTime), cancellationToken);
+    }
+
     private async ValueTask<Result<GroupImage>> TryDeclareAsync(
         MetadataImage image,
         DeclareGroupRequest request,

@@ -30,6 +30,25 @@ internal sealed class StartOffsets(IPartitionRoutes routes)
             return isRequired ? error : default;
         });
 
+    /// <summary>Starts the selected partitions at the messages of a given age. An added partition is read from the beginning.</summary>
+    public Task<Error> OpenAsync(
+        GroupImage group,
+        IEnumerable<TopicImage> topics,
+        HashSet<TopicPartition> selected,
+        TimeSpan age,
+        UnixMillis now,
+        CancellationToken cancellationToken
+    ) => ForEachAsync(topics, (topic, partition) =>
+        {
+            UnixMillis time = new(now.Value - (long)age.TotalMilliseconds);
+            bool readsAll =
+                time.Value <= 0 || (topic.Partitions[partition.Partition.Value].Origin is { } origin && origin.AddedAt >= group.Created);
+            PartitionOperation open = LeaseRequest.ToOpen(group, readsAll ? GroupStart.Earliest : GroupStart.Latest).ToWait(TimeSpan.Zero);
+            return !selected.Contains(partition) ? Task.FromResult(default(Error))
+                : readsAll || age == TimeSpan.Zero ? SendAsync(partition, open with { Timeout = null }, cancellationToken)
+                : OpenAtAsync(group.Id, partition, time, cancellationToken);
+        });
+
     /// <summary>Removes the offsets of a group whose creation failed. Best effort: the group's id is never used again.</summary>
     public Task RemoveAsync(GroupId group, IEnumerable<TopicImage> topics) =>
         ForEachAsync(topics, (_, partition) =>

@@ -40,7 +40,7 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
             Why = names.ToExternalText(result.ErrorMessage),
             MemberId = member,
             Epoch = result.Epoch,
-            IntervalMillis = MemberHeartbeat.IntervalMillis,
+            IntervalMillis = result.IntervalMillis,
             Assigned = result.Assigned is null
                 ? null
                 : new ConsumerGroupHeartbeatResponse.Assignment

@@ -35,11 +35,6 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     /// <summary>The partitions that the member owns; null if unchanged.</summary>
     public TopicPartition[]? Owned { get; init; }
 
-    /// <summary>The heartbeat interval. Shorter than Kafka's default of 5 s, so members learn of changes sooner.</summary>
-    public const int IntervalMillis = 3000;
-
-    private static readonly TimeSpan Session = TimeSpan.FromSeconds(45);
-
     public async ValueTask<MemberHeartbeatResult> ProcessAsync(
         IKafkaBroker broker,
         ClientNames names,
@@ -49,7 +44,10 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
         return error == KafkaError.None
-            ? await ProcessAsync(group, broker, names, client, gone)
+            ? await ProcessAsync(group, broker, names, client, gone) with
+            {
+                IntervalMillis = GroupConfig.HeartbeatMillis(GroupConfigApi.SettingsOf(broker, group), Type),
+            }
             : new MemberHeartbeatResult(error, null, 0, null);
     }
 
@@ -133,7 +131,9 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             topics = [.. named.Union(matches).Order(StringComparer.Ordinal)];
         }
 
-        join = new JoinRequest(group, topics, Type, Session, InstanceId ?? known?.InstanceId, client.Address)
+        GroupSettings? settings = image.TryGetGroup(group, out GroupImage? stored) ? stored.Settings : null;
+        TimeSpan session = TimeSpan.FromMilliseconds(GroupConfig.SessionMillis(settings, Type));
+        join = new JoinRequest(group, topics, Type, session, InstanceId ?? known?.InstanceId, client.Address)
         {
             Client = client.Software,
             JoinId = MemberId,
@@ -149,7 +149,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
                 // The coordinator's timer starts up to one interval before the member learns of a revocation.
                 RebalanceTimeoutMillis =
                     RebalanceMillis > 0
-                        ? int.CreateSaturating((long)RebalanceMillis + IntervalMillis)
+                        ? int.CreateSaturating((long)RebalanceMillis + GroupConfig.HeartbeatMillis(settings, Type))
                         : known?.Profile?.RebalanceTimeoutMillis ?? 0,
             },
         };
@@ -167,6 +167,14 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         if (join.Topics.Count == 0 && broker.Image.Level < FormatLevel.Two)
         {
             return Reject(KafkaError.CoordinatorNotAvailable, "an empty subscription requires format level 2"); // the client retries
+        }
+
+        if (
+            Type == GroupType.Shared
+            && await GroupConfigApi.CreateShareGroupAsync(broker, join.Group, gone) is { Code: not ErrorCode.None } failed
+        )
+        {
+            return Reject(failed.Code.ToGroupError(), failed.Detail);
         }
 
         if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
@@ -223,4 +231,7 @@ internal readonly record struct MemberHeartbeatResult(
     string? ErrorMessage,
     int Epoch,
     IReadOnlyList<TopicPartition>? Assigned
-);
+)
+{
+    public int IntervalMillis { get; init; }
+}

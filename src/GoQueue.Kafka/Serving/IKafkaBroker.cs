@@ -40,6 +40,8 @@ public interface IKafkaBroker
 
     ITopicRequests Topics { get; }
 
+    IGroupAdminRequests GroupAdmin { get; }
+
     /// <summary>Runs dry runs and version-checked changes.</summary>
     AdminPlanner Planner { get; }
 

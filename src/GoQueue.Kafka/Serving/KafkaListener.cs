@@ -86,6 +86,12 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 return beat.HandleAsync(to, broker, names, client, gone);
             case ShareGroupDescribeRequest describe:
                 return describe.HandleAsync(to, broker, names, gone);
+            case DescribeShareGroupOffsetsRequest offsets:
+                return new ShareOffsetsApi(broker, names).DescribeAsync(offsets, to, gone);
+            case AlterShareGroupOffsetsRequest offsets:
+                return new ShareOffsetsApi(broker, names).AlterAsync(offsets, to, gone);
+            case DeleteShareGroupOffsetsRequest offsets:
+                return new ShareOffsetsApi(broker, names).DeleteAsync(offsets, to, gone);
             case ShareFetchRequest fetch:
                 return new ShareApi(broker, client, shares).HandleAsync(fetch.Normalized, to, names, gone);
             case ShareAcknowledgeRequest acknowledge:

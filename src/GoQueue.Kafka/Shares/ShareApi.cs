@@ -1,8 +1,10 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -27,7 +29,9 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             if (error == KafkaError.None)
             {
                 List<string> topics = Find(request, names);
-                await SettleAsync(request, names, gone);
+                GroupSettings? settings = GroupConfigApi.SettingsOf(broker, group);
+                lease = settings?.VisibilityMillis is { } millis ? TimeSpan.FromMilliseconds(millis) : lease;
+                await SettleAsync(request, GroupConfig.AllowsRenewal(settings), names, gone);
                 if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Count > 0)
                 {
                     (polled, error, reason) = await PollAsync(group, request.Member, fetch, topics, gone);
@@ -100,14 +104,17 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         return topics;
     }
 
-    private async ValueTask SettleAsync(ShareRequest request, ClientNames names, CancellationToken gone)
+    private async ValueTask SettleAsync(ShareRequest request, bool allowsRenewal, ClientNames names, CancellationToken gone)
     {
         List<(TopicPartition, IReadOnlyList<Acknowledgement>)> all = [];
         foreach (SharedPartition one in request.Partitions.Where(static one => one.Acknowledged.Count > 0))
         {
             // The session still holds messages that were leased before the right to the topic was withdrawn.
             TopicPartition partition = new(new TopicId(one.Topic), new PartitionIndex(one.Partition));
-            Of(partition).Settled = names.Find(one.Topic, AccessActions.Consume, out _);
+            Of(partition).Settled =
+                !allowsRenewal && one.Acknowledged.Any(static acknowledgement => acknowledgement.Renews)
+                    ? KafkaError.InvalidRecordState
+                    : names.Find(one.Topic, AccessActions.Consume, out _);
             if (Of(partition).Settled == KafkaError.None)
             {
                 all.Add((partition, one.Acknowledged));
@@ -136,10 +143,19 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
         try
         {
-            if (!(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out Error error))
+            Error error = session.HasNewPartitions
+                ? await broker.GroupAdmin.InitializeOffsetsAsync(group, session.Partitions, GroupConfig.LookBack, ended.Token)
+                : default;
+            session.HasNewPartitions = error.Code != ErrorCode.None;
+            if (
+                error.Code != ErrorCode.None
+                || !(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out error)
+            )
             {
-                // the client retries
-                return ErrorCodes.IsRetriable(error.Code) ? default : (null, error.Code.ToKafka(), error.Detail);
+                // The client retries, and the next fetch reports a deleted topic for its partitions only.
+                return ErrorCodes.IsRetriable(error.Code) || error.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition
+                    ? default
+                    : (null, error.Code.ToKafka(), error.Detail);
             }
 
             foreach (PolledPartition polled in found.Partitions)

@@ -26,7 +26,7 @@ internal sealed partial class ShareGroupHeartbeatRequest
             Why = names.ToExternalText(result.ErrorMessage),
             MemberId = MemberId,
             Epoch = result.Epoch,
-            IntervalMillis = MemberHeartbeat.IntervalMillis,
+            IntervalMillis = result.IntervalMillis,
             Assigned = result.Assigned is null
                 ? null
                 : new ShareGroupHeartbeatResponse.Assignment

@@ -79,6 +79,8 @@ internal sealed record SharedPartition(Guid Topic, int Partition, IReadOnlyList<
 /// <param name="Kinds">One type for all offsets, or one per offset: 0 gap, 1 accept, 2 release, 3 reject, 4 renew.</param>
 internal readonly record struct Acknowledgement(long First, long Last, IReadOnlyList<byte> Kinds)
 {
+    public bool Renews => Kinds.Contains((byte)4);
+
     public bool IsValid =>
         First >= 0
         && Last >= First

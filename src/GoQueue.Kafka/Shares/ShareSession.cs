@@ -18,6 +18,9 @@ internal sealed class ShareSession(IGroupRequests groups)
 
     public IReadOnlyCollection<TopicPartition> Partitions => partitions.Keys;
 
+    /// <summary>Whether a partition has joined the session since the start offsets were initialized.</summary>
+    public bool HasNewPartitions { get; set; }
+
     /// <summary>Opens or validates the session for a request.</summary>
     /// <param name="inner">The internal group name.</param>
     public async ValueTask<KafkaError> EnterAsync(ShareRequest request, string inner)
@@ -47,6 +50,7 @@ internal sealed class ShareSession(IGroupRequests groups)
     {
         if (!partitions.ContainsKey(partition))
         {
+            HasNewPartitions = true;
             partitions.Add(partition, forgotten.Remove(partition, out HeldMessages? held) ? held : new HeldMessages());
         }
     }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
@@ -24,15 +25,18 @@ internal sealed partial class AlterConfigsRequest
                     .Select(static one => new ConfigChange(one.Name, ConfigChange.Unset, null)),
                 .. asked.Configs.Select(static one => new ConfigChange(one.Name, ConfigChange.Set, one.Value)),
             ];
-            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
-                asked.Kind,
-                asked.Name,
-                changes,
-                IsDryRun,
-                broker,
-                names,
-                gone
-            );
+            (KafkaError error, string? reason) =
+                asked.Kind == GroupConfigApi.ResourceType
+                    ? await GroupConfigApi.AlterAsync(
+                        asked.Name,
+                        changes[^asked.Configs.Length..],
+                        replacesAll: true,
+                        IsDryRun,
+                        broker,
+                        names,
+                        gone
+                    )
+                    : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
             resources[i] = new AlterConfigsResponse.Resource
             {
                 Error = error,
@@ -55,15 +59,10 @@ internal sealed partial class IncrementalAlterConfigsRequest
         {
             Resource asked = Resources[i];
             ConfigChange[] changes = Array.ConvertAll(asked.Configs, static one => new ConfigChange(one.Name, one.Operation, one.Value));
-            (KafkaError error, string? reason) = await ConfigChange.AlterAsync(
-                asked.Kind,
-                asked.Name,
-                changes,
-                IsDryRun,
-                broker,
-                names,
-                gone
-            );
+            (KafkaError error, string? reason) =
+                asked.Kind == GroupConfigApi.ResourceType
+                    ? await GroupConfigApi.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, broker, names, gone)
+                    : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
             resources[i] = new IncrementalAlterConfigsResponse.Resource
             {
                 Error = error,

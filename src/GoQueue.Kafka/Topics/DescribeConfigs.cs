@@ -1,3 +1,4 @@
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
@@ -30,6 +31,11 @@ internal sealed partial class DescribeConfigsRequest
         ClusterNodes nodes
     )
     {
+        if (asked.Kind == GroupConfigApi.ResourceType)
+        {
+            return GroupConfigApi.Describe(asked, broker, names);
+        }
+
         TopicImage? topic = null;
         KafkaError error = asked.Kind switch
         {
@@ -56,7 +62,7 @@ internal sealed partial class DescribeConfigsRequest
         return new DescribeConfigsResponse.Resource
         {
             Error = error,
-            Why = error == KafkaError.InvalidRequest ? "only topics and brokers have settings" : null,
+            Why = error == KafkaError.InvalidRequest ? "only topics, groups and brokers have settings" : null,
             Kind = asked.Kind,
             Name = asked.Name,
             Configs = [.. all.Where(config => asked.Keys is not { Length: > 0 } keys || keys.Contains(config.Name))],

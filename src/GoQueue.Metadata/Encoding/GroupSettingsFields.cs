@@ -52,6 +52,7 @@ internal static class GroupSettingsFields
         new(static group => group.DurableLeases, null, static (ref _, group) => group with { DurableLeases = true }),
         new(static group => group.ExpiresWhenIdle, null, static (ref _, group) => group with { ExpiresWhenIdle = true }),
         new(static group => !group.Properties.IsEmpty, WriteProperties, ReadProperties),
+        new(static group => group.ReadUncommitted, null, static (ref _, group) => group with { ReadUncommitted = true }),
     ];
 
     public static ReadOnlySpan<byte> Encode(GroupSettings settings)

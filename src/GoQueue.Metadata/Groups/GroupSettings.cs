@@ -47,6 +47,9 @@ public sealed record GroupSettings
     /// <summary>Whether the broker deletes the group after a period without use, as it does with undeclared groups.</summary>
     public bool ExpiresWhenIdle { get; init; }
 
+    /// <summary>Whether the group also receives the messages of open and aborted transactions.</summary>
+    public bool ReadUncommitted { get; init; }
+
     /// <summary>ASCII names and values that a protocol listener stores with the group. The broker does not interpret them.</summary>
     public ImmutableSortedDictionary<string, string> Properties { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);

@@ -12,6 +12,7 @@ const string Usage = """
       produce SERVERS TOPIC COUNT SECONDS [zstd|lz4|gzip|snappy|none]    messages 0 to COUNT-1, keyed, over that time; each must be acknowledged
       consume SERVERS TOPIC GROUP [classic|consumer]                    a line "partition offset value" for each message, until SIGTERM
       share SERVERS TOPIC GROUP                                         the same by a share group, of messages that are numbers: some are released or rejected
+      share-earliest SERVERS GROUP                                      sets share.auto.offset.reset to earliest
       transform SERVERS FROM TO GROUP ID COUNT                          copies in transactions with their positions, each third of them tried twice, until the group has done COUNT messages
       streams SERVERS FROM TO NAME                                      counts messages by the last digit of their value with Streamiz, exactly once, until SIGTERM
       transfer SERVERS TOPIC PARTITIONS SECONDS FILE                    transactions, recorded for goqueue verify check
@@ -39,6 +40,7 @@ return args switch
     ["consume", string servers, string topic, string group, .. string[] protocol] => UntilStopped(ended =>
         Consume(servers, topic, group, protocol, ended)
     ),
+    ["share-earliest", string servers, string group] => await ShareWorker.StartAtEarliestAsync(servers, group),
     ["share", string servers, string topic, string group] => UntilStopped(ended => ShareWorker.Run(servers, topic, group, ended)),
     ["transform", string servers, string from, string to, string group, string id, string count] => new Transformer(
         servers,

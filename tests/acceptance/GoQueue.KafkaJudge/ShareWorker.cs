@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 
 namespace GoQueue.KafkaJudge;
 
@@ -59,6 +61,19 @@ internal static class ShareWorker
     /// <summary>
     /// Says "partition offset value" of each message that it is done with; the acknowledgement leaves with the next poll.
     /// </summary>
+    public static async Task<int> StartAtEarliestAsync(string servers, string group)
+    {
+        using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = servers }).Build();
+        ConfigEntry earliest = new()
+        {
+            Name = "share.auto.offset.reset",
+            Value = "earliest",
+            IncrementalOperation = AlterConfigOpType.Set,
+        };
+        await admin.IncrementalAlterConfigsAsync(new() { [new ConfigResource { Type = ResourceType.Group, Name = group }] = [earliest] });
+        return 0;
+    }
+
     private static void Work(nint consumer, nint at)
     {
         Librdkafka.Message message = Marshal.PtrToStructure<Librdkafka.Message>(at);

@@ -12,4 +12,13 @@ public interface IGroupAdminRequests
     /// GroupAlreadyExists, GroupTypeMismatch, PreconditionFailed, MetadataUnavailable, and those of an unavailable partition.
     /// </summary>
     ValueTask<Result<GroupImage>> DeclareAsync(DeclareGroupRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Gives a declared group an offset in each of the partitions in which it has none. Does nothing for other groups.</summary>
+    /// <param name="lookBack">Returns how far in the past to start, or null to leave the group's own start position in effect.</param>
+    ValueTask<Error> InitializeOffsetsAsync(
+        string group,
+        IReadOnlyCollection<TopicPartition> partitions,
+        Func<GroupSettings, TimeSpan?> lookBack,
+        CancellationToken cancellationToken
+    );
 }

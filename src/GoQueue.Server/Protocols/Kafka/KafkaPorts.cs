@@ -49,6 +49,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
         return new NodeStorage(Path.GetFullPath(options.DataDirectory), size, free, broker.IfOpen?.Held() ?? []);
     }
 
+    public IGroupAdminRequests GroupAdmin => broker.Api.GroupAdmin;
+
     public ITopicRequests Topics => broker;
 
     public AdminPlanner Planner =>

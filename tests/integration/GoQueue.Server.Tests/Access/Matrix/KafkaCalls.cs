@@ -149,6 +149,17 @@ internal static class KafkaCalls
                 })
             .Scoped(),
         Api<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(GroupReaders, s => new() { Groups = [s("group")] }).Read(),
+        Api<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(GroupReaders, s =>
+                new() { Groups = [new() { Name = s("group") }] }
+            )
+            .Read()
+            .Scoped(),
+        Api<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(Consumers, s =>
+            new() { Group = s("group"), Topics = [new() { Name = s("topic"), Partitions = [new() { Offset = 1 }] }] }
+        ),
+        Api<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(Admin, s =>
+            new() { Group = s("group"), Topics = [new() { Name = s("topic") }] }
+        ),
         new("ShareFetch", Consumers, s => ShareFetch(s("newGroup"), s("topicId"))),
         new("ShareAcknowledge", Consumers, s =>
             ShareAcknowledge(s("newGroup"), s("topicId")) with

@@ -1,0 +1,50 @@
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Lanes;
+
+namespace GoQueue.Broker.Delivery;
+
+/// <summary>A partition as one group reads it, at the isolation level in the group's current settings.</summary>
+internal sealed class GroupPartitionView(ILeaderPartition partition, GroupId group, DeliveryServices services) : ILeaderPartition
+{
+    public TopicPartition Partition => partition.Partition;
+
+    public TopicSettings Topic => partition.Topic;
+
+    public LeaderEpoch LeadingEpoch => partition.LeadingEpoch;
+
+    public Offset HighWatermark => partition.HighWatermark;
+
+    public Offset StableEnd => ReadsUncommitted ? partition.HighWatermark : partition.StableEnd;
+
+    public Offset LogStart => partition.LogStart;
+
+    public Offset LogEnd => partition.LogEnd;
+
+    public LanePart Lanes => partition.Lanes;
+
+    private bool ReadsUncommitted => services.SettingsOf(group).ReadUncommitted;
+
+    public Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look) => partition.InspectAsync(look);
+
+    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
+        partition.AppendStateAsync(batch, decidedIn);
+
+    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) => partition.ProveLeadershipAsync(epoch);
+
+    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) =>
+        partition.OffsetsAsync(cancellationToken);
+
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        partition.FetchAsync(ReadsUncommitted ? request with { MayReadUncommitted = true } : request, cancellationToken);
+
+    public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
+        partition.WaitForCommitAsync(position, timeout, cancellationToken);
+
+    public ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
+        ReadsUncommitted
+            ? partition.WaitForCommitAsync(position, timeout, cancellationToken)
+            : partition.WaitForMessagesAsync(position, timeout, cancellationToken);
+}
