@@ -49,6 +49,15 @@ public sealed record BrokerOptions
     /// </summary>
     public TimeSpan ProducerIdle { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>
+    /// A partition without group cursors expires no producers while it has at most this many, because each expiry record takes an offset.
+    /// Default 0; a node with a Kafka listener uses <see cref="KeptProducersForKafka"/>.
+    /// </summary>
+    public int KeptProducers { get; init; }
+
+    /// <summary>About 200 KB of producer state per partition.</summary>
+    public const int KeptProducersForKafka = 1000;
+
     /// <summary>Interval between retention and compaction passes. Default 30 s.</summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -153,12 +153,12 @@ internal sealed partial class PartitionLoop
     /// <summary>Appends the record that expires idle producers on all replicas.</summary>
     private void MarkProducers(UnixMillis now)
     {
-        if (Status.Role != ReplicaRole.Leader || fold.State.ProducerMarkDue(now, options.ProducerIdle) is not { } mark)
+        (int before, (TimeSpan idle, int kept)) = (fold.State.ProducerCount, options.Producers);
+        if (Status.Role != ReplicaRole.Leader || (before <= kept && !HasGroups) || fold.State.ProducerMarkDue(now, idle) is not { } mark)
         {
             return;
         }
 
-        int before = fold.State.ProducerCount;
         CommitInternalBatches(mark);
         if (fold.State.ProducerCount < before)
         {

@@ -38,7 +38,7 @@ internal sealed record PartitionLoopOptions
     public required MemoryBudget Memory { get; init; }
 
     /// <summary>Idle time after which producer state expires (I3).</summary>
-    public required TimeSpan ProducerIdle { get; init; }
+    public required (TimeSpan Idle, int Kept) Producers { get; init; }
 
     public required ReplicaOptions Replica { get; init; }
 

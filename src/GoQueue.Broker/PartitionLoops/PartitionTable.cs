@@ -405,7 +405,7 @@ internal sealed partial class PartitionTable(
             TailCacheBytes = options.TailCacheBytesPerPartition,
             Memory = environment.Memory,
             MaxSegmentBytes = options.MaxSegmentBytes,
-            ProducerIdle = options.ProducerIdle,
+            Producers = (options.ProducerIdle, options.KeptProducers),
             Replica = options.Replication.Replica,
             Pause = metadata.Image.DeletedTopics.PauseOf(topic.Id),
         };

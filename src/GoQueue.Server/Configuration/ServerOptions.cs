@@ -124,6 +124,7 @@ internal sealed record ServerOptions
                 MaxGroupBytes = values.Get(OptionCatalog.StorageGroupBytes),
                 TailCacheBytesPerPartition = values.Get(OptionCatalog.StorageTailCache),
                 ProducerIdle = values.Get(OptionCatalog.ProducersIdle),
+                KeptProducers = values.Get(OptionCatalog.KafkaPort) >= 0 ? BrokerOptions.KeptProducersForKafka : 0,
                 MaintenanceInterval = values.Get(OptionCatalog.MaintenanceInterval),
                 StrayReplicaDelay = values.Get(OptionCatalog.ReplicationStrayDelay),
                 Forwarding = new ForwardingOptions

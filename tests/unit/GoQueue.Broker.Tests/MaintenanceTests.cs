@@ -201,6 +201,33 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
+    public async Task A_partition_with_few_producers_spends_no_offsets_on_their_expiry()
+    {
+        await using TestBroker broker = TestBroker.Open(configure: options =>
+            options with
+            {
+                ProducerIdle = TimeSpan.FromMinutes(1),
+                KeptProducers = 1,
+            }
+        );
+        TopicPartition few = await broker.CreateAsync("few", new() { RetentionMillis = -1 });
+        TopicPartition many = await broker.CreateAsync("many", new() { RetentionMillis = -1 });
+        await broker.PublishAsync(few, Batches.From(new ProducerId(7), 0, 0, "a"));
+        await broker.PublishAsync(many, Batches.From(new ProducerId(7), 0, 0, "a"));
+        await broker.PublishAsync(many, Batches.From(new ProducerId(8), 0, 0, "a"));
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMinutes(1));
+                return (await broker.PublishAsync(many, Batches.From(new ProducerId(7), 0, 5, "b"))).IsOk;
+            },
+            "the producers of the other partition have expired"
+        );
+
+        Assert.Equal(new Offset(1), (await broker.PublishAsync(few, Batches.From(new ProducerId(7), 0, 1, "b"))).BaseOffset);
+    }
+
+    [Fact]
     public async Task A_compacted_topic_that_gets_nothing_more_loses_what_was_deleted_too()
     {
         await using TestBroker broker = TestBroker.Open();
