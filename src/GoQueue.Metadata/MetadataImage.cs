@@ -7,6 +7,7 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Jobs;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Settings;
 using GoQueue.Metadata.Tenants;
@@ -82,6 +83,9 @@ public sealed record MetadataImage
     /// The transactions, indexed by transactional id and producer id. Changes to them do not increment the image version.
     /// </summary>
     public TransactionRegistry Transactions { get; internal init; } = TransactionRegistry.Empty;
+
+    /// <summary>The offsets that Kafka clients have committed. Changes to them do not increment the image version.</summary>
+    public OffsetRegistry Offsets { get; internal init; } = OffsetRegistry.Empty;
 
     /// <summary>Cluster-stored settings that override the nodes' local configuration.</summary>
     public SettingRegistry Settings { get; internal init; } = SettingRegistry.Empty;

@@ -83,6 +83,9 @@ public abstract record MetadataOutcome
     /// <param name="Group">The group before deletion.</param>
     public sealed record GroupDeleted(GroupImage Group) : MetadataOutcome;
 
+    /// <param name="Errors">For each change, in order, its error or None.</param>
+    public sealed record OffsetsAltered(IReadOnlyList<Error> Errors) : MetadataOutcome;
+
     /// <param name="Settings">All settings after the change.</param>
     public sealed record SettingsAltered(SettingRegistry Settings) : MetadataOutcome;
 

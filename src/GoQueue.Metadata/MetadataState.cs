@@ -2,6 +2,8 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Snapshots;
 using GoQueue.Metadata.Topics;
 
@@ -68,6 +70,14 @@ public sealed partial class MetadataState
             Image = Image with { Level = needed };
         }
 
+        MetadataImage before = Image;
+        MetadataOutcome outcome = Dispatch(command, version);
+        Image = OffsetRules.Follow(before, Image, outcome);
+        return outcome;
+    }
+
+    private MetadataOutcome Dispatch(MetadataCommand command, long version)
+    {
         return command switch
         {
             CreateTopicCommand create => CreateTopic(create, version),
@@ -91,6 +101,8 @@ public sealed partial class MetadataState
             AlterGroupCommand alter => AlterGroup(alter, version),
             RebalanceGroupCommand rebalance => RebalanceGroup(rebalance, version),
             DeleteGroupCommand delete => DeleteGroup(delete, version),
+            UpdateMembersCommand update => Adopt(GroupRules.Update(Image, update, version)),
+            AlterOffsetsCommand alter => Adopt(OffsetRules.Apply(Image, alter)),
             AlterTransactionsCommand alter => AlterTransactions(alter, version),
             AlterSettingsCommand alter => AlterSettings(alter, version),
             RegisterSchemaCommand register => RegisterSchema(register, version),
@@ -177,6 +189,12 @@ public sealed partial class MetadataState
         }
 
         return new MetadataOutcome.LevelRaised(Image.Level);
+    }
+
+    private MetadataOutcome Adopt((MetadataImage Image, MetadataOutcome Outcome) result)
+    {
+        Image = result.Image;
+        return result.Outcome;
     }
 
     private static MetadataOutcome.Refused UnknownTopic(TopicId id) => Refused(ErrorCode.UnknownTopic, $"no topic has the id {id}");

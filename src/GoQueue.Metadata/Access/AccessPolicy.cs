@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
@@ -64,7 +65,35 @@ public sealed class AccessPolicy
             }
         }
 
-        Search search = new(action, kind, name);
+        if (kind != ResourceKind.Group || !EscapedGroupName.IsEscaped(name))
+        {
+            return Match(own, roles, new Search(action, kind, name));
+        }
+
+        return MatchEscapedGroup(own, roles, action, name);
+    }
+
+    /// <summary>An ACL can name a group by its Kafka group id, unless the id looks like the name of another tenant's group.</summary>
+    private AccessDecision MatchEscapedGroup(SubjectRules? own, IReadOnlyList<string> roles, AccessActions action, string name)
+    {
+        string[] spellings = [name, EscapedGroupName.WithoutSuffix(name), EscapedGroupName.ToId(name)];
+        AccessDecision result = new(false, null);
+        foreach (string spelling in spellings.Where(spelling => tenants.OwnerOf(spelling) == tenants.OwnerOf(name)))
+        {
+            AccessDecision decision = Match(own, roles, new Search(action, ResourceKind.Group, spelling));
+            if (decision.Rule is { IsDenied: true })
+            {
+                return decision;
+            }
+
+            result = result.IsAllowed ? result : decision;
+        }
+
+        return result;
+    }
+
+    private AccessDecision Match(SubjectRules? own, IReadOnlyList<string> roles, Search search)
+    {
         search.Look(own);
         search.Look(bySubject.GetValueOrDefault(AccessSubject.Everyone));
         for (int i = 0; i < roles.Count; i++)

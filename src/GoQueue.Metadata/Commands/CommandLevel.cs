@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Encoding;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -19,7 +20,7 @@ public static class CommandLevel
             return later.Level;
         }
 
-        if (command is RebalanceGroupCommand rebalance && rebalance.Joined.Any(static member => member.Profile is not null))
+        if (UsesKafkaGroups(command))
         {
             return FormatLevel.Two;
         }
@@ -116,5 +117,14 @@ public static class CommandLevel
             ReplicationFactor = settings.ReplicationFactor,
             MinInSyncReplicas = settings.MinInSyncReplicas,
             UncleanLeaderElection = settings.UncleanLeaderElection,
+        };
+
+    private static bool UsesKafkaGroups(MetadataCommand command) =>
+        command switch
+        {
+            RebalanceGroupCommand rebalance => rebalance.Phase != RebalancePhase.None
+                || rebalance.Joined.Any(static member => member.Profile is not null),
+            CreateGroupCommand create => EscapedGroupName.IsEscaped(create.Name),
+            _ => command is AlterOffsetsCommand or UpdateMembersCommand,
         };
 }

@@ -35,6 +35,8 @@ public static partial class MetadataCommandCodec
         ForgetMissedMarkers = 88,
         AlterJob = 96,
         RaiseLevel = 104,
+        AlterOffsets = 110,
+        UpdateMembers = 111,
     }
 
     /// <summary>
@@ -48,6 +50,7 @@ public static partial class MetadataCommandCodec
             CommandType.FormCluster
             or CommandType.AddPartitions
             or CommandType.EndSplit
+            or CommandType.RebalanceGroup
             or CommandType.RegisterBroker
             or CommandType.DeleteTopic
             or CommandType.AlterTransactions

@@ -151,8 +151,16 @@ public static partial class MetadataCommandCodec
                 to.WriteInt64(alter.At.Value);
                 break;
             case RebalanceGroupCommand rebalance:
-                WriteHead(to, CommandType.RebalanceGroup);
+                WriteHead(to, CommandType.RebalanceGroup, rebalance.Phase == RebalancePhase.None ? (short)1 : (short)2);
                 to.WriteRebalance(rebalance);
+                break;
+            case UpdateMembersCommand update:
+                WriteHead(to, CommandType.UpdateMembers);
+                to.WriteMemberUpdate(update);
+                break;
+            case AlterOffsetsCommand alter:
+                WriteHead(to, CommandType.AlterOffsets);
+                to.WriteOffsetChanges(alter);
                 break;
             case DeleteGroupCommand delete:
                 WriteHead(to, CommandType.DeleteGroup);
@@ -339,7 +347,11 @@ public static partial class MetadataCommandCodec
             case CommandType.AlterGroup:
                 return new AlterGroupCommand(from.ReadGroupId(), (GroupChange)from.ReadByte(), new UnixMillis(from.ReadInt64()));
             case CommandType.RebalanceGroup:
-                return from.ReadRebalance();
+                return from.ReadRebalance() with { Phase = version == 1 ? RebalancePhase.None : from.ReadPhase() };
+            case CommandType.UpdateMembers:
+                return from.ReadMemberUpdate();
+            case CommandType.AlterOffsets:
+                return from.ReadOffsetChanges();
             case CommandType.DeleteGroup:
                 return new DeleteGroupCommand(from.ReadGroupId(), from.ReadInt64());
             case CommandType.AlterTransactions:

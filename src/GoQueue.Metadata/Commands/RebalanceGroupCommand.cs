@@ -36,12 +36,16 @@ public sealed record RebalanceGroupCommand(
 
     public const int MaxReasonLength = 600; // the longest topic name and a sentence around it
 
+    /// <summary>The phase that a classic group enters; None if the command does not advance a round. Requires format level 2.</summary>
+    public RebalancePhase Phase { get; init; }
+
     public override Error? Validate()
     {
         bool fits =
             Id.Value != Guid.Empty
             && ExpectedVersion > 0
             && !At.IsNone
+            && Enum.IsDefined(Phase)
             && Reason.Length <= MaxReasonLength
             && Ascii.IsValid(Reason)
             && Left.Count <= MaxItems

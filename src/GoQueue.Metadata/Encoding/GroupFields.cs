@@ -42,7 +42,7 @@ internal static class GroupFields
     public static CreateGroupCommand ReadGroupCreation(this ref FieldReader from)
     {
         GroupId group = from.ReadGroupId();
-        string groupName = from.ReadName(GroupName.MaxLength);
+        string groupName = from.ReadName(EscapedGroupName.MaxLength);
         (GroupType groupType, GroupOrder groupOrder) = from.ReadGroupKind();
         return new CreateGroupCommand(
             group,
@@ -157,6 +157,10 @@ internal static class GroupFields
 
         to.WriteMembers(rebalance.Joined, withEpochs: false);
         to.WriteAssignments(rebalance.Topics);
+        if (rebalance.Phase != RebalancePhase.None)
+        {
+            to.WriteByte((byte)rebalance.Phase);
+        }
     }
 
     public static RebalanceGroupCommand ReadRebalance(this ref FieldReader from)

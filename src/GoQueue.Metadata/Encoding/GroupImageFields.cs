@@ -77,7 +77,7 @@ internal static class GroupImageFields
     private static GroupImage ReadGroup(ref FieldReader from)
     {
         GroupId id = from.ReadGroupId();
-        string name = from.ReadName(GroupName.MaxLength);
+        string name = from.ReadName(EscapedGroupName.MaxLength);
         (GroupType type, GroupOrder order) = from.ReadGroupKind();
         int assignor = from.ReadByte();
         GroupImage group = new()

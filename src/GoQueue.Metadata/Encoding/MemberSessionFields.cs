@@ -13,9 +13,16 @@ public static class MemberSessionFields
     /// <summary>A flag in the session timeout, far above the longest valid timeout.</summary>
     private const int HasProfile = 1 << 30;
 
+    /// <summary>A second flag, valid only together with the first.</summary>
+    private const int JoinsRounds = 1 << 29;
+
     public static void WriteMemberSession(this IBufferWriter<byte> to, MemberImage member)
     {
-        to.WriteInt32((int)member.SessionTimeout.TotalMilliseconds | (member.Profile is null ? 0 : HasProfile));
+        to.WriteInt32(
+            (int)member.SessionTimeout.TotalMilliseconds
+                | (member.Profile is null ? 0 : HasProfile)
+                | (member.JoinsRounds ? JoinsRounds : 0)
+        );
         if (member.Profile is { } profile)
         {
             to.WriteText(profile.ClientId);
@@ -33,7 +40,15 @@ public static class MemberSessionFields
     public static (TimeSpan Timeout, MemberProfile? Profile) ReadMemberSession(this ref FieldReader from)
     {
         int field = from.ReadInt32();
-        return (TimeSpan.FromMilliseconds(field & ~HasProfile), (field & HasProfile) == 0 ? null : ReadProfile(ref from));
+        return (field & HasProfile) == 0
+            ? (TimeSpan.FromMilliseconds(field), null)
+            : (
+                TimeSpan.FromMilliseconds(field & ~(HasProfile | JoinsRounds)),
+                ReadProfile(ref from) with
+                {
+                    JoinsRounds = (field & JoinsRounds) != 0,
+                }
+            );
     }
 
     private static MemberProfile ReadProfile(ref FieldReader from) =>

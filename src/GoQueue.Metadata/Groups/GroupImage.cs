@@ -63,11 +63,15 @@ public sealed record GroupImage
     /// <summary>The subscribed topics, sorted by topic id.</summary>
     public IReadOnlyList<GroupTopic> Topics { get; init; } = [];
 
-    /// <summary>True if the group uses client-side assignment. <see cref="Assignor"/> is ignored until those members leave.</summary>
-    public bool IsAssignedByMembers => Members is [{ IsAssignedByMembers: true }, ..];
+    /// <summary>Null unless the current or last members include a Kafka consumer.</summary>
+    public GroupProtocol? Protocol { get; init; }
+
+    /// <summary>True if all members support client-side assignment. <see cref="Assignor"/> is then ignored.</summary>
+    public bool IsAssignedByMembers => Index.IsAssignedByMembers;
 
     /// <summary>True if any partition is moving between members or has no owner yet.</summary>
-    public bool IsRebalancing => Index.IsRebalancing;
+    public bool IsRebalancing =>
+        Protocol is { Phase: not RebalancePhase.None and var phase } ? phase != RebalancePhase.Stable : Index.IsRebalancing;
 
     /// <summary>
     /// The member index, built lazily and rebuilt for a copy with different members or topics. Racing readers build equal indexes, so no

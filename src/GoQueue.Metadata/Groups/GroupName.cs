@@ -6,6 +6,7 @@ namespace GoQueue.Metadata.Groups;
 
 /// <summary>
 /// Validates group names and instance ids, which follow the rules for topic names. Two group names must differ by more than case.
+/// A group name can also be an <see cref="EscapedGroupName"/>.
 /// </summary>
 public static class GroupName
 {
@@ -13,10 +14,13 @@ public static class GroupName
 
     /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string? name) =>
-        TopicName.CheckName(name, "group") is { } fault ? new Error(ErrorCode.InvalidGroupName, fault) : null;
+        TopicName.CheckName(name, "group") is { } fault && !EscapedGroupName.IsValid(name ?? string.Empty)
+            ? new Error(ErrorCode.InvalidGroupName, fault)
+            : null;
 
     /// <summary>Validates a group name that may have a tenant prefix.</summary>
-    public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Unqualified(name) : name);
+    public static Error? ValidateQualified(string? name) =>
+        Validate(name is not null && (name.Length <= MaxLength || EscapedGroupName.IsEscaped(name)) ? TenantName.Unqualified(name) : name);
 
     /// <summary>Returns the error message for a name that differs only in case from an existing group's.</summary>
     internal static string OtherCase(string name, string spelling) =>

@@ -39,8 +39,51 @@ internal static class GroupRules
             ? after with
             {
                 Topics = topics,
+                Protocol = GroupProtocol.Next(after, command),
             }
             : misplaced;
+    }
+
+    /// <summary>Updates members in place. Errors: UnknownGroup, UnknownMember, GroupTypeMismatch.</summary>
+    public static (MetadataImage Image, MetadataOutcome Outcome) Update(MetadataImage image, UpdateMembersCommand command, long version)
+    {
+        if (!image.TryGetGroup(command.Id, out GroupImage? group))
+        {
+            return Reject(ErrorCode.UnknownGroup, $"no group has the id {command.Id}");
+        }
+
+        Dictionary<MemberId, MemberImage> updated = [];
+        foreach (MemberImage member in command.Members)
+        {
+            if (!group.TryGetMember(member.Id.Number, out MemberImage? known) || !known.JoinsRounds)
+            {
+                return Reject(ErrorCode.UnknownMember, $"group {group.Name} has no classic member {member.Id}");
+            }
+
+            if (member.IsAssignedByMembers && !group.IsAssignedByMembers)
+            {
+                return Reject(ErrorCode.GroupTypeMismatch, $"in group {group.Name} the broker assigns partitions");
+            }
+
+            updated[known.Id] = known with { Topics = member.Topics, Profile = member.Profile, SessionTimeout = member.SessionTimeout };
+        }
+
+        group = group with
+        {
+            Version = version,
+            Members = [.. group.Members.Select(member => updated.GetValueOrDefault(member.Id, member))],
+        };
+        return (
+            image with
+            {
+                Version = version,
+                GroupRegistry = image.GroupRegistry.Replace(group),
+            },
+            new MetadataOutcome.GroupChanged(group)
+        );
+
+        (MetadataImage, MetadataOutcome) Reject(ErrorCode code, string detail) =>
+            (image, new MetadataOutcome.Refused(new Error(code, detail)));
     }
 
     private static Error? CheckMembers(GroupImage before, RebalanceGroupCommand command)

@@ -27,7 +27,7 @@ public sealed record MemberImage
 
     /// <summary>
     /// The subscribed topic names and patterns (<see cref="TopicPattern"/>), in ordinal order. A topic that does not exist yet is included
-    /// once it is created. Empty with client-side assignment.
+    /// once it is created. With client-side assignment, the list is informational and may be empty.
     /// </summary>
     public required IReadOnlyList<string> Topics { get; init; }
 
@@ -40,8 +40,14 @@ public sealed record MemberImage
     /// <summary>The group epoch at which the member joined.</summary>
     public int Epoch { get; init; }
 
-    /// <summary>True if another member, not the group's assignor, assigns this member's partitions.</summary>
-    public bool IsAssignedByMembers => Topics.Count == 0 && Profile is not { IsAssignedByBroker: true };
+    /// <summary>True if the member requires client-side assignment.</summary>
+    public bool IsAssignedByMembers => (Topics.Count == 0 || JoinsRounds) && Profile is not { IsAssignedByBroker: true };
+
+    /// <inheritdoc cref="MemberProfile.JoinsRounds"/>
+    public bool JoinsRounds => Profile is { JoinsRounds: true };
+
+    /// <summary>True if the member supports client-side assignment.</summary>
+    public bool CanAssign => JoinsRounds || IsAssignedByMembers;
 
     /// <summary>Returns the members' distinct subscription lists. Most members share a list.</summary>
     public static IEnumerable<IReadOnlyList<string>> SubscriptionsOf(IEnumerable<MemberImage> members) =>

@@ -19,6 +19,7 @@ internal sealed class MemberIndex
     {
         members = group.Members;
         topics = group.Topics;
+        IsAssignedByMembers = members.Count > 0 && members.All(static member => member.CanAssign);
         if (group.Type == GroupType.Shared)
         {
             ShareAll();
@@ -31,6 +32,8 @@ internal sealed class MemberIndex
 
     /// <summary>True if a partition is revoked, or is unassigned in an exclusive group.</summary>
     public bool IsRebalancing { get; private set; }
+
+    public bool IsAssignedByMembers { get; }
 
     public bool IsOf(GroupImage group) => ReferenceEquals(members, group.Members) && ReferenceEquals(topics, group.Topics);
 

@@ -23,8 +23,11 @@ public sealed record MemberProfile
     /// <summary>A joining static member replaces a live member with the same instance id if both members set this.</summary>
     public bool AllowsTakeover { get; init; }
 
-    /// <summary>The broker assigns the member's partitions even if the subscription is empty.</summary>
+    /// <summary>The broker can assign the member's partitions, even if the subscription is empty.</summary>
     public bool IsAssignedByBroker { get; init; }
+
+    /// <summary>The member uses Kafka's classic protocol. While all members do, their leader assigns the partitions.</summary>
+    public bool JoinsRounds { get; init; }
 
     /// <summary>
     /// The subscribed regular expression; empty for none. The listener resolves it into <see cref="MemberImage.Topics"/>, because the

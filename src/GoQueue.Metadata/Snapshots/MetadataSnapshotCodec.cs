@@ -12,6 +12,7 @@ using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Jobs;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Settings;
 using GoQueue.Metadata.Tenants;
@@ -77,6 +78,7 @@ internal static class MetadataSnapshotCodec
         if (image.Level >= FormatLevel.Two)
         {
             body.WriteByte(image.Level);
+            body.WriteKafkaGroups(image);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -231,6 +233,7 @@ internal static class MetadataSnapshotCodec
             );
         }
 
+        OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -247,6 +250,7 @@ internal static class MetadataSnapshotCodec
             BrokerRegistry = brokers,
             EventHistory = events,
             GroupRegistry = groups,
+            Offsets = offsets,
             Transactions = transactions,
             Settings = settings,
             Schemas = schemas,

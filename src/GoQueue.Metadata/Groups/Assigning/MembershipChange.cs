@@ -30,4 +30,7 @@ public sealed record MembershipChange
     /// even if no partition moves.
     /// </summary>
     public IReadOnlyDictionary<TopicPartition, int>? Owners { get; init; }
+
+    /// <summary>The phase that a classic group enters with <see cref="Owners"/>.</summary>
+    public RebalancePhase Phase { get; init; }
 }

@@ -35,10 +35,8 @@ public sealed class RebalancePlan
     /// <param name="at">The time to record for the rebalance.</param>
     public static RebalanceGroupCommand? Next(MetadataImage image, GroupImage group, MembershipChange change, UnixMillis at)
     {
-        if (
-            group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)).Concat(change.Joined).FirstOrDefault() is
-            { IsAssignedByMembers: true }
-        )
+        MemberImage[] members = [.. group.Members.Where(member => !change.Left.ContainsKey(member.Id.Number)), .. change.Joined];
+        if (members.Length > 0 && members.All(static member => member.CanAssign))
         {
             return ClientAssignmentPlan.Next(image, group, change, at);
         }

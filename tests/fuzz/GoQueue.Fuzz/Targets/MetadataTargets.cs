@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
@@ -193,6 +194,12 @@ internal static class SeedCommands
         ),
         new SetSchemaSettingCommand("orders-value", SchemaSetting.Compatibility, 6, IsForced: false),
         new DeleteSchemasCommand("prices", 1, IsPermanent: false),
+        new UpdateMembersCommand(Group, [Member(2) with { Profile = new() { JoinsRounds = true } }]),
+        new RebalanceGroupCommand(Group, 18, new UnixMillis(8), string.Empty, [], [], []) { Phase = RebalancePhase.Completing },
+        new AlterOffsetsCommand([
+            new(OffsetChangeKind.Reset, Group, [new(new(Id(1), new(0)), new Offset(5), 1, "note")]),
+            new(OffsetChangeKind.Commit, Group, [new(new(Id(1), new(1)), new Offset(6))]) { Transaction = Txn(1001) },
+        ]),
     ];
 
     public static byte[] Encode(MetadataCommand command)
