@@ -5,8 +5,8 @@ namespace GoQueue.Broker.Groups;
 
 /// <summary>
 /// The rebalance state machine of a group with client-side assignment (docs/adr/0055). All members send offers, the oldest member computes
-/// the assignment, and each member receives its part. The state is in memory, so a new coordinator starts a new round. Has no clock and is
-/// not thread-safe.
+/// the assignment, and each member receives its part. Offers and assignments are kept in memory. A new coordinator
+/// continues a stable generation, and otherwise starts a new round. Has no clock and is not thread-safe.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -14,6 +14,7 @@ namespace GoQueue.Broker.Groups;
 /// Gathering   all members have offered, and a new epoch (the generation) is committed -> Assigning
 /// Assigning   the leader has assigned, and the partition owners are committed -> Stable
 /// any         a member joins, leaves or sends a new offer -> Gathering
+/// Stable      a static member is replaced, or a follower repeats its offer -> Stable
 /// </code>
 /// </remarks>
 internal sealed class AssignmentRound(GroupId group)
@@ -27,12 +28,21 @@ internal sealed class AssignmentRound(GroupId group)
     /// <summary>The members that have sent an offer in this round.</summary>
     private readonly HashSet<int> gathered = [];
     private readonly List<TaskCompletionSource> listeners = [];
+
+    /// <summary>The static members that have inherited an assignment and have not sent an offer yet.</summary>
+    private readonly HashSet<int> successors = [];
+    private IReadOnlyList<MemberImage> images = [];
     private int[] members = [];
+    private int leader;
+    private bool isStored; // whether the metadata records the generation and phase
     private Phase phase;
     private TimeSpan since; // time of the round's first offer, then of the start of Assigning
     private int generation;
     private string protocol = string.Empty;
     private Dictionary<int, RoundPart>? shares;
+
+    /// <summary>The committed assignment of the generation. A member can still fetch its part after the next round has begun.</summary>
+    private Dictionary<int, RoundPart>? completed;
 
     private enum Phase
     {
@@ -47,23 +57,66 @@ internal sealed class AssignmentRound(GroupId group)
     /// <summary>Whether the round needs a metadata commit to proceed.</summary>
     public bool IsDue => phase == Phase.Gathering ? gathered.Count == members.Length : phase == Phase.Assigning && shares is not null;
 
-    private int Leader => members[0];
+    /// <summary>The phase that the next proposal records.</summary>
+    public RebalancePhase NextPhase =>
+        !isStored ? RebalancePhase.None
+        : phase == Phase.Gathering ? RebalancePhase.Completing
+        : RebalancePhase.Stable;
 
-    /// <param name="now">The current members, oldest first. Must not be empty.</param>
-    public void Follow(IReadOnlyList<MemberImage> now)
+    /// <param name="now">The group, which must have members.</param>
+    public void Follow(GroupImage now)
     {
-        int[] numbers = [.. now.Select(static member => member.Id.Number)];
-        if (!numbers.SequenceEqual(members))
+        int[] numbers = [.. now.Members.Select(static member => member.Id.Number)];
+        GroupProtocol? stored = now.Protocol is { Phase: not RebalancePhase.None } ? now.Protocol : null;
+        if (members.Length == 0 && stored is { Phase: RebalancePhase.Stable })
         {
-            foreach (int gone in members.Except(numbers))
+            (phase, generation, members) = (Phase.Stable, stored.Generation, numbers);
+        }
+
+        bool isSuperseded = stored is not null && (stored.Generation != generation || stored.Phase == RebalancePhase.Preparing);
+        bool isTakeover = stored is not null && !isSuperseded && phase == Phase.Stable;
+        foreach (MemberImage gone in images.Where(member => !now.TryGetMember(member.Id.Number, out _)))
+        {
+            if (isTakeover && gone.InstanceId is { } instance && now.TryGetInstance(instance, out MemberImage? successor))
             {
-                offers.Remove(gone);
-                gathered.Remove(gone);
+                Inherit(gone.Id.Number, successor.Id.Number);
             }
 
-            members = numbers;
+            offers.Remove(gone.Id.Number);
+            gathered.Remove(gone.Id.Number);
+            successors.Remove(gone.Id.Number);
+        }
+
+        if ((isSuperseded && phase != Phase.Gathering) || (!isTakeover && !numbers.SequenceEqual(members)))
+        {
             Restart();
         }
+
+        (images, members, isStored) = (now.Members, numbers, stored is not null);
+    }
+
+    /// <summary>Makes the members of a stable group rejoin.</summary>
+    public void Rebalance()
+    {
+        if (phase == Phase.Stable)
+        {
+            Restart();
+        }
+    }
+
+    /// <summary>Handles <see cref="RoundStep.Describe"/>.</summary>
+    public AssignmentRoundResponse Describe()
+    {
+        RoundPart[] parts =
+            phase != Phase.Stable || completed is null
+                ? []
+                :
+                [
+                    .. Subscriptions(),
+                    .. members.Select(member => new RoundPart(IdOf(member), completed.GetValueOrDefault(member)?.Data ?? [])),
+                ];
+        bool fits = parts.Length <= RoundStep.MaxParts && parts.Sum(static part => (long)part.Bytes) <= RoundStep.MaxBytes;
+        return phase == Phase.Gathering ? Outdated : new AssignmentRoundResponse(RoundOutcome.Done) { Parts = fits ? parts : [] };
     }
 
     /// <summary>Handles a member's rebalance step. Errors: GroupTypeMismatch, MessageTooLarge; the member must then leave.</summary>
@@ -71,7 +124,14 @@ internal sealed class AssignmentRound(GroupId group)
         step switch
         {
             RoundStep.Offer offer => Take(member, offer, time),
-            RoundStep.Sync sync when IsCurrent(sync.Generation) => Take(member, sync),
+            RoundStep.Sync sync when sync.Generation == generation && completed is not null => new AssignmentRoundResponse(
+                RoundOutcome.Done
+            )
+            {
+                Protocol = protocol,
+                Parts = completed.TryGetValue(member, out RoundPart? own) ? [own] : [],
+            },
+            RoundStep.Sync sync when sync.Generation == generation && phase == Phase.Assigning => Take(member, sync),
             RoundStep.Check check when IsCurrent(check.Generation) => new AssignmentRoundResponse(RoundOutcome.Done),
             _ => Outdated,
         };
@@ -109,17 +169,18 @@ internal sealed class AssignmentRound(GroupId group)
         if (phase == Phase.Gathering)
         {
             (generation, protocol, since) = (epoch, Vote(), time);
+            leader = members.Contains(leader) ? leader : members[0];
         }
 
+        completed = shares;
         Enter(phase + 1);
     }
 
     /// <summary>Returns the members that have exceeded the rebalance timeout.</summary>
     public IEnumerable<int> Late(TimeSpan time) =>
-        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < offers.Values.Max(static offer => offer.RebalanceTimeout)
-            ? []
+        IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < images.Max(RebalanceTimeoutOf) ? []
         : phase == Phase.Gathering ? members.Except(gathered)
-        : [Leader];
+        : [leader];
 
     /// <summary>Restarts the timeout after a process stall, during which no requests could be received.</summary>
     public void Renew(TimeSpan time) => since = time;
@@ -128,24 +189,7 @@ internal sealed class AssignmentRound(GroupId group)
     {
         if (gathered.Contains(member) && offers[member].Ticket == offer.Ticket)
         {
-            return phase == Phase.Gathering
-                ? Waiting
-                : new AssignmentRoundResponse(RoundOutcome.Done)
-                {
-                    Generation = generation,
-                    Protocol = protocol,
-                    Leader = IdOf(Leader),
-                    Parts =
-                        member == Leader
-                            ?
-                            [
-                                .. offers.Select(one => new RoundPart(
-                                    IdOf(one.Key),
-                                    one.Value.Protocols.First(part => part.Name == protocol).Data
-                                )),
-                            ]
-                            : [],
-                };
+            return phase == Phase.Gathering ? Waiting : Joined(member);
         }
 
         RoundStep.Offer[] all = [.. offers.Where(one => one.Key != member).Select(static one => one.Value), offer];
@@ -170,16 +214,28 @@ internal sealed class AssignmentRound(GroupId group)
             );
         }
 
+        bool isRepeated = offers.TryGetValue(member, out RoundStep.Offer? before) && HaveSameProtocols(before, offer);
+        offers[member] = offer;
+
+        // As in Kafka, the leader of a stable group rejoins to request a rebalance, for example after partitions were added.
+        bool keepsGeneration = successors.Remove(member)
+            ? Vote() == protocol
+            : isRepeated && (phase == Phase.Assigning || member != leader);
+        if (isStored && phase != Phase.Gathering && keepsGeneration)
+        {
+            gathered.Add(member);
+            return Joined(member);
+        }
+
         Restart();
         since = gathered.Count == 0 ? time : since;
-        offers[member] = offer;
         gathered.Add(member);
         return Waiting;
     }
 
     private AssignmentRoundResponse Take(int member, RoundStep.Sync sync)
     {
-        if (member == Leader && shares is null)
+        if (member == leader && shares is null)
         {
             shares = [];
             foreach (RoundPart share in sync.Shares)
@@ -191,10 +247,46 @@ internal sealed class AssignmentRound(GroupId group)
             }
         }
 
-        return phase != Phase.Stable
-            ? Waiting
-            : new AssignmentRoundResponse(RoundOutcome.Done) { Parts = shares!.TryGetValue(member, out RoundPart? own) ? [own] : [] };
+        return Waiting;
     }
+
+    private AssignmentRoundResponse Joined(int member) =>
+        new(RoundOutcome.Done)
+        {
+            Generation = generation,
+            Protocol = protocol,
+            Leader = IdOf(leader),
+            Parts = member == leader ? [.. Subscriptions()] : [],
+        };
+
+    private IEnumerable<RoundPart> Subscriptions() =>
+        offers.Select(one => new RoundPart(IdOf(one.Key), one.Value.Protocols.First(part => part.Name == protocol).Data));
+
+    /// <summary>A new coordinator has nothing to pass on, so the successor's offer then starts a round.</summary>
+    private void Inherit(int gone, int successor)
+    {
+        if (completed is null || !offers.TryGetValue(gone, out RoundStep.Offer? offer))
+        {
+            return;
+        }
+
+        offers[successor] = offer;
+        successors.Add(successor);
+        leader = leader == gone ? successor : leader;
+        if (completed.Remove(gone, out RoundPart? share))
+        {
+            completed[successor] = share;
+        }
+    }
+
+    private TimeSpan RebalanceTimeoutOf(MemberImage member) =>
+        offers.GetValueOrDefault(member.Id.Number)?.RebalanceTimeout
+        ?? TimeSpan.FromMilliseconds(member.Profile?.RebalanceTimeoutMillis ?? 0);
+
+    private static bool HaveSameProtocols(RoundStep.Offer left, RoundStep.Offer right) =>
+        left.Protocols.Count == right.Protocols.Count
+        && left.Protocols.Zip(right.Protocols)
+            .All(static pair => pair.First.Name == pair.Second.Name && pair.First.Data.AsSpan().SequenceEqual(pair.Second.Data));
 
     private bool IsCurrent(int named) => phase != Phase.Gathering && named == generation;
 
@@ -205,6 +297,7 @@ internal sealed class AssignmentRound(GroupId group)
         if (phase != Phase.Gathering)
         {
             gathered.Clear();
+            successors.Clear();
             shares = null;
             Enter(Phase.Gathering);
         }

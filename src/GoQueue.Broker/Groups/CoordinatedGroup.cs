@@ -66,7 +66,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
     public void Follow(GroupImage now, TimeSpan time)
     {
-        if (ReferenceEquals(now, Image) && sessions.Count == now.Members.Count)
+        if (now.Version < Image.Version || (ReferenceEquals(now, Image) && sessions.Count == now.Members.Count))
         {
             return;
         }
@@ -82,7 +82,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             }
 
             IReadOnlyList<TopicPartition> revoked = now.PartitionsOf(number).Revoked;
-            int oldest = revoked.Count == 0 ? 0 : revoked.Min(partition => now.OwnerOf(partition).RevokedAt);
+            int oldest = revoked.Count == 0 || now.IsAssignedByMembers ? 0 : revoked.Min(partition => now.OwnerOf(partition).RevokedAt);
             if (oldest != session.RevokedAt)
             {
                 (session.RevokedAt, session.RevokedSince) = (oldest, time);
@@ -96,7 +96,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         round = now.IsAssignedByMembers ? round ?? new AssignmentRound(now.Id) : null;
-        round?.Follow(now.Members);
+        round?.Follow(now);
         released.RemoveWhere(partition => !now.OwnerOf(partition).IsRevoked);
         if (!now.IsRebalancing && rebalancingSince is { } began)
         {
@@ -104,6 +104,20 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         rebalancingSince = now.IsRebalancing ? rebalancingSince ?? time : null;
+    }
+
+    /// <summary>Starts a round if a subscribed topic has appeared, which the leader may not notice for minutes.</summary>
+    public void FollowTopics(IReadOnlyList<string> changed)
+    {
+        if (
+            round is not null
+            && changed
+                .Except(Image.Topics.Select(static topic => topic.Name))
+                .Any(topic => Image.Members.Any(member => member.Topics.Contains(topic)))
+        )
+        {
+            round.Rebalance();
+        }
     }
 
     /// <summary>Queues a join and returns its response. A retry of a pending join shares the original's response.</summary>
@@ -163,6 +177,11 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     /// <param name="changed">Completed when the member can proceed; null if the caller does not wait.</param>
     public Result<GroupCallResponse> Step(GroupCall.Round call, TimeSpan time, TaskCompletionSource? changed)
     {
+        if (call.Step is RoundStep.Describe)
+        {
+            return round is null ? AssignedOtherwise() : new GroupCallResponse(call.Member, Image.Version) { Round = round.Describe() };
+        }
+
         if (
             HandleHeartbeat(new GroupCall.Heartbeat(call.Group, call.MetadataVersion, call.Member, 0, []), time) is
             { Code: not ErrorCode.None } gone
@@ -173,7 +192,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
 
         if (round is null)
         {
-            return AssignedOtherwise();
+            // The broker took over the assignment when a member with another protocol joined.
+            return Image.TryGetMember(call.Member, out MemberImage? member) && member.JoinsRounds
+                ? new GroupCallResponse(call.Member, Image.Version) { Round = new AssignmentRoundResponse(RoundOutcome.Outdated) }
+                : AssignedOtherwise();
         }
 
         if (!round.Take(call.Member, call.Step, time).TryGet(out AssignmentRoundResponse? response, out Error error))
@@ -199,7 +221,8 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             return gone;
         }
 
-        if (member.InstanceId is not null)
+        // A classic static member sends no leave request when it restarts, so its request is final.
+        if (member is { InstanceId: not null, JoinsRounds: false })
         {
             sessions[number].HasLeft = true;
         }
@@ -274,10 +297,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         List<WaitingJoin> staying = [];
         List<MemberImage> joined = [];
         int bytes = 0;
-        MemberImage? oldest = Image.Members.FirstOrDefault(member => !left.ContainsKey(member.Id.Number));
+        bool? mode = Image.Members.Where(member => !left.ContainsKey(member.Id.Number)).Max(RequiredModeOf);
         foreach (WaitingJoin join in joins)
         {
-            if ((oldest ??= join.Member).IsAssignedByMembers != join.Member.IsAssignedByMembers)
+            if (RequiredModeOf(join.Member) is { } required && (mode ??= required) != required)
             {
                 CompleteJoin(join, AssignedOtherwise());
                 continue;
@@ -337,7 +360,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             Released = new HashSet<TopicPartition>(released),
         };
         return round is { IsDue: true } && left.Count + joined.Count == 0 && !Image.IsPaused // a paused group's offsets may be being reset
-            ? new GroupProposal(Image, change with { Owners = round.Owners() }, taken) { Round = (round, round.Number) }
+            ? new GroupProposal(Image, change with { Owners = round.Owners(), Phase = round.NextPhase }, taken)
+            {
+                Round = (round, round.Number),
+            }
             : new GroupProposal(Image, change, taken);
     }
 
@@ -394,6 +420,9 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             $"in group {Image.Name} {(Image.IsAssignedByMembers ? "the members assign partitions" : "the broker assigns partitions")}; "
                 + "stop its members first, or use another group name"
         );
+
+    /// <summary>Returns true for client-side assignment, false for broker-side assignment, and null if both are supported.</summary>
+    private static bool? RequiredModeOf(MemberImage member) => member.CanAssign == member.IsAssignedByMembers ? member.CanAssign : null;
 
     private static bool CanTakeOver(MemberImage joining, MemberImage current) =>
         joining.Profile is { AllowsTakeover: true } && current.Profile is { AllowsTakeover: true };

@@ -232,6 +232,7 @@ internal sealed class GroupCoordinator(
                 break;
             }
 
+            group.FollowTopics(changed);
             group.IsDue |=
                 group.Image.Topics.Any(topic => deleted.Contains(topic.Id))
                 || MemberImage.SubscriptionsOf(group.Image.Members).Any(read => changed.Exists(topic => TopicPattern.Selects(read, topic)));

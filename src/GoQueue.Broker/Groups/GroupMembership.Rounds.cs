@@ -1,6 +1,8 @@
 using System.Text;
 using GoQueue.Broker.Controller;
 using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
@@ -39,6 +41,19 @@ public sealed partial class GroupMembership
         return response.Round is { } assignmentRoundResponse
             ? assignmentRoundResponse
             : new Error(ErrorCode.Internal, $"the coordinator of group {group} returned an unexpected response to a rebalance request");
+    }
+
+    private async ValueTask<Result<Membership>> UpdateAsync(
+        GroupImage group,
+        MemberId id,
+        MemberImage member,
+        CancellationToken cancellationToken
+    )
+    {
+        Error error = (await metadata.DecideAsync(new UpdateMembersCommand(id.Group, [member with { Id = id }]), cancellationToken)).Error;
+        return error.Code != ErrorCode.None
+            ? error
+            : new Membership(id.ToString(), group.Epoch, IntervalOf(member.SessionTimeout), group.PartitionsOf(id.Number).Assigned);
     }
 
     private static Error? Validate(RoundStep step)

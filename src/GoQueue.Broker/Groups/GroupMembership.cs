@@ -95,7 +95,10 @@ public sealed partial class GroupMembership
         }
 
         MemberProfile? profile = metadata.Image.Level >= FormatLevel.Two ? request.Profile : null;
-        if ((request.Topics.Count == 0 && profile is not { IsAssignedByBroker: true }) != request.IsAssignedByMembers)
+        if (
+            profile is not { JoinsRounds: true }
+            && (request.Topics.Count == 0 && profile is not { IsAssignedByBroker: true }) != request.IsAssignedByMembers
+        )
         {
             return new Error(
                 ErrorCode.InvalidArgument,
@@ -134,8 +137,15 @@ public sealed partial class GroupMembership
             return error;
         }
 
+        return request.Updates is { } id
+            ? await UpdateAsync(group, id, member, cancellationToken)
+            : await AddAsync(group, member, cancellationToken);
+    }
+
+    private async ValueTask<Result<Membership>> AddAsync(GroupImage group, MemberImage member, CancellationToken cancellationToken)
+    {
         GroupCall.Join join = new(group.Id, metadata.Image.Version, member with { Id = new MemberId(group.Id, 0) });
-        if (!(await calls.SendAsync(group.Name, join, cancellationToken)).TryGet(out GroupCallResponse response, out error))
+        if (!(await calls.SendAsync(group.Name, join, cancellationToken)).TryGet(out GroupCallResponse response, out Error error))
         {
             return error;
         }
@@ -234,7 +244,7 @@ public sealed partial class GroupMembership
                 cancellationToken
             )
         ).Error;
-        if (error.Code == ErrorCode.None && known.Member.InstanceId is null)
+        if (error.Code == ErrorCode.None && (known.Member.InstanceId is null || known.Member.JoinsRounds))
         {
             await WaitUntilLeftAsync(known, cancellationToken);
         }

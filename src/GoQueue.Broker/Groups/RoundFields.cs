@@ -10,6 +10,7 @@ internal static class RoundFields
     private const byte Offer = 1;
     private const byte Sync = 2;
     private const byte Check = 3;
+    private const byte Describe = 4;
     private const int SmallestPart = 2 + 4 + 4;
     private const int PartitionSize = 16 + 4;
 
@@ -33,6 +34,9 @@ internal static class RoundFields
                 to.WriteByte(Check);
                 to.WriteInt32(check.Generation);
                 break;
+            case RoundStep.Describe:
+                to.WriteByte(Describe);
+                break;
         }
     }
 
@@ -48,6 +52,7 @@ internal static class RoundFields
             ),
             Sync => new RoundStep.Sync(from.ReadInt32(), ReadParts(ref from)),
             Check => new RoundStep.Check(from.ReadInt32()),
+            Describe => new RoundStep.Describe(),
             _ => null,
         };
 

@@ -32,6 +32,12 @@ public abstract record RoundStep
 
     /// <summary>Checks whether the member's assignment is still current.</summary>
     public sealed record Check(int Generation) : RoundStep;
+
+    /// <summary>
+    /// Returns the protocol metadata of all members, followed by their assignments, if the coordinator has them. It does not count as a
+    /// heartbeat. Requires format level 2.
+    /// </summary>
+    public sealed record Describe : RoundStep;
 }
 
 /// <summary>Named opaque data that members exchange.</summary>

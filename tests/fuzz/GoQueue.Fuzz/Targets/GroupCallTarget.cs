@@ -58,6 +58,7 @@ internal sealed class GroupCallTarget : IFuzzTarget
             ).Encode()
         ),
         Bytes(new GroupCall.Leave(Group, 7, 3).Encode()),
+        Bytes(new GroupCall.Round(Group, 7, 3, new RoundStep.Describe()).Encode()),
         Bytes(
             new GroupCall.Round(
                 Group,

@@ -1,8 +1,11 @@
+using System.Buffers;
 using System.Text;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 
 namespace GoQueue.Broker.Tests.Groups;
 
@@ -163,6 +166,63 @@ public sealed class AssignmentRoundTests : IDisposable
         Assert.Equal(ann.Id, Await(offered).Leader);
     }
 
+    [Fact]
+    public void A_classic_group_keeps_its_generation_when_the_coordinator_fails()
+    {
+        int coordinator = nodes.CoordinatorOf(Group);
+        MemberProfile classic = new() { JoinsRounds = true, ProtocolType = "connect" };
+        Member[] members = [Join((coordinator % 3) + 1, classic), Join(((coordinator + 1) % 3) + 1, classic)];
+        int before = Agree(members);
+
+        nodes.Metadata.Lead(GroupNodes.Node(members[0].Node));
+        nodes.Kill(coordinator);
+        nodes.Fence(coordinator);
+
+        Assert.Equal(RoundOutcome.Done, Check(members[1], before));
+        Assert.True(Agree(members) > before);
+    }
+
+    [Fact]
+    public void Stored_offsets_ignore_delayed_commits_survive_a_snapshot_and_are_deleted_with_their_topic()
+    {
+        TopicPartition partition = Partitions(nodes.Create("orders", 1), 1)[0];
+        int generation = Agree([Join(1, new MemberProfile { JoinsRounds = true, ProtocolType = "connect" })]);
+        GroupId group = nodes.Group(Group).Id;
+        OffsetChange commit = new(OffsetChangeKind.Commit, group, [new(partition, new Offset(9), 2, "é")])
+        {
+            Member = 1,
+            Generation = generation,
+        };
+        OffsetChange rewind = commit with { Offsets = [new(partition, new Offset(3))] };
+
+        nodes.Decide(
+            new AlterOffsetsCommand([
+                commit,
+                rewind with
+                {
+                    SeenSequence = 0,
+                },
+                rewind with
+                {
+                    Generation = generation - 1,
+                },
+                rewind with
+                {
+                    Member = 2,
+                },
+            ])
+        );
+        ArrayBufferWriter<byte> snapshot = new();
+        MetadataState.WriteImage(nodes.Image, snapshot);
+        MetadataImage restored = MetadataState.ReadSnapshot(snapshot.WrittenSpan).Value.Image;
+
+        StoredOffset stored = Assert.Single(restored.Offsets.Of(group));
+        Assert.Equal((9, 2, "é"), (stored.Offset.Value, stored.LeaderEpoch, stored.Metadata));
+        Assert.Equal(new GroupProtocol("connect", generation, RebalancePhase.Stable), restored.FindGroup(Group).Value.Protocol);
+        nodes.Decide(new DeleteTopicCommand(partition.Topic));
+        Assert.Equal(0, nodes.Image.Offsets.Bytes);
+    }
+
     private static JoinRequest Request() => GroupNodes.Request(Group) with { IsAssignedByMembers = true };
 
     private static TopicPartition[] Partitions(TopicId topic, int count) =>
@@ -173,8 +233,13 @@ public sealed class AssignmentRoundTests : IDisposable
 
     private static (string Member, string Data) Read(RoundPart part) => (part.Name, Encoding.UTF8.GetString(part.Data));
 
-    private Member Join(int node) =>
-        new(node, GroupNodes.Ok(nodes.Context.Await(() => nodes[node].JoinAsync(Request(), CancellationToken.None))).Member);
+    private Member Join(int node, MemberProfile? profile = null) =>
+        new(
+            node,
+            GroupNodes
+                .Ok(nodes.Context.Await(() => nodes[node].JoinAsync(Request() with { Profile = profile }, CancellationToken.None)))
+                .Member
+        );
 
     /// <summary>A whole round; its generation.</summary>
     private int Agree(Member[] members, params RoundPart[] shares)
