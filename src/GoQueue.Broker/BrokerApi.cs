@@ -2,6 +2,7 @@ using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
@@ -30,6 +31,8 @@ public record BrokerApi
 
     /// <summary>All partitions. Forwards each request to the partition's leader.</summary>
     public required IPartitionRoutes Routes { get; init; }
+
+    public required IOffsetRequests Offsets { get; init; }
 
     public required IProducerRequests Producers { get; init; }
 

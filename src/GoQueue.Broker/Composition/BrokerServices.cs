@@ -5,6 +5,7 @@ using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Planning;
@@ -57,6 +58,7 @@ internal sealed class BrokerServices
             DeletedTopics = topics,
             Partitions = Leader.Partitions,
             Routes = Leader.Routes,
+            Offsets = new OffsetRequests(environment, metadata, Leader.Offsets, Membership, groups, Leader.Routes),
             Producers = new ProducerRequests(metadata),
             Groups = groups,
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
@@ -105,7 +107,7 @@ internal sealed class BrokerServices
         background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
         background.Start("removing deleted topics", new DeletedTopicLoop(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
-        background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.Routes).RunAsync);
+        background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.CursorRoutes).RunAsync);
     }
 
     private (GroupMembership Membership, GroupRequests Requests) StartGroups()
@@ -120,15 +122,8 @@ internal sealed class BrokerServices
             metadata,
             options.Replication.Replica
         );
-        GroupRequests groups = new(
-            membership,
-            Leader.Routes,
-            metadata,
-            environment.Time,
-            environment.Traces,
-            RankOf,
-            Leader.Deliveries.Activity
-        );
+        StoredOffsetRoutes routes = new(Leader.Routes, metadata, Leader.Offsets, environment.CatchUpAsync);
+        GroupRequests groups = new(membership, routes, metadata, environment.Time, environment.Traces, RankOf, Leader.Deliveries.Activity);
         membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
 

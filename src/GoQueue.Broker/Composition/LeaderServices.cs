@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Quotas;
@@ -29,7 +30,7 @@ internal sealed class LeaderServices
 
         // The router depends on these services, so they look it up on use.
         DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time);
-        SplitParents parents = new(metadata, () => Routes!);
+        SplitParents parents = new(metadata, () => CursorRoutes!);
         Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, replica));
         Deliveries.AddOperations(Operations);
 
@@ -44,10 +45,13 @@ internal sealed class LeaderServices
         Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);
         Transactions.AddOperations(Operations);
 
+        Offsets = new OffsetLog(metadata);
+        new StoredOffsetTable(environment, metadata, Offsets, Operations).AddOperations();
         PartitionRequests.AddOperations(Operations);
         FormatGate formats = new(metadata, environment.Peers);
         Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats);
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
+        CursorRoutes = new StoredOffsetRoutes(Routes, metadata, Offsets, catchUp: null);
         Coordinator.Start(options.Node, Routes);
     }
 
@@ -72,6 +76,11 @@ internal sealed class LeaderServices
     public IPartitionRequests Partitions { get; }
 
     public IPartitionRoutes Routes { get; }
+
+    /// <summary>The routes for background queries about groups. They include stored offsets, without a quorum read.</summary>
+    public IPartitionRoutes CursorRoutes { get; }
+
+    public OffsetLog Offsets { get; }
 
     /// <summary>See <see cref="BrokerApi.NextDue"/>.</summary>
     public UnixMillis? NextDue(UnixMillis time) => Deliveries.IsExpiring || Coordinator.HasOverdue(time) ? null : Due.NextDue(time);

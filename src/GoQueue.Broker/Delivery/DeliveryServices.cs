@@ -4,6 +4,7 @@ using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Replication;
@@ -20,6 +21,8 @@ internal sealed class DeliveryServices(
 )
 {
     public TimeProvider Time => environment.Time;
+
+    public OffsetRegistry Offsets => metadata.Image.Offsets;
 
     public DeliveryMetrics Metrics => environment.Metrics.Groups;
 

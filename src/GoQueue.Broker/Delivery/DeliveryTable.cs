@@ -90,7 +90,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.DescribeLanes, call =>
-            LaneTable.DescribeAsync(call.Partition, group => deliveries.GetValueOrDefault((call.Partition.Partition, group)))
+            LaneTable.DescribeAsync(call.Partition, services.Offsets, group =>
+                deliveries.GetValueOrDefault((call.Partition.Partition, group))
+            )
         );
     }
 

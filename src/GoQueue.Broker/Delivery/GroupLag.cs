@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
@@ -37,11 +39,23 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
 
     private async Task<IReadOnlyList<Measurement<long>>> CountAsync(CancellationToken cancellationToken)
     {
-        PartitionLoop[] led = [.. partitions.InOrder().Where(loop => loop.LeadingEpoch != LeaderEpoch.None && loop.HasGroups)];
+        OffsetRegistry offsets = metadata.Image.Offsets;
+        PartitionLoop[] led =
+        [
+            .. partitions
+                .InOrder()
+                .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && (loop.HasGroups || offsets.In(loop.Partition).Any())),
+        ];
         Result<(GroupId Group, long Messages)[]>[] counts = new Result<(GroupId, long)[]>[led.Length];
         await TaskWaiting.AllAsync(
             led.Select(
-                async (loop, i) => counts[i] = await loop.InspectAsync(state => state.Cursors.CountUnsettled(loop.LogStart, loop.StableEnd))
+                async (loop, i) =>
+                    counts[i] = await loop.InspectAsync(state =>
+                        offsets
+                            .CursorsIn(loop.Partition, state, loop.StableEnd)
+                            .Select(cursor => (cursor.Key, state.Cursors.CountUnsettled(cursor.Value, loop.LogStart, loop.StableEnd)))
+                            .ToArray()
+                    )
             )
         );
 

@@ -1,9 +1,11 @@
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
@@ -30,13 +32,18 @@ internal static class LaneTable
     }
 
     /// <param name="deliveryOf">Returns the group's active delivery, if any.</param>
-    public static async ValueTask<OperationReply> DescribeAsync(ILeaderPartition partition, Func<GroupId, GroupDelivery?> deliveryOf)
+    public static async ValueTask<OperationReply> DescribeAsync(
+        ILeaderPartition partition,
+        OffsetRegistry offsets,
+        Func<GroupId, GroupDelivery?> deliveryOf
+    )
     {
         Offset start = partition.LogStart;
         Offset end = partition.StableEnd;
         Result<(GroupId Group, GroupCursor Cursor, long[] Unsettled)[]> seen = await partition.InspectAsync(state =>
-            state
-                .Cursors.All.Select(one => (one.Key, one.Value, Count(state, new OffsetRange(Offset.Max(start, one.Value.Start), end))))
+            offsets
+                .CursorsIn(partition.Partition, state, end)
+                .Select(one => (one.Key, one.Value, Count(state, new OffsetRange(Offset.Max(start, one.Value.Start), end))))
                 .ToArray()
         );
         if (!seen.TryGet(out (GroupId Group, GroupCursor Cursor, long[] Unsettled)[]? groups, out Error failed))

@@ -33,6 +33,12 @@ public enum OperationKind
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 
+    /// <summary>Returns the lag of an offset that is stored in the metadata log.</summary>
+    DescribeOffset = 110,
+
+    /// <summary>Moves a group's offset from the metadata log into its cursor.</summary>
+    AdoptOffset = 111,
+
     /// <summary>Returns the backlog per priority, by group.</summary>
     DescribeLanes = 50,
 

@@ -67,10 +67,6 @@ public sealed class CursorPart : IStatePart
         return Math.Max(0, unsettled);
     }
 
-    /// <summary>Like <see cref="CountUnsettled(GroupCursor, Offset, Offset)"/>, for every group.</summary>
-    public (GroupId Group, long Messages)[] CountUnsettled(Offset logStart, Offset end) =>
-        [.. cursors.Select(one => (one.Key, CountUnsettled(one.Value, logStart, end)))];
-
     /// <summary>Hides the messages of a transaction that was just aborted.</summary>
     internal void Hide(IReadOnlyList<OffsetRange> messages)
     {

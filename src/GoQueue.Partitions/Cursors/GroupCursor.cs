@@ -10,7 +10,7 @@ public sealed record GroupCursor
         static (one, other) => one.First.CompareTo(other.First)
     );
 
-    internal GroupCursor(Offset start, int epoch)
+    public GroupCursor(Offset start, int epoch)
     {
         Start = start;
         Epoch = epoch;

@@ -42,6 +42,7 @@ return await ServerProcess.RunAsync(
             Partitions = source.Around(broker.Partitions),
             Routes = new FaultyRoutes(broker.Routes, source),
             Groups = source.Around(broker.Groups),
+            Offsets = source.Around(broker.Offsets),
             Delayed = source.Around(broker.Delayed),
             Transactions = source.Around(broker.Transactions),
         };

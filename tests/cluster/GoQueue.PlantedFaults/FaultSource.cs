@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -49,6 +50,9 @@ public sealed class FaultSource
 
     /// <summary>Puts the fault before the groups of a broker.</summary>
     public IGroupRequests Around(IGroupRequests groups) => Fault == PlantedFault.None ? groups : new FaultyGroups(groups, this);
+
+    /// <summary>Wraps the offset commits of Kafka clients.</summary>
+    public IOffsetRequests Around(IOffsetRequests offsets) => Fault == PlantedFault.DropCommit ? new FaultyOffsets(offsets, this) : offsets;
 
     /// <summary>Puts the fault before the delayed messages of a broker.</summary>
     public IDelayedRequests Around(IDelayedRequests delayed) => Fault == PlantedFault.None ? delayed : new FaultyDelayed(delayed, this);
