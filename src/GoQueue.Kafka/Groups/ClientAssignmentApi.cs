@@ -7,69 +7,34 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Kafka.Groups;
 
 /// <summary>
-/// Handles classic groups with client-side assignment: Connect workers, Streams, and consumers with a custom assignor. Member metadata and
-/// assignments pass through unchanged.
+/// Handles groups in which all members use the classic protocol, so that their leader assigns. Member metadata and assignments pass
+/// through unchanged.
 /// </summary>
 internal sealed class ClientAssignmentApi(IKafkaBroker broker)
 {
-    /// <summary>
-    /// Returns whether the join uses client-side assignment. Existing members determine the mode. For an empty group, the broker assigns if
-    /// it supports the client's preferred strategy.
-    /// </summary>
-    public bool Handles(JoinGroupRequest request, string group) =>
-        request.ProtocolType != Subscription.ProtocolType
-        || (
-            broker.Image.TryGetGroup(group, out GroupImage? known) && known.Members.Count > 0
-                ? known.IsAssignedByMembers || !request.Offers.Any(static offer => Subscription.IsBuiltIn(offer.Name))
-                : request.Offers is [{ } first, ..] && !Subscription.IsBuiltIn(first.Name)
-        );
-
     public bool Handles(string group) => broker.Image.TryGetGroup(group, out GroupImage? known) && known.IsAssignedByMembers;
 
-    /// <param name="isNew">The client is not a member yet, or does not know that it is.</param>
-    public async ValueTask JoinAsync(
+    /// <summary>Joins the next round. Writes the response only on success.</summary>
+    public async ValueTask<KafkaError> JoinAsync(
         JoinGroupRequest request,
-        bool isNew,
         string group,
+        string member,
         ResponseWriter to,
-        IKafkaClient client,
         CancellationToken gone
     )
     {
-        (KafkaError error, string member) = (KafkaError.None, request.MemberId);
-        if (isNew)
-        {
-            JoinRequest join = new(
-                group,
-                [],
-                GroupType.Exclusive,
-                TimeSpan.FromMilliseconds(request.SessionMillis),
-                request.InstanceId,
-                client.Address
-            )
-            {
-                Client = client.Software,
-                JoinId = member.Length > 0 ? member : null,
-                IsAssignedByMembers = true,
-                Profile = MemberProfiles.Of(request, client.ClientId),
-            };
-            (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
-                ? (KafkaError.None, joined.Member)
-                : (refused.Code.ToGroupError(), member);
-        }
-
+        // A static member keeps its membership for its whole session, even if it misses a rebalance.
+        bool usesSession = request.RebalanceMillis <= 0 || request.InstanceId is not null;
         RoundStep.Offer offer = new(
             Guid.NewGuid(),
             request.ProtocolType,
             Array.ConvertAll(request.Offers, static one => new RoundPart(one.Name, one.Metadata)),
-            TimeSpan.FromMilliseconds(Math.Max(request.RebalanceMillis, request.SessionMillis))
+            TimeSpan.FromMilliseconds(Math.Max(request.RebalanceMillis, usesSession ? request.SessionMillis : 0))
         );
-        (error, AssignmentRoundResponse? response) =
-            error == KafkaError.None ? await RunStepAsync(group, member, offer, gone) : (error, null);
+        (KafkaError error, AssignmentRoundResponse? response) = await RunStepAsync(group, member, offer, gone);
         if (response is null)
         {
-            request.Write(to, error.OrFencedInstance(broker.Image, group, member, request.InstanceId), -1, member);
-            return;
+            return error;
         }
 
         broker.Image.TryGetGroup(group, out GroupImage? image);
@@ -79,6 +44,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             ProtocolType = request.ProtocolType,
             Protocol = response.Protocol,
             Leader = response.Leader,
+            IsAssigned = response.Leader == member && image?.Protocol?.Phase == RebalancePhase.Stable, // a static leader returns (KIP-814)
             MemberId = member,
             Members =
             [
@@ -90,6 +56,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
                 }),
             ],
         }.Write(to);
+        return KafkaError.None;
     }
 
     public async ValueTask SyncAsync(SyncGroupRequest request, string group, ResponseWriter to, ClientNames names, CancellationToken gone)
@@ -104,6 +71,10 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             new RoundStep.Sync(request.Generation, shares),
             gone
         );
+        error =
+            response is { Protocol.Length: > 0 } && (request.Protocol ?? response.Protocol) != response.Protocol
+                ? KafkaError.InconsistentGroupProtocol
+                : OrIllegalGeneration(error, group, request.Generation);
         new SyncGroupResponse
         {
             Error = error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId),
@@ -114,7 +85,15 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
     }
 
     public async ValueTask<KafkaError> CheckAsync(string group, string member, int generation, CancellationToken gone) =>
-        (await RunStepAsync(group, member, new RoundStep.Check(generation), gone)).Error;
+        OrIllegalGeneration((await RunStepAsync(group, member, new RoundStep.Check(generation), gone)).Error, group, generation);
+
+    private KafkaError OrIllegalGeneration(KafkaError error, string group, int generation) =>
+        error == KafkaError.RebalanceInProgress
+        && broker.Image.TryGetGroup(group, out GroupImage? known)
+        && known.Protocol is { Generation: > 0 and int current }
+        && current != generation
+            ? KafkaError.IllegalGeneration
+            : error;
 
     /// <summary>Repeats a rebalance step until it no longer waits for other members. The response is null on error.</summary>
     private async ValueTask<(KafkaError Error, AssignmentRoundResponse? News)> RunStepAsync(
@@ -128,8 +107,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         {
             if (!(await broker.Groups.StepAsync(group, member, step, gone)).TryGet(out AssignmentRoundResponse? response, out Error error))
             {
-                // evicted; must join as a new member
-                return (error.Code == ErrorCode.FencedMember ? KafkaError.UnknownMemberId : error.Code.ToGroupError(), null);
+                return (error.Code.ToMemberError(), null);
             }
 
             if (response.Outcome != RoundOutcome.Waiting)

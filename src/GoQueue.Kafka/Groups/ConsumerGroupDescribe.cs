@@ -19,7 +19,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
         {
             (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
             groups[i] =
-                known is not { Type: GroupType.Exclusive } || (known.Members.Count > 0 && known.Members.All(MemberProfiles.IsClassic))
+                known is not { Type: GroupType.Exclusive } || IsClassic(known.Group, broker)
                     ? new ConsumerGroupDescribeResponse.Group
                     {
                         Name = Groups[i],
@@ -78,4 +78,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
             Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty,
             Partitions = [.. topic.Select(static one => one.Partition.Value)],
         };
+
+    private static bool IsClassic(string name, IKafkaBroker broker) =>
+        broker.Image.TryGetGroup(name, out GroupImage? group) && group is { Protocol.ClassicType.Length: > 0 } or { NextMember: 1 };
 }

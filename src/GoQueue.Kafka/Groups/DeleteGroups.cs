@@ -20,6 +20,7 @@ internal sealed partial class DeleteGroupsRequest
                 Error =
                     error != KafkaError.None ? error
                     : outcome == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound
+                    : outcome == ErrorCode.PreconditionFailed ? KafkaError.NotCoordinator // a concurrent change; the client retries
                     : outcome.ToGroupError(),
             };
         }

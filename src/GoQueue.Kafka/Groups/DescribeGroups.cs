@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
@@ -17,17 +18,22 @@ internal sealed partial class DescribeGroupsRequest
         for (int i = 0; i < groups.Length; i++)
         {
             (KafkaError error, GroupDescription? known) = await FindAsync(Groups[i], broker, names, gone);
+            GroupImage? image = known is not null && broker.Image.TryGetGroup(known.Group, out GroupImage? found) ? found : null;
+            (string state, ILookup<string, byte[]>? exchanged) = image is null
+                ? ("Dead", null)
+                : await DescribeRoundAsync(image, broker, names, gone);
             groups[i] = new DescribeGroupsResponse.Group
             {
                 Error = error == KafkaError.GroupIdNotFound && to.Version < FirstWithMissing ? KafkaError.None : error,
                 Why = error == KafkaError.GroupIdNotFound ? $"group {Groups[i]} does not exist" : null,
                 Name = Groups[i],
-                State = known is null ? "Dead" : ListGroupsRequest.StateOf(known.State),
-                ProtocolType = known is null
-                    ? string.Empty
-                    : MemberProfiles.ProtocolTypeOf(known.Members is [{ } oldest, ..] ? oldest.Profile : null),
+                State = state,
+                ProtocolType =
+                    image is null ? string.Empty
+                    : image.Type == GroupType.Shared ? Subscription.ProtocolType
+                    : GroupStates.ProtocolTypeOf(image),
                 Protocol = known is null ? string.Empty : MemberProfiles.ProtocolOf(known),
-                Members = [.. known?.Members.Select(member => Show(member, names)) ?? []],
+                Members = [.. known?.Members.Select(member => Show(member, [.. exchanged?[member.Member] ?? []], names)) ?? []],
             };
         }
 
@@ -55,7 +61,39 @@ internal sealed partial class DescribeGroupsRequest
             : (refused.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : refused.Code.ToGroupError(), null);
     }
 
-    private static DescribeGroupsResponse.Member Show(MemberDescription member, ClientNames names)
+    /// <summary>
+    /// Returns the state of a group and, by member ID, the metadata and assignment that the members exchanged. Those bytes contain topic
+    /// names, so they are omitted unless the client may describe all of the group's topics.
+    /// </summary>
+    private static async ValueTask<(string State, ILookup<string, byte[]>? Exchanged)> DescribeRoundAsync(
+        GroupImage group,
+        IKafkaBroker broker,
+        ClientNames names,
+        CancellationToken gone
+    )
+    {
+        if (
+            group is not { Protocol.Phase: RebalancePhase.Stable, Members: [{ } any, ..] }
+            || !(await broker.Groups.StepAsync(group.Name, any.Id.ToString(), new RoundStep.Describe(), gone)).TryGet(
+                out AssignmentRoundResponse? round,
+                out _
+            )
+        )
+        {
+            return (GroupStates.ClassicStateOf(group), null);
+        }
+
+        bool isVisible = group
+            .Members.SelectMany(static member => member.Topics)
+            .Union(group.Topics.Select(static topic => topic.Name))
+            .All(names.IsTopicVisible);
+        return (
+            round.Outcome == RoundOutcome.Done ? GroupStates.Stable : GroupStates.Preparing,
+            isVisible ? round.Parts.ToLookup(static part => part.Name, static part => part.Data) : null
+        );
+    }
+
+    private static DescribeGroupsResponse.Member Show(MemberDescription member, byte[][] exchanged, ClientNames names)
     {
         // Tools parse both byte fields according to the protocol type.
         bool isConsumer = MemberProfiles.ProtocolTypeOf(member.Profile) == Subscription.ProtocolType;
@@ -65,12 +103,16 @@ internal sealed partial class DescribeGroupsRequest
             InstanceId = member.InstanceId,
             ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,
-            Subscription = !isConsumer
-                ? []
+            Subscription =
+                exchanged is [{ } metadata, _] ? metadata
+                : !isConsumer ? []
                 : ResponseWriter.Pack(
                     new Subscription { Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)] }
                 ),
-            Assignment = !isConsumer ? [] : Assignment.Write(names, member.Assignment),
+            Assignment =
+                exchanged is [_, { } assignment] ? assignment
+                : !isConsumer ? []
+                : Assignment.Write(names, member.Assignment),
         };
     }
 }

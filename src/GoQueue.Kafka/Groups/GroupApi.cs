@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
-using GoQueue.Core.Peers;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata;
@@ -12,9 +11,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Kafka.Groups;
 
 /// <summary>
-/// Implements the classic consumer protocol on the broker's native groups, which REST and gRPC consumers also use. The group epoch serves
-/// as the generation. A member's assignment for a generation is derived from the metadata; later assignments and revocations make the
-/// member rejoin. Groups with client-side assignment are delegated to <see cref="ClientAssignmentApi"/>.
+/// Implements the classic group protocol. While all members use it, their leader assigns (<see cref="ClientAssignmentApi"/>). In a group
+/// that also has other members, the broker assigns and the group epoch serves as the generation. A member's assignment is then derived
+/// from the metadata, and later assignments and revocations make the member rejoin.
 /// </summary>
 internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 {
@@ -33,8 +32,6 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// </summary>
     private const short FirstWithMemberIds = 4;
 
-    private const string PendingMemberPrefix = "joining-";
-
     private readonly ClientAssignmentApi rounds = new(broker);
 
     public async ValueTask JoinAsync(
@@ -46,89 +43,40 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     )
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
+        ClassicJoin join = new(broker, names, client, request, group);
+        error = error == KafkaError.None ? join.Validate() : error;
         if (error == KafkaError.None && request is { MemberId.Length: 0, InstanceId: null } && to.Version >= FirstWithMemberIds)
         {
-            request.Write(to, KafkaError.MemberIdRequired, -1, $"{PendingMemberPrefix}{Guid.NewGuid():N}");
+            request.Write(to, KafkaError.MemberIdRequired, -1, $"{ClassicJoin.PendingMemberPrefix}{Guid.NewGuid():N}");
             return;
         }
 
-        if (error == KafkaError.None && rounds.Handles(request, group))
+        (error, string member) = error == KafkaError.None ? await join.RegisterAsync(gone) : (error, request.MemberId);
+        if (error == KafkaError.None && rounds.Handles(group))
         {
-            await rounds.JoinAsync(
-                request,
-                isNew: request.MemberId.Length == 0 || request.MemberId.StartsWith(PendingMemberPrefix, StringComparison.Ordinal),
-                group,
-                to,
-                client,
-                gone
-            );
-            return;
-        }
-
-        Subscription? subscription = request.ReadSubscription();
-        error = error == KafkaError.None && subscription is null ? KafkaError.InconsistentGroupProtocol : error;
-
-        string[] subscribed = [];
-        error = error == KafkaError.None ? names.Subscribe(subscription!.Value.Topics, out subscribed) : error;
-        if (error == KafkaError.None && subscribed.Length == 0 && broker.Image.Level < FormatLevel.Two)
-        {
-            await WaitForChangeAsync(broker.Image, MaxJoinWait, gone);
-            error = KafkaError.RebalanceInProgress; // an empty subscription cannot be stored yet, so the client retries
-        }
-
-        if (error != KafkaError.None)
-        {
-            request.Write(to, error, -1, request.MemberId);
-            return;
-        }
-
-        string member = request.MemberId;
-        string? joinId = member.Length > 0 ? member : null;
-        if (member.StartsWith(PendingMemberPrefix, StringComparison.Ordinal) && !TryFind(group, member, out _, out _))
-        {
-            member = string.Empty; // a new member, or one that this node has not seen yet
-        }
-
-        if (member.Length > 0)
-        {
-            bool readsOthers = TryFind(group, member, out _, out MemberImage? before) && !before.Topics.SequenceEqual(subscribed);
-            error = readsOthers
-                ? (await broker.Groups.LeaveAsync(group, member, gone)).Code.ToGroupError()
-                : await RejoinAsync(request.MemberId, subscription!.Value, group, names, gone);
-            member = readsOthers ? string.Empty : member; // a member's subscription is immutable
-        }
-
-        if (error == KafkaError.None && member.Length == 0)
-        {
-            JoinRequest join = new(
-                group,
-                subscribed,
-                GroupType.Exclusive,
-                TimeSpan.FromMilliseconds(request.SessionMillis),
-                request.InstanceId,
-                client.Address
-            )
+            error = await rounds.JoinAsync(request, group, member, to, gone);
+            if (error == KafkaError.None)
             {
-                Client = client.Software,
-                JoinId = joinId,
-                AllowsUnknownTopics = true,
-                Profile = MemberProfiles.Of(request, client.ClientId) with { IsAssignedByBroker = true },
-                Assignor = Subscription.AssignorOf(request.Offers[0].Name),
-            };
-            (error, member) = (await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error refused)
-                ? (KafkaError.None, joined.Member)
-                : (refused.Code.ToGroupError(), string.Empty);
+                return;
+            }
+
+            error = error == KafkaError.RebalanceInProgress ? KafkaError.None : error; // the broker has taken over the assignment
         }
 
+        error = error == KafkaError.None ? await RejoinAsync(member, request.ReadSubscription()?.Owned ?? [], group, names, gone) : error;
         int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, gone) : -1;
-        request.Write(to, error.OrFencedInstance(broker.Image, group, request.MemberId, request.InstanceId), generation, member);
+        request.Write(to, error.OrFencedInstance(broker.Image, group, member, request.InstanceId), generation, member);
     }
 
     public async ValueTask SyncAsync(SyncGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone) : error;
-        if (error == KafkaError.None && rounds.Handles(group))
+        bool hasLeader = rounds.Handles(group);
+        error =
+            error == KafkaError.None && !hasLeader
+                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone)
+                : error;
+        if (error == KafkaError.None && (hasLeader || rounds.Handles(group)))
         {
             await rounds.SyncAsync(request, group, to, names, gone);
             return;
@@ -150,8 +98,12 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     public async ValueTask HeartbeatAsync(HeartbeatRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone) : error;
-        if (error == KafkaError.None && rounds.Handles(group))
+        bool hasLeader = rounds.Handles(group);
+        error =
+            error == KafkaError.None && !hasLeader
+                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone)
+                : error;
+        if (error == KafkaError.None && (hasLeader || rounds.Handles(group)))
         {
             error = await rounds.CheckAsync(group, request.MemberId, request.Generation, gone);
         }
@@ -177,7 +129,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                 member is { Id.Length: 0, InstanceId: { } instance } && broker.Image.TryGetGroup(group, out GroupImage? image)
                     ? image.Members.FirstOrDefault(one => one.InstanceId == instance)?.Id.ToString() ?? member.Id
                     : member.Id;
-            KafkaError outcome = error == KafkaError.None ? (await broker.Groups.LeaveAsync(group, id, gone)).Code.ToGroupError() : error;
+            KafkaError outcome = error == KafkaError.None ? (await broker.Groups.LeaveAsync(group, id, gone)).Code.ToMemberError() : error;
             outcomes[i] = new LeaveGroupResponse.Member
             {
                 Id = member.Id,
@@ -192,7 +144,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     /// <summary>Handles a rejoin. Revoked partitions that the member no longer lists as owned count as released.</summary>
     private async ValueTask<KafkaError> RejoinAsync(
         string id,
-        Subscription subscription,
+        Subscription.Topic[] stillOwned,
         string group,
         ClientNames names,
         CancellationToken gone
@@ -204,7 +156,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }
 
         HashSet<TopicPartition> kept = [];
-        foreach (Subscription.Topic owned in subscription.Owned)
+        foreach (Subscription.Topic owned in stillOwned)
         {
             names.Find(owned.Name, AccessActions.Consume, out TopicImage? topic);
             kept.UnionWith(
@@ -223,13 +175,9 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         IReadOnlyList<TopicPartition>? owned,
         CancellationToken gone
     ) =>
-        (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone))
-            .Error
-            .Code switch
-        {
-            ErrorCode.FencedMember => KafkaError.UnknownMemberId, // evicted; must join as a new member
-            var code => code.ToGroupError(),
-        };
+        (
+            await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)
+        ).Error.Code.ToMemberError();
 
     /// <summary>
     /// Waits for the rebalance to finish, unless this member has partitions to release. Returns the generation for the response.
@@ -242,7 +190,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             MetadataImage image = broker.Image;
             bool isMoving =
                 TryFind(group, member, out GroupImage? now, out MemberImage? known)
-                && now.IsRebalancing
+                && now is { IsRebalancing: true, IsAssignedByMembers: false }
                 && now.PartitionsOf(known.Id.Number).Revoked.Count == 0;
             TimeSpan left = MaxJoinWait - time.GetElapsedTime(began);
             if (!isMoving || left <= TimeSpan.Zero || broker.Stopping.IsCancellationRequested)

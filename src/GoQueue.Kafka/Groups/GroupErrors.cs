@@ -15,7 +15,7 @@ internal static class GroupErrors
             ErrorCode.UnknownGroup or ErrorCode.UnknownMember => KafkaError.UnknownMemberId,
             ErrorCode.InvalidArgument => KafkaError.InvalidSessionTimeout,
             ErrorCode.PermissionDenied or ErrorCode.Unauthenticated => KafkaError.GroupAuthorizationFailed,
-            _ => ErrorCodes.IsRetriable(code) ? KafkaError.NotCoordinator : code.ToKafka(),
+            _ => ErrorCodes.IsRetriable(code) || code == ErrorCode.OutcomeUnknown ? KafkaError.NotCoordinator : code.ToKafka(),
         };
 
     /// <summary>
@@ -31,4 +31,19 @@ internal static class GroupErrors
         && !known.FindMember(member).IsOk
             ? KafkaError.FencedInstanceId
             : error;
+
+    /// <summary>Maps the errors of plain and transactional offset commits.</summary>
+    public static KafkaError ToCommitError(this ErrorCode code) =>
+        code switch
+        {
+            ErrorCode.UnknownGroup => KafkaError.IllegalGeneration,
+            ErrorCode.PreconditionFailed => KafkaError.RebalanceInProgress,
+            ErrorCode.MessageTooLarge or ErrorCode.QuotaExceeded => KafkaError.InvalidCommitOffsetSize,
+            ErrorCode.InvalidArgument => KafkaError.InvalidRequest,
+            _ => code.ToGroupError(),
+        };
+
+    /// <summary>Maps the errors of a member's request. An evicted member must join as a new member.</summary>
+    public static KafkaError ToMemberError(this ErrorCode code) =>
+        code == ErrorCode.FencedMember ? KafkaError.UnknownMemberId : code.ToGroupError();
 }

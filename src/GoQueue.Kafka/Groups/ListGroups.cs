@@ -1,10 +1,8 @@
 using System.Text;
-using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Kafka.Topics;
-using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
@@ -19,43 +17,26 @@ internal sealed partial class ListGroupsRequest
         CancellationToken gone
     )
     {
-        Result<IReadOnlyList<GroupSummary>> all = await broker.Groups.ListAsync(gone);
-        IEnumerable<GroupSummary> mine = all.IsOk
-            ? all.Value.Where(group => IsMine(group.Group, nodes) && names.IsGroupVisible(group.Group) && IsAskedFor(group))
-            : [];
+        Error? stale = await broker.Offsets.CatchUpAsync(gone);
+        IEnumerable<ListGroupsResponse.Group> groups = broker
+            .Image.Groups.Where(group => IsMine(group.Name, nodes) && names.IsGroupVisible(group.Name))
+            .Select(group => new ListGroupsResponse.Group
+            {
+                Name = names.ToGroupId(group.Name),
+                ProtocolType = GroupStates.ProtocolTypeOf(group),
+                State = GroupStates.StateOf(group),
+                Type = GroupStates.TypeOf(group),
+            })
+            .Where(group => Selects(States, group.State) && Selects(Types, group.Type));
         new ListGroupsResponse
         {
-            Error = all.Error.Code.ToGroupError(),
-            Groups =
-            [
-                .. mine.Select(group => new ListGroupsResponse.Group
-                {
-                    Name = names.ToExternal(group.Group),
-                    ProtocolType = MemberProfiles.ProtocolTypeOf(
-                        broker.Image.TryGetGroup(group.Group, out GroupImage? image) && image.Members is [{ } oldest, ..]
-                            ? oldest.Profile
-                            : null
-                    ),
-                    State = StateOf(group.State),
-                    Type = TypeOf(group),
-                }),
-            ],
+            Error = stale is null ? KafkaError.None : KafkaError.CoordinatorNotAvailable,
+            Groups = stale is null ? [.. groups] : [],
         }.Write(to);
     }
 
-    public static string StateOf(GroupState state) =>
-        state switch
-        {
-            GroupState.Empty => "Empty",
-            GroupState.Rebalancing => "PreparingRebalance",
-            _ => "Stable",
-        };
-
-    private static string TypeOf(GroupSummary group) => group.Type == GroupType.Shared ? "share" : "classic";
-
-    private bool IsAskedFor(GroupSummary group) =>
-        (States.Length == 0 || States.Contains(StateOf(group.State)))
-        && (Types.Length == 0 || Types.Contains(TypeOf(group), StringComparer.OrdinalIgnoreCase));
+    private static bool Selects(string[] filter, string value) =>
+        filter.Length == 0 || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
 
     private static bool IsMine(string group, ClusterNodes nodes)
     {

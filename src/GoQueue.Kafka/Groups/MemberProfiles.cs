@@ -14,6 +14,7 @@ internal static class MemberProfiles
             ProtocolType = Truncate(request.ProtocolType),
             Protocols = [.. request.Offers.Take(MemberProfile.MaxProtocols).Select(static offer => Truncate(offer.Name))],
             RebalanceTimeoutMillis = Math.Max(request.RebalanceMillis, request.SessionMillis), // version 0 has only a session timeout
+            JoinsRounds = true,
             AllowsTakeover = request.InstanceId is not null,
         };
 
@@ -30,8 +31,6 @@ internal static class MemberProfiles
     /// <summary>Returns the topics that a member subscribes to by name, without those that only its regular expression selects.</summary>
     public static IReadOnlyList<string> NamedTopicsOf(MemberProfile? profile, IReadOnlyList<string> topics) =>
         profile is { TopicRegex.Length: > 0 } ? profile.NamedTopics : topics;
-
-    public static bool IsClassic(MemberDescription member) => member.Profile is { Protocols.Count: > 0 };
 
     /// <summary>Returns a group's protocol type, which all members share, from the profile of the oldest member.</summary>
     public static string ProtocolTypeOf(MemberProfile? oldest) =>

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
@@ -7,43 +6,48 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>Requires an empty group, because active members would continue from their current positions.</remarks>
 internal sealed partial class OffsetDeleteRequest
 {
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
-        KafkaError error = names.Group(Group, AccessActions.Alter, out string group);
-        OffsetDeleteResponse.Topic[] topics = new OffsetDeleteResponse.Topic[error == KafkaError.None ? Topics.Length : 0];
-        for (int i = 0; i < topics.Length; i++)
+        KafkaError denial = names.Group(Group, AccessActions.Alter, out string group);
+        if (denial != KafkaError.None)
         {
-            KafkaError rejection = names.Find(Topics[i].Name, AccessActions.Consume, out TopicImage? topic);
-            OffsetDeleteResponse.Partition[] partitions = Array.ConvertAll(Topics[i].Partitions, one => new OffsetDeleteResponse.Partition
-            {
-                Index = one.Index,
-                Error = rejection,
-            });
-            for (int j = 0; j < partitions.Length && rejection == KafkaError.None; j++)
-            {
-                int index = partitions[j].Index;
-                ResetOffsetsRequest reset = new(group, topic!.Name, new ResetTarget.Unread(), IsDryRun: false)
-                {
-                    Partition = new PartitionIndex(index),
-                };
-                ErrorCode outcome =
-                    (uint)index < (uint)topic.Partitions.Count
-                        ? (await broker.Groups.ResetOffsetsAsync(reset, gone)).Error.Code
-                        : ErrorCode.UnknownPartition;
-                error = outcome == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : error;
-                partitions[j] = new OffsetDeleteResponse.Partition
-                {
-                    Index = index,
-                    Error = outcome == ErrorCode.GroupNotEmpty ? KafkaError.GroupSubscribedToTopic : outcome.ToGroupError(),
-                };
-            }
-
-            topics[i] = new OffsetDeleteResponse.Topic { Name = Topics[i].Name, Partitions = partitions };
+            new OffsetDeleteResponse { Error = denial }.Write(to);
+            return;
         }
 
-        new OffsetDeleteResponse { Error = error, Topics = error == KafkaError.None ? topics : [] }.Write(to);
+        (KafkaError Error, TopicPartition Id)[][] found = Array.ConvertAll(Topics, topic => Find(topic, names));
+        TopicPartition[] valid =
+        [
+            .. found.SelectMany(static topic => topic).Where(static one => one.Error == KafkaError.None).Select(static one => one.Id),
+        ];
+        Result<IReadOnlySet<TopicId>> subscribed = await broker.Offsets.DeleteAsync(group, valid, gone);
+        new OffsetDeleteResponse
+        {
+            Error = subscribed.Error.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : subscribed.Error.Code.ToGroupError(),
+            Topics = !subscribed.IsOk
+                ? []
+                :
+                [
+                    .. Topics.Select(
+                        (topic, i) => new OffsetDeleteResponse.Topic { Name = topic.Name, Partitions = [.. found[i].Select(Show)] }
+                    ),
+                ],
+        }.Write(to);
+
+        OffsetDeleteResponse.Partition Show((KafkaError Error, TopicPartition Id) one) =>
+            new()
+            {
+                Index = one.Id.Partition.Value,
+                Error =
+                    one.Error == KafkaError.None && subscribed.Value.Contains(one.Id.Topic) ? KafkaError.GroupSubscribedToTopic : one.Error,
+            };
+    }
+
+    private static (KafkaError Error, TopicPartition Id)[] Find(Topic asked, ClientNames names)
+    {
+        KafkaError lookup = names.Find(asked.Name, AccessActions.Consume, out TopicImage? topic);
+        return Array.ConvertAll(asked.Partitions, one => (ClientNames.FindPartition(lookup, topic, one.Index, out TopicPartition id), id));
     }
 }

@@ -1,188 +1,140 @@
-using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Groups;
 
-/// <remarks>
-/// Clients and tools compute lag from offsets. For a caught-up group, the reported offset is therefore after the last message, even if that
-/// message was aborted.
-/// </remarks>
+/// <remarks>An unknown group, topic or partition has no committed offset, which is not an error.</remarks>
 internal sealed partial class OffsetFetchRequest
 {
+    private const short FirstWithGroupError = 2;
+    private const short FirstWithGroups = 8;
+
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
-        if (to.Version <= 7)
+        if (to.Version < FirstWithGroups)
         {
-            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(
-                Group,
-                Topics,
-                isErrorBeside: to.Version >= 2,
-                broker,
-                names,
-                gone
-            );
-            new OffsetFetchResponse { Error = error, Topics = topics }.Write(to);
+            OffsetFetchResponse.Group only = await FetchAsync(new GroupTopics { Name = Group, Topics = Topics }, broker, names, gone);
+            OffsetFetchResponse.Topic[] topics =
+                only.Error == KafkaError.None || to.Version >= FirstWithGroupError
+                    ? only.Topics
+                    : Array.ConvertAll(Topics ?? [], topic => new OffsetFetchResponse.Topic
+                    {
+                        Name = topic.Name,
+                        Partitions = Array.ConvertAll(topic.Partitions, index => NoOffset(index, only.Error)),
+                    });
+            new OffsetFetchResponse { Error = only.Error, Topics = topics }.Write(to);
             return;
         }
 
         OffsetFetchResponse.Group[] groups = new OffsetFetchResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            (KafkaError error, OffsetFetchResponse.Topic[] topics) = await FindAsync(
-                Groups[i].Name,
-                Groups[i].Topics,
-                isErrorBeside: true,
-                broker,
-                names,
-                gone
-            );
-            groups[i] = new OffsetFetchResponse.Group
-            {
-                Name = Groups[i].Name,
-                Error = error,
-                Topics = topics,
-            };
+            groups[i] = await FetchAsync(Groups[i], broker, names, gone);
         }
 
         new OffsetFetchResponse { Groups = groups }.Write(to);
     }
 
-    /// <param name="isErrorBeside">
-    /// Whether the response has a group-level error field. The oldest version has only per-partition errors.
-    /// </param>
-    private async ValueTask<(KafkaError Error, OffsetFetchResponse.Topic[] Topics)> FindAsync(
-        string name,
-        Topic[]? topics,
-        bool isErrorBeside,
+    private async ValueTask<OffsetFetchResponse.Group> FetchAsync(
+        GroupTopics asked,
         IKafkaBroker broker,
         ClientNames names,
         CancellationToken gone
     )
     {
-        KafkaError error = names.Group(name, AccessActions.Describe, out string group);
-        List<PartitionCommit> stands = Find(topics ?? [], names);
-        error =
-            error != KafkaError.None ? error
-            : topics is null ? await FindAllAsync(group, stands, broker.Groups, names, gone)
-            : await LoadOffsetsAsync(group, stands, broker.Groups, gone);
-        // otherwise the next owner would reprocess the messages (KIP-447)
-        stands = stands.ConvertAll(commit =>
-            IsStable && commit.IsUndecided ? commit with { Error = KafkaError.UnstableOffsetCommit, Committed = Offset.None } : commit
-        );
-        return (
-            error,
-            Show(
-                error == KafkaError.None ? stands
-                : isErrorBeside ? []
-                : stands.ConvertAll(partitionCommit => partitionCommit with { Error = error })
-            )
-        );
-    }
-
-    private static List<PartitionCommit> Find(Topic[] topics, ClientNames names)
-    {
-        List<PartitionCommit> stands = [];
-        foreach (Topic asked in topics)
+        KafkaError error = names.Group(asked.Name, AccessActions.Describe, out string group);
+        if (error != KafkaError.None)
         {
-            KafkaError error = names.Find(asked.Name, AccessActions.Describe, out TopicImage? topic);
-            foreach (int partition in asked.Partitions)
-            {
-                bool isThere = topic is not null && (uint)partition < (uint)topic.Partitions.Count;
-                stands.Add(
-                    new PartitionCommit(
-                        asked.Name,
-                        partition,
-                        error == KafkaError.None && !isThere ? KafkaError.UnknownTopicOrPartition : error,
-                        isThere ? new TopicPartition(topic!.Id, new PartitionIndex(partition)) : default,
-                        Offset.None
-                    )
-                );
-            }
+            return new() { Name = asked.Name, Error = error };
         }
 
-        return stands;
-    }
-
-    /// <summary>Fills in the committed offsets. An unknown group has no offsets, which is not an error.</summary>
-    private static async ValueTask<KafkaError> LoadOffsetsAsync(
-        string group,
-        List<PartitionCommit> stands,
-        IGroupRequests groups,
-        CancellationToken gone
-    )
-    {
-        int[] known = [.. Enumerable.Range(0, stands.Count).Where(i => stands[i].Error == KafkaError.None)];
-        if (
-            !(await groups.PositionsAsync(group, [.. known.Select(i => stands[i].Id)], gone)).TryGet(
-                out IReadOnlyList<CommittedPosition>? positions,
-                out Error error
-            )
-        )
+        (KafkaError Error, TopicPartition Id)[][]? found = asked.Topics?.Select(topic => Find(topic, names)).ToArray();
+        TopicPartition[]? valid = found
+            ?.SelectMany(static topic => topic)
+            .Where(static one => one.Error == KafkaError.None)
+            .Select(static one => one.Id)
+            .Distinct()
+            .ToArray();
+        Result<IReadOnlyList<FetchedOffset>> fetched = await broker.Offsets.FetchAsync(group, valid, gone);
+        error = fetched.Error.Code is ErrorCode.None or ErrorCode.UnknownGroup or ErrorCode.InvalidGroupName
+            ? CheckMember(asked, broker, group)
+            : fetched.Error.Code.ToGroupError();
+        if (error != KafkaError.None)
         {
-            return error.Code == ErrorCode.UnknownGroup ? KafkaError.None : error.Code.ToGroupError();
+            return new() { Name = asked.Name, Error = error };
         }
 
-        for (int i = 0; i < known.Length; i++)
+        IReadOnlyList<FetchedOffset> offsets = fetched.IsOk ? fetched.Value : [];
+        Dictionary<TopicPartition, FetchedOffset> byPartition = offsets.ToDictionary(static offset => offset.Committed.Partition);
+        return new()
         {
-            stands[known[i]] = stands[known[i]] with { Committed = positions[i].Done, IsUndecided = positions[i].IsUndecided };
-        }
-
-        return KafkaError.None;
-    }
-
-    private static async ValueTask<KafkaError> FindAllAsync(
-        string group,
-        List<PartitionCommit> stands,
-        IGroupRequests groups,
-        ClientNames names,
-        CancellationToken gone
-    )
-    {
-        if (!(await groups.DescribeAsync(group, gone)).TryGet(out GroupDescription? described, out Error error))
-        {
-            return error.Code == ErrorCode.UnknownGroup ? KafkaError.None : error.Code.ToGroupError();
-        }
-
-        foreach (GroupPartition one in described.Partitions)
-        {
-            // Kafka tools compute lag from committed offsets. The broker, not the client, decides where a shared group starts.
-            Offset next = one.Committed.IsNone && described.Type == Metadata.Groups.GroupType.Shared ? one.Start : one.Done;
-            if (!next.IsNone && names.IsTopicVisible(one.Partition.Topic, out string topic))
-            {
-                stands.Add(
-                    new PartitionCommit(topic, one.Partition.Partition.Value, one.Error.Code.ToGroupError(), one.Partition, next)
-                    {
-                        IsUndecided = one.IsUndecided,
-                    }
-                );
-            }
-        }
-
-        return KafkaError.None;
-    }
-
-    private static OffsetFetchResponse.Topic[] Show(List<PartitionCommit> stands) =>
-        [
-            .. stands
-                .GroupBy(static commit => commit.Topic)
-                .Select(static topic => new OffsetFetchResponse.Topic { Name = topic.Key, Partitions = [.. topic.Select(Show)] }),
-        ];
-
-    private static OffsetFetchResponse.Partition Show(PartitionCommit commit) =>
-        new()
-        {
-            Index = commit.Partition,
-            Offset = commit.Committed.Value,
-            Note = string.Empty,
-            Error = commit.Error,
+            Name = asked.Name,
+            Topics = found is null
+                ? ShowAll(offsets, names)
+                :
+                [
+                    .. found.Select(
+                        (topic, i) =>
+                            new OffsetFetchResponse.Topic { Name = asked.Topics![i].Name, Partitions = [.. topic.Select(ShowAsked)] }
+                    ),
+                ],
         };
 
-    private readonly record struct PartitionCommit(string Topic, int Partition, KafkaError Error, TopicPartition Id, Offset Committed)
-    {
-        public bool IsUndecided { get; init; }
+        OffsetFetchResponse.Partition ShowAsked((KafkaError Error, TopicPartition Id) one) =>
+            byPartition.TryGetValue(one.Id, out FetchedOffset offset)
+                ? Show(offset)
+                : NoOffset(one.Id.Partition.Value, one.Error == KafkaError.TopicAuthorizationFailed ? one.Error : KafkaError.None);
     }
+
+    /// <summary>Only members that use the consumer protocol identify themselves.</summary>
+    private static KafkaError CheckMember(GroupTopics asked, IKafkaBroker broker, string group) =>
+        asked.MemberEpoch < 0 || !broker.Image.TryGetGroup(group, out GroupImage? known) || known.Protocol is not { ClassicType.Length: 0 }
+            ? KafkaError.None
+        : !known.FindMember(asked.MemberId).IsOk ? KafkaError.UnknownMemberId
+        : asked.MemberEpoch > known.Epoch ? KafkaError.StaleMemberEpoch
+        : KafkaError.None;
+
+    private static (KafkaError Error, TopicPartition Id)[] Find(Topic asked, ClientNames names)
+    {
+        KafkaError lookup = names.Find(asked.Name, AccessActions.Describe, out TopicImage? topic);
+        return Array.ConvertAll(asked.Partitions, index => (ClientNames.FindPartition(lookup, topic, index, out TopicPartition id), id));
+    }
+
+    private OffsetFetchResponse.Topic[] ShowAll(IReadOnlyList<FetchedOffset> offsets, ClientNames names) =>
+        [
+            .. offsets
+                .GroupBy(static offset => offset.Committed.Partition.Topic)
+                .Select(topic => new OffsetFetchResponse.Topic
+                {
+                    Name = names.IsTopicVisible(topic.Key, out string name) ? name : string.Empty,
+                    Partitions = [.. topic.Select(Show).OrderBy(static one => one.Index)],
+                })
+                .Where(static topic => topic.Name.Length > 0)
+                .OrderBy(static topic => topic.Name, StringComparer.Ordinal),
+        ];
+
+    /// <summary>A client that requires stable offsets retries until the open transaction has ended (KIP-447).</summary>
+    private OffsetFetchResponse.Partition Show(FetchedOffset offset) =>
+        IsStable && offset.IsPending
+            ? NoOffset(offset.Committed.Partition.Partition.Value, KafkaError.UnstableOffsetCommit)
+            : new()
+            {
+                Index = offset.Committed.Partition.Partition.Value,
+                Offset = offset.Committed.Offset.Value,
+                LeaderEpoch = offset.Committed.LeaderEpoch,
+                Note = offset.Committed.Metadata,
+            };
+
+    private static OffsetFetchResponse.Partition NoOffset(int index, KafkaError error) =>
+        new()
+        {
+            Index = index,
+            Note = string.Empty,
+            Error = error,
+        };
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -40,6 +41,15 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Resolves a topic by name or by ID, whichever the client sent.</summary>
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) =>
         name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
+
+    /// <summary>Resolves a partition of a topic that <see cref="Find(string, AccessActions, out TopicImage)"/> has looked up.</summary>
+    public static KafkaError FindPartition(KafkaError lookup, TopicImage? topic, int index, out TopicPartition partition)
+    {
+        partition = new TopicPartition(topic?.Id ?? default, new PartitionIndex(index));
+        return lookup == KafkaError.TopicAuthorizationFailed || (index >= 0 && index < topic?.Partitions.Count)
+            ? lookup
+            : KafkaError.UnknownTopicOrPartition;
+    }
 
     /// <summary>Authorizes a subscription. The topics need not exist. Names that no topic can have are omitted.</summary>
     /// <param name="topics">The distinct internal names, in ordinal order.</param>
@@ -85,9 +95,12 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <param name="group">The internal name.</param>
     public KafkaError Group(string name, AccessActions action, out string group)
     {
-        group = client.ToInternal(name);
+        group = EscapedGroupName.Of(name, broker.Image, client.ToInternal);
         return client.Authorize(action, ResourceKind.Group, group) is null ? KafkaError.None : KafkaError.GroupAuthorizationFailed;
     }
+
+    /// <summary>Converts an internal group name to the client-facing group ID.</summary>
+    public string ToGroupId(string group) => EscapedGroupName.ToId(client.ToExternal(group));
 
     public bool IsGroupVisible(string group) => client.IsVisible(ResourceKind.Group, group);
 

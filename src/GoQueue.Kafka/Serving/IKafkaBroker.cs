@@ -1,5 +1,6 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
@@ -49,6 +50,8 @@ public interface IKafkaBroker
 
     /// <summary>Operations on the partitions that this node leads. Kafka clients connect to leaders directly.</summary>
     IPartitionRequests Partitions { get; }
+
+    IOffsetRequests Offsets { get; }
 
     IProducerRequests Producers { get; }
 

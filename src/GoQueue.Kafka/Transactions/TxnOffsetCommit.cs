@@ -1,4 +1,4 @@
-using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -6,8 +6,6 @@ using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
-using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Transactions;
 
@@ -15,103 +13,68 @@ internal sealed partial class TxnOffsetCommitRequest
 {
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
-        KafkaError all = names.Transaction(TransactionalId, out string id);
-        all = all != KafkaError.None ? all : names.Group(Group, AccessActions.Consume, out _);
-        List<CommittedPosition> positions = [];
-        KafkaError[] errors = new KafkaError[Topics.Length];
-        for (int i = 0; i < errors.Length; i++)
+        string group = string.Empty;
+        KafkaError denial = names.Transaction(TransactionalId, out string id);
+        denial = denial != KafkaError.None ? denial : names.Group(Group, AccessActions.Consume, out group);
+        CommitBatch batch = new(names, denial);
+        foreach (Topic topic in Topics)
         {
-            errors[i] = names.Find(Topics[i].Name, AccessActions.Consume, out TopicImage? topic);
-            positions.AddRange(
-                errors[i] == KafkaError.None
-                    ? Topics[i]
-                        .Partitions.Select(one => new CommittedPosition(
-                            new TopicPartition(topic!.Id, new PartitionIndex(one.Index)),
-                            new Offset(one.Offset)
-                        ))
-                    : []
-            );
+            batch.Add(topic.Name, topic.Partitions.Select(static one => (one.Index, one.Offset, one.LeaderEpoch, one.Note)));
         }
 
-        all =
-            all != KafkaError.None || positions.Count == 0
-                ? all
-                : await CommitAsync(names.ToInternal(Group), positions, broker, id, to.Version >= TransactionProtocolV2.FirstCommit, gone);
-        new TxnOffsetCommitResponse
+        if (batch.Offsets.Count > 0)
         {
-            Topics = [.. Topics.Select((topic, i) => Show(topic, all != KafkaError.None ? all : errors[i]))],
-        }.Write(to);
-    }
+            OffsetCommit commit = new(group, MemberId, Generation, batch.Offsets) { InstanceId = InstanceId };
+            batch.Outcome = await CommitAsync(commit, broker, id, to.Version >= TransactionProtocolV2.FirstCommit, gone);
+        }
 
-    private static TxnOffsetCommitResponse.Topic Show(Topic topic, KafkaError error) =>
-        new()
-        {
-            Name = topic.Name,
-            Partitions = Array.ConvertAll(topic.Partitions, one => new TxnOffsetCommitResponse.Partition
+        new TxnOffsetCommitResponse { Topics = [.. Topics.Select(Show)] }.Write(to);
+
+        TxnOffsetCommitResponse.Topic Show(Topic topic, int i) =>
+            new()
             {
-                Index = one.Index,
-                Error = error,
-            }),
-        };
+                Name = topic.Name,
+                Partitions =
+                [
+                    .. topic.Partitions.Select(
+                        (one, j) => new TxnOffsetCommitResponse.Partition { Index = one.Index, Error = batch.ErrorAt(i, j) }
+                    ),
+                ],
+            };
+    }
 
     /// <param name="isRaised">The client raises its epoch with every transaction (KIP-890); an older client keeps one identity.</param>
     private async ValueTask<KafkaError> CommitAsync(
-        string group,
-        List<CommittedPosition> positions,
+        OffsetCommit commit,
         IKafkaBroker broker,
         string id,
         bool isRaised,
         CancellationToken gone
     )
     {
-        ProducerIdentity client = new(new ProducerId(Producer), Epoch);
-        TransactionReference named = new(id, client);
-        Result<ProducerIdentity> open =
-            !isRaised ? await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, named, null, gone)
-            : await broker.Transactions.CheckAsync(named, gone) is { Code: not ErrorCode.None } foreign ? foreign
-            : (Result<ProducerIdentity>)client;
-        if (!open.TryGet(out ProducerIdentity transaction, out Error refused))
-        {
-            return Tell(refused.Code);
-        }
-
-        foreach (
-            IGrouping<MemberIdentity?, CommittedPosition> part in positions.GroupBy(position =>
-                Committer(broker, group, position.Partition)
-            )
-        )
-        {
-            Error error = await broker.Groups.CommitAsync(
-                new CommitRequest(group, part.Key, [.. part]) { Transaction = transaction, ConfirmsOwner = true },
-                gone
-            );
-            if (error.Code != ErrorCode.None)
-            {
-                return Tell(error.Code);
-            }
-        }
-
-        return KafkaError.None;
+        TransactionReference named = new(id, new ProducerIdentity(new ProducerId(Producer), Epoch));
+        Result<ProducerIdentity> open = isRaised
+            ? await OpenAsync(named, broker, gone)
+            : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, named, null, gone);
+        ErrorCode code = (open.IsOk ? await broker.Offsets.CommitAsync(commit with { Transaction = open.Value }, gone) : open.Error).Code;
 
         // Some older clients treat a producer identity error as fatal, so they get an error that makes them abort instead.
-        KafkaError Tell(ErrorCode code) =>
-            code != ErrorCode.TransactionEnded ? code.ToGroupError()
+        return code != ErrorCode.TransactionEnded ? code.ToCommitError()
             : !isRaised ? KafkaError.UnknownMemberId
             : KafkaError.TransactionAbortable;
     }
 
-    /// <summary>Returns the committing member, or the partition's owner if the request has no member ID.</summary>
-    private MemberIdentity? Committer(IKafkaBroker broker, string group, TopicPartition partition)
+    /// <summary>With KIP-890, an offset commit opens the transaction unless an earlier request has done so.</summary>
+    private static async ValueTask<Result<ProducerIdentity>> OpenAsync(
+        TransactionReference named,
+        IKafkaBroker broker,
+        CancellationToken gone
+    )
     {
-        if (MemberId.Length > 0)
-        {
-            return new MemberIdentity(MemberId, Math.Max(0, Generation));
-        }
-
-        return
-            broker.Image.TryGetGroup(group, out GroupImage? known)
-            && known.TryGetMember(known.OwnerOf(partition).Member, out MemberImage? owner)
-            ? new MemberIdentity(owner.Id.ToString(), known.Epoch)
-            : null;
+        Error error =
+            KeptTransactions.FindOpen(broker.Image.Transactions, named, null) == named.Producer
+                ? default
+                : await broker.Transactions.RegisterAsync(named with { Opens = true }, [], gone);
+        return error.Code is ErrorCode.None or ErrorCode.PreconditionFailed ? named.Producer : error;
     }
 }

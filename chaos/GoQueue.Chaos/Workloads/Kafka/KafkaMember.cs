@@ -41,6 +41,8 @@ internal sealed class KafkaMember(
         ErrorCode.Local_AssignmentLost,
     ];
 
+    /// <summary>The partitions revoked during the current poll. Kafka would accept a commit for them and rewind their next owner.</summary>
+    private readonly HashSet<int> revoked = [];
     private int times;
 
     public Task RunAsync(CancellationToken stop) =>
@@ -54,7 +56,8 @@ internal sealed class KafkaMember(
             string member = $"{name}/{(++times).ToString(CultureInfo.InvariantCulture)}";
             using IConsumer<Ignore, byte[]> consumer = new ConsumerBuilder<Ignore, byte[]>(Config())
                 .SetLogHandler(static (_, _) => { })
-                .SetPartitionsLostHandler(static (_, _) => { })
+                .SetPartitionsRevokedHandler((_, partitions) => RecordRevoked(partitions))
+                .SetPartitionsLostHandler((_, partitions) => RecordRevoked(partitions))
                 .Build();
             consumer.Subscribe(plan.Topic);
             while (!stop.IsCancellationRequested && Work(process, consumer, member))
@@ -65,6 +68,9 @@ internal sealed class KafkaMember(
             consumer.Close();
         }
     }
+
+    private void RecordRevoked(List<TopicPartitionOffset> partitions) =>
+        revoked.UnionWith(partitions.Select(static one => one.Partition.Value));
 
     /// <summary>False when the member is to leave.</summary>
     private bool Work(ClientProcess process, IConsumer<Ignore, byte[]> consumer, string member)
@@ -77,6 +83,7 @@ internal sealed class KafkaMember(
             ReadsAhead = true,
         };
         process.Invoke(Operation.Poll, asked);
+        revoked.Clear();
         PolledPartition[] polled;
         try
         {
@@ -96,7 +103,7 @@ internal sealed class KafkaMember(
 
         foreach (PolledPartition one in polled)
         {
-            if (!Commit(process, consumer, member, one.Partition, one.Next!.Value))
+            if (revoked.Contains(one.Partition) || !Commit(process, consumer, member, one.Partition, one.Next!.Value))
             {
                 return false; // uncommitted messages are redelivered
             }

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
@@ -60,6 +61,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
         broker.IfOpen?.Cluster ?? throw new InvariantViolationException("the Kafka listener requires a cluster");
 
     public IPartitionRequests Partitions => broker.Local;
+
+    public IOffsetRequests Offsets => broker.Api.Offsets;
 
     public IProducerRequests Producers => broker;
 

@@ -8,13 +8,14 @@ internal static class KafkaGroupRequests
 {
     public const string Group = "billing";
 
-    /// <summary>Joins as the static member <c>pod</c>.</summary>
+    /// <summary>Joins as a static member.</summary>
     public static Task<JoinGroupResponse> JoinAsync(
         this KafkaWire client,
         string[] topics,
         string member = "",
         string type = "consumer",
-        string protocol = "range"
+        string protocol = "range",
+        string instance = "pod"
     ) =>
         client.AskAsync<JoinGroupRequest, JoinGroupResponse>(
             ApiKey.JoinGroup,
@@ -25,18 +26,30 @@ internal static class KafkaGroupRequests
                 SessionMillis = 45_000,
                 RebalanceMillis = 300_000,
                 MemberId = member,
-                InstanceId = "pod",
+                InstanceId = instance,
                 ProtocolType = type,
                 Offers = [new() { Name = protocol, Metadata = ResponseWriter.Pack(new Subscription { Topics = topics }) }],
             }
         );
 
-    public static Task<SyncGroupResponse> SyncAsync(this KafkaWire client, JoinGroupResponse joined) =>
+    public static Task<SyncGroupResponse> SyncAsync(
+        this KafkaWire client,
+        JoinGroupResponse joined,
+        params (string Member, byte[] Assignment)[] assignments
+    ) =>
         client.AskAsync<SyncGroupRequest, SyncGroupResponse>(
             ApiKey.SyncGroup,
             5,
             new()
             {
+                Assignments =
+                [
+                    .. assignments.Select(static one => new SyncGroupRequest.Assignment
+                    {
+                        MemberId = one.Member,
+                        Partitions = one.Assignment,
+                    }),
+                ],
                 Group = Group,
                 Generation = joined.Generation,
                 MemberId = joined.MemberId,
@@ -100,4 +113,62 @@ internal static class KafkaGroupRequests
                 new() { Groups = [Group] }
             )
         ).Groups[0];
+
+    public static byte[] AssignmentOf(string topic, params int[] partitions) =>
+        ResponseWriter.Pack(new Assignment { Topics = [new() { Name = topic, Partitions = partitions }] });
+
+    /// <summary>Commits an offset of the topic <c>orders</c> with leader epoch 7.</summary>
+    public static async Task<KafkaError> CommitAsync(
+        this KafkaWire client,
+        long offset,
+        (string Id, int Generation)? member = null,
+        string group = Group,
+        string? metadata = null,
+        string? instance = null
+    ) => (
+            await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+                ApiKey.OffsetCommit,
+                9,
+                new()
+                {
+                    Group = group,
+                    MemberId = member?.Id ?? string.Empty,
+                    Generation = member?.Generation ?? -1,
+                    InstanceId = instance,
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = "orders",
+                            Partitions =
+                            [
+                                new()
+                                {
+                                    Offset = offset,
+                                    LeaderEpoch = 7,
+                                    Note = metadata,
+                                },
+                            ],
+                        },
+                    ],
+                }
+            )
+        ).Topics[0].Partitions[0].Error;
+
+    public static async Task<OffsetFetchResponse.Partition> CommittedAsync(
+        this KafkaWire client,
+        string group = Group,
+        string topic = "orders"
+    ) => (
+            await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+                ApiKey.OffsetFetch,
+                7,
+                new()
+                {
+                    Group = group,
+                    IsStable = true,
+                    Topics = [new() { Name = topic, Partitions = [0] }],
+                }
+            )
+        ).Topics[0].Partitions[0];
 }

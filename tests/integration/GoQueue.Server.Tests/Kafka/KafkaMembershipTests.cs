@@ -20,6 +20,7 @@ public sealed class KafkaMembershipTests
         JoinGroupResponse empty = await client.JoinAsync([]);
         JoinGroupResponse joined = await client.JoinAsync(["late", "*"], empty.MemberId); // the native wildcard is not a topic name
         Assert.Equal((KafkaError.None, KafkaError.None), (empty.Error, joined.Error));
+        await client.SyncAsync(joined);
 
         await node.CreateTopicAsync("late", partitions: 2);
 
@@ -27,7 +28,10 @@ public sealed class KafkaMembershipTests
             async () => (await client.HeartbeatAsync(joined)).Error == KafkaError.RebalanceInProgress,
             "a rebalance starts"
         );
-        SyncGroupResponse synced = await client.SyncAsync(await client.JoinAsync(["late", "*"], joined.MemberId));
+        SyncGroupResponse synced = await client.SyncAsync(
+            await client.JoinAsync(["late", "*"], joined.MemberId),
+            (joined.MemberId, AssignmentOf("late", 0, 1))
+        );
         Assert.Equal(ResponseWriter.Pack(new Assignment { Topics = [new() { Name = "late", Partitions = [0, 1] }] }), synced.Partitions);
         Assert.Equal(300_000, GroupOf(node).Members[0].Profile!.RebalanceTimeoutMillis);
     }
@@ -101,7 +105,8 @@ public sealed class KafkaMembershipTests
         using KafkaWire successor = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 2);
         JoinGroupResponse old = await client.JoinAsync(["orders"], protocol: protocol);
-        byte[] assignment = (await client.SyncAsync(old)).Partitions;
+        byte[] assignment = AssignmentOf("orders", 0, 1);
+        await client.SyncAsync(old, (old.MemberId, assignment));
 
         Task<JoinGroupResponse> joining = JoinSuccessorAsync();
 
@@ -113,8 +118,65 @@ public sealed class KafkaMembershipTests
         SyncGroupResponse synced = await successor.SyncAsync(await joining);
         Assert.Equal(KafkaError.None, synced.Error);
         Assert.Equal(assignment, synced.Partitions);
+        Assert.Equal((old.Generation, true), ((await joining).Generation, (await joining).IsAssigned));
+        Assert.Equal(KafkaError.FencedInstanceId, await client.CommitAsync(1, (old.MemberId, old.Generation), instance: "pod"));
 
         async Task<JoinGroupResponse> JoinSuccessorAsync() => await successor.JoinAsync(["orders"], protocol: protocol);
+    }
+
+    [Fact]
+    public async Task Classic_members_share_one_generation_and_their_leader_assigns()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.CreateTopicAsync("orders", partitions: 2);
+        using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        JoinGroupResponse first = await client.JoinAsync(["orders"]);
+        await client.SyncAsync(first, (first.MemberId, AssignmentOf("orders", 0, 1)));
+        Assert.Equal(KafkaError.InconsistentGroupProtocol, (await other.JoinAsync(["orders"], protocol: "sticky", instance: "b")).Error);
+        Assert.Equal(KafkaError.None, (await client.HeartbeatAsync(first)).Error);
+
+        Task<JoinGroupResponse> joining = JoinFollowerAsync(string.Empty);
+        await Eventually.TrueAsync(
+            async () => (await client.HeartbeatAsync(first)).Error == KafkaError.RebalanceInProgress,
+            "a rebalance starts"
+        );
+        Assert.Equal(KafkaError.None, await client.CommitAsync(1, (first.MemberId, first.Generation)));
+        (JoinGroupResponse leader, JoinGroupResponse follower) = (await client.JoinAsync(["orders"], first.MemberId), await joining);
+
+        Assert.Equal(
+            (leader.Generation, first.MemberId, 2, 0),
+            (follower.Generation, follower.Leader, leader.Members.Length, follower.Members.Length)
+        );
+        Assert.Equal(KafkaError.IllegalGeneration, await client.CommitAsync(2, (first.MemberId, first.Generation)));
+        Assert.Equal(KafkaError.RebalanceInProgress, await client.CommitAsync(2, (leader.MemberId, leader.Generation)));
+        Assert.Equal(KafkaError.UnknownMemberId, await client.CommitAsync(2));
+        await client.SyncAsync(leader, (follower.MemberId, AssignmentOf("orders", 0, 1)));
+        Assert.Equal(AssignmentOf("orders", 0, 1), (await other.SyncAsync(follower)).Partitions);
+        Assert.Equal(leader.Generation, (await JoinFollowerAsync(follower.MemberId)).Generation);
+
+        async Task<JoinGroupResponse> JoinFollowerAsync(string member) => await other.JoinAsync(["orders"], member, instance: "b");
+    }
+
+    [Fact]
+    public async Task The_broker_assigns_only_while_a_member_uses_another_protocol()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.CreateTopicAsync("orders", partitions: 2);
+        using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        JoinGroupResponse classic = await client.JoinAsync(["orders"]);
+        await client.SyncAsync(classic, (classic.MemberId, AssignmentOf("orders", 0, 1)));
+
+        ConsumerGroupHeartbeatResponse newer = await other.SubscribeAsync("newer", ["orders"]);
+        Assert.Equal((0, KafkaError.RebalanceInProgress), (newer.CountPartitions(), (await client.HeartbeatAsync(classic)).Error));
+        classic = await client.JoinAsync(["orders"], classic.MemberId);
+        Assert.Equal(AssignmentOf("orders", 0), (await client.SyncAsync(classic)).Partitions);
+        await Eventually.TrueAsync(async () => (await other.HeartbeatAsync(newer)).CountPartitions() == 1, "a partition moves");
+
+        await other.SubscribeAsync("newer", null, epoch: -1);
+        Assert.Equal(KafkaError.RebalanceInProgress, (await client.HeartbeatAsync(classic)).Error);
+        Assert.Equal(classic.MemberId, (await client.JoinAsync(["orders"], classic.MemberId)).Leader);
     }
 
     private static GroupImage GroupOf(TestNode node) => node.Host.Services.GetRequiredService<BrokerPorts>().Image.FindGroup(Group).Value;

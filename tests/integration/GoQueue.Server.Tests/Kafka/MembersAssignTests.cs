@@ -48,9 +48,9 @@ public sealed class MembersAssignTests
         );
 
         Assert.Equal(share, synced.Partitions);
-        Assert.Equal((KafkaError.IllegalGeneration, KafkaError.None), (await CommitAsync(0), await CommitAsync(1)));
+        Assert.Equal((KafkaError.None, KafkaError.None), (await CommitAsync(0), await CommitAsync(1)));
         Assert.Equal(
-            (KafkaError.None, KafkaError.RebalanceInProgress),
+            (KafkaError.None, KafkaError.IllegalGeneration),
             (await BeatAsync(joined.Generation), await BeatAsync(joined.Generation - 1))
         );
 
