@@ -116,7 +116,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
         await SendPositionAsync(first, 1);
 
         Assert.Equal((KafkaError.UnstableOffsetCommit, -1), await FetchAsync(isStable: true));
-        Assert.Equal((KafkaError.None, 0), await FetchAsync(isStable: false));
+        Assert.Equal((KafkaError.None, -1), await FetchAsync(isStable: false));
 
         await EndAsync(first, isCommit: true);
         (KafkaError Error, long Offset) told = default;
