@@ -7,6 +7,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Storage.Directories;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker;
@@ -52,6 +53,12 @@ public sealed record BrokerEnvironment
 
     /// <summary>The node's combined memory limit for buffers and caches. Unlimited by default.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;
+
+    /// <summary>The disk of the data directory. It has no reserve by default.</summary>
+    public DiskSpace Disk { get; init; } = DiskSpace.Unlimited;
+
+    /// <summary>Returns the other nodes that report a full disk. Must be thread-safe and fast.</summary>
+    public Func<NodeList> FullPeers { get; init; } = static () => NodeList.Empty;
 
     /// <summary>Tracks the tenants that are writing. If null, their writes are never split into several fsyncs.</summary>
     public WritingTenants? Writing { get; init; }

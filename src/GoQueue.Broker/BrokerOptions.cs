@@ -58,6 +58,9 @@ public sealed record BrokerOptions
     /// <summary>About 200 KB of producer state per partition.</summary>
     public const int KeptProducersForKafka = 1000;
 
+    /// <summary>Disk space that new messages may not use. Default 256 MiB; the host limits it to 5% of the disk.</summary>
+    public long DiskReserveBytes { get; set; } = 256L << 20;
+
     /// <summary>Interval between retention and compaction passes. Default 30 s.</summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(30);
 

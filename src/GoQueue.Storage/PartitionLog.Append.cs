@@ -126,7 +126,7 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>True if a retired segment is waiting to be recycled by <see cref="PrepareSpare"/>. Writer only.</summary>
-    public bool WantsSpare => options.RecycleSegments && spare.CanPrepare;
+    public bool WantsSpare => spare.CanPrepare && spare.KeepIf(options.MayKeepSpare());
 
     /// <summary>
     /// Zero-fills a retired segment for reuse as the next one, concurrently with the writer (ADR 0006). Blocks on disk I/O. A failure is
@@ -313,6 +313,7 @@ public sealed partial class PartitionLog
         long grown = Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0);
         long step = Math.Clamp(grown, Math.Min(FirstReserveBytes, options.ReserveBytes), options.ReserveBytes);
         long target = Math.Max(needed, Math.Min(active.ReservedSize + step, Math.Max(options.SegmentBytes, needed)));
+        target = options.Disk.AllowsPreallocation(target - active.ReservedSize) ? target : needed;
         try
         {
             active.File.Reserve(target);

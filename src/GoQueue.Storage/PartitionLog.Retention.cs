@@ -270,8 +270,7 @@ public sealed partial class PartitionLog
 
     private void SealActiveIfExpired(long retentionMillis, Offset notBeyond, UnixMillis now)
     {
-        Segment active = Active;
-        if (active.Size > 0 && EndOffset <= notBeyond && IsExpired(segments.Length - 1, retentionMillis, now))
+        if (Active.Size > 0 && EndOffset <= notBeyond && IsExpired(segments.Length - 1, retentionMillis, now))
         {
             SealUnlessDiskFull();
         }
@@ -286,7 +285,7 @@ public sealed partial class PartitionLog
             // Delete durably one at a time, oldest first, so that a crash leaves no hole.
             Segment oldest = segments[0];
             Volatile.Write(ref segments, segments[1..]);
-            oldest.DeleteFiles(options.RecycleSegments ? spare : null);
+            oldest.DeleteFiles(spare.KeepIf(options.MayKeepSpare()) ? spare : null);
             oldest.Release();
         }
 

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Storage;
 
@@ -23,6 +24,9 @@ public sealed record PartitionLogOptions
     /// The memory budget that the tail caches of all logs on the node share. Unlimited by default. Read only when the log is opened.
     /// </summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;
+
+    /// <summary>The node's disk. Preallocation and segment recycling stop when it is nearly full.</summary>
+    public DiskSpace Disk { get; init; } = DiskSpace.Unlimited;
 
     /// <summary>
     /// Flushed bytes after which the checkpoint is written; recovery verifies about this much per partition after a crash. Default 16 MiB.
@@ -58,6 +62,8 @@ public sealed record PartitionLogOptions
 
     /// <summary>The start offset of a new log, for one that follows a received snapshot. Default 0. Ignored for an existing log.</summary>
     public Offset FirstOffset { get; init; } = Offset.Zero;
+
+    internal bool MayKeepSpare() => RecycleSegments && Disk.AllowsPreallocation(SegmentBytes);
 
     internal void Check()
     {

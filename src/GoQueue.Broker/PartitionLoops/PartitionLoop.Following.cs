@@ -69,12 +69,13 @@ internal sealed partial class PartitionLoop
         try
         {
             partitionLog.PieceBytes = writing?.RecordWrite(options.Tenant) ?? int.MaxValue;
+            disk.AdmitReplicated(run.Slice.Length);
             partitionLog.AppendReplicated(run.Slice, now);
-            OnDiskAvailable();
+            disk.Written();
         }
         catch (DiskFullException full)
         {
-            OnDiskFull(full);
+            disk.WriteFailed(full);
             replication.RetryLater(this);
         }
 
@@ -82,25 +83,6 @@ internal sealed partial class PartitionLoop
         ApplyEffects(Synchronized.Appended(partitionLog.EndOffset, ordered, Now));
         hasFetched |= partitionLog.EndOffset > before;
         metrics.Replicated(run.Slice.Length);
-    }
-
-    /// <summary>Logs a full disk once per occurrence, so that retries do not fill the remaining space with log lines.</summary>
-    private void OnDiskFull(DiskFullException full)
-    {
-        if (!diskWasFull)
-        {
-            diskWasFull = true;
-            Log.DiskFull(log, full, Partition);
-        }
-    }
-
-    private void OnDiskAvailable()
-    {
-        if (diskWasFull)
-        {
-            diskWasFull = false;
-            Log.RoomAgain(log, Partition);
-        }
     }
 
     /// <summary>
@@ -155,12 +137,12 @@ internal sealed partial class PartitionLoop
         try
         {
             Truncate(step);
-            OnDiskAvailable();
+            disk.Written();
             replication.Positioned(this);
         }
         catch (DiskFullException full)
         {
-            OnDiskFull(full);
+            disk.WriteFailed(full);
             replication.RetryLater(this);
         }
     }

@@ -18,7 +18,7 @@ internal sealed partial class PartitionLoop
     /// <summary>The operations of the current group commit, including duplicates, and the buffers of the new batches.</summary>
     private readonly List<PublishOperation> ordered = [];
     private readonly List<SharedBuffer> group = [];
-    private volatile bool diskWasFull; // in either role; a follower reports it to the leader
+    private readonly PartitionDisk disk;
     private string? tooFewReplicas; // R10 error for the current group; null if there are enough replicas
 
     /// <summary>
@@ -55,6 +55,7 @@ internal sealed partial class PartitionLoop
         PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Timed(metrics.Monitoring.PublishLatency, time);
         TraceReceived(operation);
         operation.Since = since;
+        operation.HasMessages = true;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
         ValueTask<PublishReceipt> response =
             acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
@@ -67,7 +68,7 @@ internal sealed partial class PartitionLoop
     /// if this node leads again, because the records may be based on stale state.
     /// </summary>
     public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
-        AppendStateAsync(batch, decidedIn, null);
+        SubmitAsync(PublishOperation.Rent(batch, Acks.All, decidedIn));
 
     /// <summary>Appends state records that contain messages, and completes on commit.</summary>
     /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
@@ -76,6 +77,12 @@ internal sealed partial class PartitionLoop
     {
         PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn, ids);
         operation.KnownPartitions = knownPartitions;
+        operation.HasMessages = true;
+        return SubmitAsync(operation);
+    }
+
+    private ValueTask<PublishReceipt> SubmitAsync(PublishOperation operation)
+    {
         ValueTask<PublishReceipt> response = operation.AsValueTask();
         Enqueue(operation);
         return response;
@@ -135,6 +142,8 @@ internal sealed partial class PartitionLoop
         ids = new RecordBatchHeader(batch).HasMessageIds ? new BatchIds() : null;
         return TimestampLimits.ValidateRecords(batch, topic, time, ids);
     }
+
+    private Error? CheckDisk(PublishOperation operation) => operation.HasMessages ? disk.Admit(operation.Batch.Length, Synchronized) : null;
 
     private void RunPublishes()
     {
@@ -272,9 +281,10 @@ internal sealed partial class PartitionLoop
         switch (decision.Verdict)
         {
             case ProducerVerdict.Accept:
-                if (CheckRouting(operation.KnownPartitions) is { } misplaced) // after the duplicate check, since stored batches stay here
+                // Checked after the duplicate check: a stored batch stays here and needs no space.
+                if ((CheckRouting(operation.KnownPartitions) ?? CheckDisk(operation)) is { } rejection)
                 {
-                    RejectUnlessDuplicate(operation, misplaced);
+                    RejectUnlessDuplicate(operation, rejection);
                     return false;
                 }
 
@@ -357,13 +367,13 @@ internal sealed partial class PartitionLoop
         {
             partitionLog.PieceBytes = writing?.RecordWrite(options.Tenant) ?? int.MaxValue;
             partitionLog.Append(CollectionsMarshal.AsSpan(group), UnixMillis.From(time));
-            OnDiskAvailable();
+            disk.Written();
 
             return true;
         }
         catch (DiskFullException full)
         {
-            OnDiskFull(full);
+            disk.WriteFailed(full);
             fold.State.RollbackTo(mark);
             KeepWhatIsWritten(PublishReceipt.Refused(full.Code, full.Message));
             return ordered.Count > 0;

@@ -51,7 +51,7 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
     /// </summary>
-    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, diskWasFull, IsDamaged);
+    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
 
     /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
     public void Deliver(PartitionFetchResponse response, FetchedRun? run) => inbox.Post(() => ApplyFetched(response, run));

@@ -30,7 +30,7 @@ internal sealed partial class PartitionLoop
         bool isTaken = false;
         await inbox.PostAsync(() =>
         {
-            if (CheckDeliverable(last, decidedIn) is { Code: not ErrorCode.None } error)
+            if (CheckDeliverable(last, decidedIn, batches.Sum(static batch => batch.Length)) is { Code: not ErrorCode.None } error)
             {
                 outcome = error;
                 return;
@@ -51,12 +51,12 @@ internal sealed partial class PartitionLoop
         return outcome;
     }
 
-    private Error CheckDeliverable(PendingKey last, LeaderEpoch decidedIn) =>
+    private Error CheckDeliverable(PendingKey last, LeaderEpoch decidedIn, long bytes) =>
         HasEnded ? new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped")
         : Status.LeadingEpoch != decidedIn
             ? new Error(ErrorCode.NotLeader, $"this node is no longer the leader of partition {Partition} in epoch {decidedIn}")
         : Synchronized.CheckEnoughReplicas(Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
         : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last
             ? new Error(ErrorCode.PreconditionFailed, $"the delayed messages of partition {Partition} have changed")
-        : default;
+        : disk.Admit(bytes, Synchronized) ?? default;
 }

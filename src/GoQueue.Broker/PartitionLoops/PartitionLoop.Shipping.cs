@@ -39,7 +39,11 @@ internal sealed partial class PartitionLoop
 
     /// <summary>Allocates the file for an incoming segment. Performs blocking disk I/O.</summary>
     /// <exception cref="DiskFullException">The disk is full.</exception>
-    public IncomingSegment BeginIncoming(SealedSegment segment) => partitionLog.BeginIncoming(segment);
+    public IncomingSegment BeginIncoming(SealedSegment segment)
+    {
+        disk.AdmitReplicated(segment.SizeBytes);
+        return partitionLog.BeginIncoming(segment);
+    }
 
     /// <summary>
     /// Installs a received and verified segment, if the log still ends at its base offset and the leader epoch is unchanged. The segment is
@@ -67,11 +71,11 @@ internal sealed partial class PartitionLoop
         try
         {
             partitionLog.Adopt(incoming, now);
-            OnDiskAvailable();
+            disk.Written();
         }
         catch (DiskFullException full)
         {
-            OnDiskFull(full);
+            disk.WriteFailed(full);
             return new Error(full.Code, full.Message);
         }
 

@@ -81,6 +81,7 @@ internal sealed partial class PartitionLoop : ITurn
         this.partitionLog = partitionLog;
         partitionLog.OnCorruption = WatchIfNeeded;
         this.fold = fold;
+        disk = new PartitionDisk(partition, environment);
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
         inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
@@ -138,6 +139,7 @@ internal sealed partial class PartitionLoop : ITurn
         taken.Clear();
         takenNext = 0;
         takenCommands.Clear();
+        disk.EndTurn();
         inbox.EndTurn();
     }
 

@@ -2,6 +2,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -36,6 +37,8 @@ internal sealed record PartitionLoopOptions
 
     /// <summary>The node's memory budget, which includes the tail cache.</summary>
     public required MemoryBudget Memory { get; init; }
+
+    public DiskSpace Disk { get; init; } = DiskSpace.Unlimited;
 
     /// <summary>Idle time after which producer state expires (I3).</summary>
     public required (TimeSpan Idle, int Kept) Producers { get; init; }
@@ -97,6 +100,7 @@ internal sealed record PartitionLoopOptions
             ),
             TailCacheBytes = TailCacheBytes,
             Memory = Memory,
+            Disk = Disk,
             WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
         };
 

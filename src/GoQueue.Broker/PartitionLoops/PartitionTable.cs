@@ -404,6 +404,7 @@ internal sealed partial class PartitionTable(
             MaxGroupBytes = options.MaxGroupBytes,
             TailCacheBytes = options.TailCacheBytesPerPartition,
             Memory = environment.Memory,
+            Disk = environment.Disk,
             MaxSegmentBytes = options.MaxSegmentBytes,
             Producers = (options.ProducerIdle, options.KeptProducers),
             Replica = options.Replication.Replica,

@@ -57,6 +57,9 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     /// <summary>Whether the batch is appended; false for a duplicate.</summary>
     public bool IsNew { get; set; }
 
+    /// <summary>Whether the batch adds messages, and therefore may not use the disk reserve.</summary>
+    public bool HasMessages { get; set; }
+
     public static PublishOperation Rent(SharedBuffer batch, Acks acks, LeaderEpoch? decidedIn = null, BatchIds? ids = null)
     {
         if (!Pool.TryDequeue(out PublishOperation? operation))
@@ -135,6 +138,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         Receipt = default;
         WaitsFor = Offset.None;
         IsNew = false;
+        HasMessages = false;
         ReceivedAt = UnixMillis.None;
         Places = default;
         Since = -1;

@@ -58,7 +58,7 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
         if (
             deleted.All.Where(topic => topic.Topic.Hosts.Contains(self)).MinBy(static topic => topic.Version) is { } oldest
             && partitions.KeptBytes > 0
-            && partitions.AvailableBytes < FullBelowBytes
+            && (environment.Disk.IsFull || partitions.AvailableBytes < FullBelowBytes)
         )
         {
             Log.TopicMakesRoom(environment.Logger, oldest.Name, oldest.Topic.Id, oldest.KeptUntil);

@@ -280,6 +280,11 @@ internal sealed class TraceWriter : IDisposable
 
     private IOException? Append(ReadOnlyMemory<byte> written)
     {
+        if (environment.Disk.IsFull)
+        {
+            return new DiskFullException("the message traces");
+        }
+
         try
         {
             store.Append(written.Span);

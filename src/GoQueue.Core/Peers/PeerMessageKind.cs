@@ -40,4 +40,8 @@ public enum PeerMessageKind : ushort
     NodeFigures = 340,
     TroubleTimes = 341,
     MonitoringReport = 342,
+
+    // Node status: 350-359.
+    DiskStatus = 350,
+    QuorumProgress = 351,
 }

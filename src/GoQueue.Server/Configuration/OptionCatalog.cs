@@ -717,6 +717,7 @@ internal static class OptionCatalog
         StoragePendingBatches,
         StorageGroupBytes,
         StorageTailCache,
+        DiskOptionCatalog.Reserve,
         StorageCommitterThreads,
         StorageReaderThreads,
         ProducersIdle,

@@ -59,6 +59,8 @@ internal static class BrokerComposition
             claim.Files.OnShortage = () => services.GetRequiredService<NodeShortages>().Record(Shortage.Handles);
             BrokerMetrics metrics = Owned(new BrokerMetrics(services.GetRequiredService<IMeterFactory>()), closing);
 
+            DiskMonitor disk = services.GetRequiredService<DiskMonitor>();
+            disk.Open(claim.Directory);
             OpenedCluster cluster = await new ClusterComposition(claim, options, services, metadataLoop, metadataSnapshots).OpenAsync(
                 closing,
                 cancellationToken
@@ -70,6 +72,7 @@ internal static class BrokerComposition
             settings.OnChange(() => claim.Files.SetLimit(FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections).Files));
             settings.Apply(cluster.Metadata.Image); // before any component uses the settings
             ClusterComposition.StartLoop(stopping => settings.FollowAsync(cluster.Metadata, stopping), closing);
+            ClusterComposition.StartLoop(stopping => disk.RunAsync(cluster.Transport, cluster.Metadata, stopping), closing);
             BrokerEnvironment environment = new()
             {
                 Committers = committers,
@@ -84,18 +87,12 @@ internal static class BrokerComposition
                 Metrics = metrics,
                 Memory = services.GetRequiredService<MemoryBudget>(),
                 Writing = services.GetRequiredService<WritingTenants>(),
+                Disk = disk.Space,
+                FullPeers = () => disk.FullPeers,
                 Peers = cluster.Transport,
                 Quorum = cluster.Metadata,
             };
-            metrics.Observe("goqueue.storage.open.files", null, "Open files in the data directory. The node closes unused files.", () =>
-                claim.Files.Count
-            );
-            metrics.Observe("goqueue.storage.disk.free.bytes", "By", "Free space on the disk that holds the data directory.", () =>
-                claim.Directory.AvailableBytes
-            );
-            metrics.Observe("goqueue.storage.disk.size.bytes", "By", "Total size of the disk that holds the data directory.", () =>
-                new DriveInfo(options.DataDirectory).TotalSize
-            );
+            ObserveStorage(metrics, claim, disk, options);
             NodeState state = services.GetRequiredService<NodeState>();
             ILogger log = logging.CreateLogger("GoQueue.Server");
             TraceOutputs outputs = new(options.Tracing, options.NodeId, metrics);
@@ -150,6 +147,23 @@ internal static class BrokerComposition
 
             throw;
         }
+    }
+
+    private static void ObserveStorage(BrokerMetrics metrics, DataDirectoryClaim claim, DiskMonitor disk, ServerOptions options)
+    {
+        metrics.Observe("goqueue.storage.open.files", null, "Open files in the data directory. The node closes unused files.", () =>
+            claim.Files.Count
+        );
+        metrics.Observe("goqueue.storage.disk.free.bytes", "By", "Free space on the disk that holds the data directory.", () =>
+            claim.Directory.AvailableBytes
+        );
+        metrics.Observe("goqueue.storage.disk.size.bytes", "By", "Total size of the disk that holds the data directory.", () =>
+            new DriveInfo(options.DataDirectory).TotalSize
+        );
+        metrics.Observe("goqueue.storage.disk.reserve.bytes", "By", "Free disk space that publishes may not use.", () => disk.ReserveBytes);
+        metrics.Observe("goqueue.storage.disk.full", null, "1 while the node rejects publishes because its disk is full.", () =>
+            disk.Space.IsFull ? 1 : 0
+        );
     }
 
     /// <summary>Registers the broker, which makes it eligible to lead; its partitions are open.</summary>

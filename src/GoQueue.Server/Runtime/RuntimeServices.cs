@@ -17,6 +17,7 @@ internal static class RuntimeServices
         services.AddSingleton(clocks.Calls);
         services.AddSingleton(MemoryBudget.OfThisProcess());
         services.AddSingleton<NodeShortages>();
+        services.AddSingleton<DiskMonitor>();
         services.AddSingleton<NodeState>();
         services.AddSingleton<BoundListeners>();
         services.AddSingleton<BrokerPorts>();

@@ -15,6 +15,9 @@ public class DiskFullException : IOException
 
     /// <summary>The error code for requests that fail because of this exception.</summary>
     public ErrorCode Code { get; }
+
+    /// <summary>Omits the stack trace from logs, because the cause is in the environment and not in the code.</summary>
+    public override string ToString() => Message;
 }
 
 /// <summary>The process has reached its limit of open files, even after closing idle ones.</summary>

@@ -114,6 +114,21 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
     }
 
+    /// <summary>Deletes the spare unless it is wanted or is being prepared. Returns <paramref name="isWanted"/>.</summary>
+    public bool KeepIf(bool isWanted)
+    {
+        lock (gate)
+        {
+            if (!isWanted && !isPreparing && (isReady || hasRetiredFile))
+            {
+                directory.Delete(isReady ? FileName : Unfinished);
+                (isReady, hasRetiredFile) = (false, false);
+            }
+
+            return isWanted;
+        }
+    }
+
     /// <summary>Cancels and waits for any running preparation, and prevents new ones.</summary>
     public void Stop()
     {

@@ -6,6 +6,7 @@ using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Runtime;
+using GoQueue.Storage.Directories;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
@@ -18,6 +19,7 @@ internal sealed partial class ClusterAdmin(
     BrokerPorts broker,
     PlanRunner plans,
     NodeShortages shortages,
+    DiskMonitor disks,
     ProblemStartTimes times,
     NodeStatsCollector collector,
     PeerPortGuard peerPort
@@ -69,7 +71,9 @@ internal sealed partial class ClusterAdmin(
         V1.GetClusterHealthResponse response = ClusterMapping.ToWire(health);
         await times.FillAsync(cluster, health, response, cancellationToken);
         response.Problems.AddRange(shortages.Problems());
+        response.Problems.AddRange(disks.Problems(DiskLevel.Full));
         response.Healthy &= response.Problems.Count == 0;
+        response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
     }

@@ -6,6 +6,7 @@ using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security.Authentication;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Server.Api.Node;
 
@@ -15,6 +16,7 @@ internal sealed class HealthEndpoints(
     Readiness readiness,
     BrokerPorts broker,
     NodeShortages shortages,
+    DiskMonitor disks,
     CertificateWatch certificates,
     PeerPortGuard peerPort,
     ServerOptions options
@@ -46,8 +48,13 @@ internal sealed class HealthEndpoints(
 
     private HealthAnswer HealthOf(IssuerKeys? issuer)
     {
-        IReadOnlyList<string> problems = shortages.Problems();
-        string[] warnings = [.. peerPort.Warnings(), .. certificates.Warnings().Append(issuer?.Warning).OfType<string>()];
+        IReadOnlyList<string> problems = [.. shortages.Problems(), .. disks.LocalProblems(DiskLevel.Full)];
+        string[] warnings =
+        [
+            .. peerPort.Warnings(),
+            .. disks.LocalProblems(DiskLevel.Low),
+            .. certificates.Warnings().Append(issuer?.Warning).OfType<string>(),
+        ];
         return new HealthAnswer
         {
             Status = "ok",
@@ -70,7 +77,7 @@ internal sealed class HealthEndpoints(
         QuorumStatus status = quorum.Status;
         return new ClusterHealthAnswer
         {
-            Healthy = health.IsHealthy,
+            Healthy = health.IsHealthy && !disks.Problems(DiskLevel.Full).Any(),
             Controller = status.Leader?.Value,
             Term = status.Term,
             Voters = status.Members.Count(static member => member.Role == QuorumRole.Voter),
